@@ -1,8 +1,9 @@
 import { build, defineConfig } from 'rolldown';
 
 /**
- * Bundles the command, because loading its modules one by one would add half a second to each start of a node. Dynamic imports get
- * their own chunks. In a single file, all constants and classes would become lazily assigned variables, which V8 optimizes less well.
+ * Bundles the command, because loading its modules one by one would add half a second to each start of a
+ * node. Dynamic imports get their own chunks. In a single file, all constants and classes would become lazily
+ * assigned variables, which V8 optimizes less well.
  */
 const options = defineConfig({
   cwd: import.meta.dirname,
@@ -27,7 +28,8 @@ const options = defineConfig({
   ],
 });
 
-// Each dynamic import splits off the modules that it shares with the command. Node.js loads those faster from one chunk than from dozens.
+// Each dynamic import splits off the modules that it shares with the command. Node.js loads those faster from
+// one chunk than from dozens.
 const { output: chunks } = await build({ ...options, write: false });
 const byFile = new Map(chunks.map((chunk) => [chunk.fileName, chunk]));
 const sharedFiles = new Set(byFile.get('chunk-main.js').imports);

@@ -1,5 +1,6 @@
 /**
- * Writes the dashboard's files into one module, so that a bundle that includes the server can also serve the dashboard.
+ * Writes the dashboard's files into one module, so that a bundle that includes the server can also serve the
+ * dashboard.
  *
  * Usage: node embed-dashboard.js <compiled dashboard folder>
  */

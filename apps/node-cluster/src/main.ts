@@ -16,11 +16,12 @@ await runCommand({
     // Nodes exchange messages over WebSockets.
     transport: wsTransport,
 
-    // Every node runs autoSync([logReplay(), snapshotSync()]). For each catch-up, autoSync picks the cheaper of the two: replaying the
-    // missing entries, or fetching the changed chunks of a checkpoint. The flag --sync makes it prefer one.
+    // Every node runs autoSync([logReplay(), snapshotSync()]). For each catch-up, autoSync picks the cheaper
+    // of the two: replaying the missing entries, or fetching the changed chunks of a checkpoint. The flag
+    // --sync makes it prefer one.
     //
-    // This list adds strategies of your own, which a node tries before autoSync. It cannot remove a built-in strategy: listing
-    // logReplay(options) or snapshotSync(options) only sets that strategy's options.
+    // This list adds strategies of your own, which a node tries before autoSync. It cannot remove a built-in
+    // strategy: listing logReplay(options) or snapshotSync(options) only sets that strategy's options.
     strategies: [],
   },
 

@@ -8,7 +8,10 @@ import { afterAll, expect, it } from 'vitest';
 const scratch = mkdtempSync(join(tmpdir(), 'smalti-parts-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-/** A copy of the program that prints the name of each pluggable component when the node uses it, and stops once all have been used. */
+/**
+ * A copy of the program that prints the name of each pluggable component when the node uses it, and stops
+ * once all have been used.
+ */
 const PROGRAM = `
 import { runCommand } from '${import.meta.resolve('@smalti/cli')}';
 import { logReplay } from '${import.meta.resolve('@smalti/log-replay')}';

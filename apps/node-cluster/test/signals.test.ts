@@ -10,7 +10,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 const MAIN = join(import.meta.dirname, '../dist/main.js');
 const POLL = { timeout: 20_000 };
 
-/** Starts a node, and returns while it is blocked reading its config file from a pipe, before it has set up anything. */
+/**
+ * Starts a node, and returns while it is blocked reading its config file from a pipe, before it has set up
+ * anything.
+ */
 async function startBlocked(env: Readonly<Record<string, string>> = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'smalti-signals-'));
   writeFileSync(join(cwd, 'key'), 'k'.repeat(32), { mode: 0o600 });

@@ -42,7 +42,8 @@ async function showHall(name: string): Promise<void> {
     return element('seats').appendChild(button);
   }
 
-  // The store continues on another node if its node fails. After an error, such as that of a broken deploy, the next result replaces it.
+  // The store continues on another node if its node fails. After an error, such as that of a broken deploy,
+  // the next result replaces it.
   const store = client.stores.seats();
   store.subscribe(() => {
     const { data: seats = [], error } = store.getSnapshot();

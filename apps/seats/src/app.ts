@@ -5,7 +5,10 @@ import { issueTicket } from 'smalti';
 
 const PAGE_FOLDER = join(import.meta.dirname, '..', 'page');
 
-/** The web server serves the page and issues tickets. It needs no connection to the nodes, because the page calls them itself. */
+/**
+ * The web server serves the page and issues tickets. It needs no connection to the nodes, because the page
+ * calls them itself.
+ */
 export async function createApp(nodes: readonly string[], ticketKey: string): Promise<Express> {
   const { output } = await build({
     input: join(PAGE_FOLDER, 'main.ts'),

@@ -1,4 +1,7 @@
-/** Runs the web server and three nodes on this machine, and restarts a node that dies, as Kubernetes or systemd would. */
+/**
+ * Runs the web server and three nodes on this machine, and restarts a node that dies, as Kubernetes or
+ * systemd would.
+ */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +15,10 @@ import { createApp } from './app.ts';
 
 const HOST = '127.0.0.1';
 const RESTART_MS = 2_000;
-/** The page has this port. The nodes serve clients on the next three, and reach each other on the three after those. */
+/**
+ * The page has this port. The nodes serve clients on the next three, and reach each other on the three after
+ * those.
+ */
 const port = Number(process.env.PORT ?? 3100);
 const nodes = [1, 2, 3].map((n) => ({ n, http: `${HOST}:${port + n}`, listen: `${HOST}:${port + 3 + n}` }));
 const createSecret = () => randomBytes(16).toString('hex');

@@ -1,6 +1,6 @@
 /**
- * The HTTP side of the service. Sessions, rate limit counters and the mail queue are stored in Smalti, so any replica can serve any
- * request.
+ * The HTTP side of the service. Sessions, rate limit counters and the mail queue are stored in Smalti, so any
+ * replica can serve any request.
  */
 
 import express, { type Express, type RequestHandler } from 'express';
@@ -46,8 +46,8 @@ export function createApp(smalti: Collections, sessionSecret: string): Express {
     request.session.regenerate((error) => {
       if (error) return next(error);
       request.session.user = user;
-      // Save the session before responding. Otherwise the cookie is sent before the session is stored, and the next request may not find
-      // it.
+      // Save the session before responding. Otherwise the cookie is sent before the session is stored, and
+      // the next request may not find it.
       request.session.save((error) => (error ? next(error) : response.json({ user })));
     });
   });

@@ -21,7 +21,8 @@ export async function runJobs(smalti: Collections, reportCron: string): Promise<
     mails.work(sendMail, { concurrency: 10 }),
     smalti.schedule('report', reportCron, { leaseMs }, async (job) => {
       const subject = `Report of ${job.value.scheduledAt.toISOString()}`;
-      // The mail is enqueued and the cron job is acknowledged in one transaction, so no crash can enqueue the mail twice.
+      // The mail is enqueued and the cron job is acknowledged in one transaction, so no crash can enqueue the
+      // mail twice.
       await smalti.transaction((tx) => {
         tx.on(mails).put({ to: 'admin@example.com', subject });
         tx.done(job);
@@ -30,7 +31,9 @@ export async function runJobs(smalti: Collections, reportCron: string): Promise<
   ]);
 }
 
-/** Stands in for a mail provider. A job runs at least once, so give the provider `id` as its idempotency key. */
+/**
+ * Stands in for a mail provider. A job runs at least once, so give the provider `id` as its idempotency key.
+ */
 async function sendMail({ id, value, signal }: Job<Mail>): Promise<void> {
   console.log(`sending mail ${id} to ${value.to}`);
   await setTimeout(500, undefined, { signal });

@@ -14,7 +14,8 @@ const hashPassword = promisify<string, string, number, Buffer>(scrypt);
 /** Returns whether the password is the user's. The first login of a user creates the account. */
 export async function checkPassword(smalti: Collections, user: string, password: string): Promise<boolean> {
   const accounts = smalti.map<Account>('accounts');
-  // A weak read is enough, because an account never changes, and `update` keeps one that this read has missed.
+  // A weak read is enough, because an account never changes, and `update` keeps one that this read has
+  // missed.
   let account = await accounts.get(user, { consistency: 'weak' });
   if (account === undefined) {
     const salt = randomUUID();

@@ -14,7 +14,10 @@ export const MILLISECONDS_RULE = [
   'a positive whole number of milliseconds',
 ] as const;
 
-/** @throws TypeError if `smalti` lacks the method that the adapter calls, for example because `smalti` is a promise that was not awaited. */
+/**
+ * @throws TypeError if `smalti` lacks the method that the adapter calls, for example because `smalti` is a
+ * promise that was not awaited.
+ */
 export function checkSmalti<Smalti>(adapter: string, smalti: Smalti, method: keyof Smalti & string): void {
   if (typeof smalti?.[method] === 'function') return;
   const given = smalti instanceof Promise ? 'is a promise' : `has no method ${method}`;
@@ -56,7 +59,9 @@ export function checkList<Item>(
     throw badArgument(`${method}: the argument must be an array of ${items}`);
 }
 
-/** A list, a `Map`, a promise, a `Date` or a `RegExp` has no properties, so it would pass for empty options. */
+/**
+ * A list, a `Map`, a promise, a `Date` or a `RegExp` has no properties, so it would pass for empty options.
+ */
 function isOptionsObject(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return !(Symbol.iterator in value || 'then' in value || value instanceof Date || value instanceof RegExp);

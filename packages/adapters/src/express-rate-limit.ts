@@ -5,7 +5,10 @@ import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of {@link SmaltiRateLimitStore}. */
 export interface RateLimitStoreOptions extends TimeoutOption {
-  /** The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its own name. */
+  /**
+   * The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its
+   * own name.
+   */
   readonly name: string;
 }
 
@@ -16,16 +19,17 @@ export interface Hits {
 }
 
 /**
- * The Smalti rate limiter only counts hits and enforces no limit, because express-rate-limit applies its own limit, which can differ for
- * each request.
+ * The Smalti rate limiter only counts hits and enforces no limit, because express-rate-limit applies its own
+ * limit, which can differ for each request.
  */
 const MAX_HITS = 2 ** 32 - 1;
 /** The longest key that a rate limiter accepts. */
 const MAX_KEY_BYTES = 1_024;
 
 /**
- * A store for express-rate-limit: `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. A client's window is
- * fixed, and opens with its first request. The middleware's `limit` may be a function. The store has no `resetAll`.
+ * A store for express-rate-limit:
+ * `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. A client's window is fixed,
+ * and opens with its first request. The middleware's `limit` may be a function. The store has no `resetAll`.
  */
 export class SmaltiRateLimitStore {
   /** express-rate-limit uses this prefix to detect a request that is counted twice. */
@@ -55,8 +59,8 @@ export class SmaltiRateLimitStore {
   /**
    * express-rate-limit calls this with its options.
    *
-   * @throws TypeError if another middleware with a different window uses this store. express-rate-limit may only log the error, so the
-   * store keeps the longer window, which weakens neither limit.
+   * @throws TypeError if another middleware with a different window uses this store. express-rate-limit may
+   * only log the error, so the store keeps the longer window, which weakens neither limit.
    */
   init(options: {
     /** Each client's window lasts this many milliseconds. */
@@ -89,7 +93,10 @@ export class SmaltiRateLimitStore {
     await this.#limiter.reset(limiterKey(key), this.#calls.options);
   }
 
-  /** Returns the client's hits without counting one, or undefined if it has none. The middleware's `getKey` calls this method. */
+  /**
+   * Returns the client's hits without counting one, or undefined if it has none. The middleware's `getKey`
+   * calls this method.
+   */
   async get(key: string): Promise<Hits | undefined> {
     const state = await this.#calls.read((options) => this.#limiter.get(limiterKey(key), options));
     return state.used === 0 ? undefined : toHits(state);
@@ -108,8 +115,9 @@ function toHits({ used, resetAfterMs }: RateLimitState): Hits {
 }
 
 /**
- * Converts a key to a form that the limiter accepts. A `keyGenerator` may return a numeric id, or a header of any length. If the limiter
- * rejected the key, `passOnStoreError` would let the request bypass the rate limit.
+ * Converts a key to a form that the limiter accepts. A `keyGenerator` may return a numeric id, or a header of
+ * any length. If the limiter rejected the key, `passOnStoreError` would let the request bypass the rate
+ * limit.
  */
 function limiterKey(key: string): string {
   const bytes = Buffer.from(String(key));

@@ -24,7 +24,10 @@ export class SmaltiSessionStore extends expressSession.Store {
     this.#sessions = new Sessions(smalti, options);
   }
 
-  /** Builds a request's session from stored data, and records that it was loaded, which `set` and `touch` depend on. */
+  /**
+   * Builds a request's session from stored data, and records that it was loaded, which `set` and `touch`
+   * depend on.
+   */
   override createSession(request: Request, data: SessionData): Session & SessionData {
     const session = super.createSession(request, data);
     this.#storedInfo.set(session, { id: session.id, maxAge: maxAgeOf(session) });
@@ -36,16 +39,16 @@ export class SmaltiSessionStore extends expressSession.Store {
   }
 
   /**
-   * Stores a session. A session that a request has loaded or saved is written only if it still exists in the store, so a slow request
-   * cannot undo a logout.
+   * Stores a session. A session that a request has loaded or saved is written only if it still exists in the
+   * store, so a slow request cannot undo a logout.
    */
   override set(id: string, session: SessionData, callback?: Callback): void {
     settleWrite(this.#set(id, session), callback);
   }
 
   /**
-   * Renews the TTL of a session that exists, and leaves its data as it is. Without `rolling`, express-session does not renew the browser's
-   * cookie.
+   * Renews the TTL of a session that exists, and leaves its data as it is. Without `rolling`, express-session
+   * does not renew the browser's cookie.
    */
   override touch(id: string, session: SessionData, callback?: Callback): void {
     settleWrite(this.#touch(id, session), callback);
@@ -80,15 +83,17 @@ export class SmaltiSessionStore extends expressSession.Store {
     const renewal = this.#sessions.expire(id, this.#ttlOf(session));
     const maxAge = this.#storedInfo.get(session)?.maxAge;
     if (maxAge === undefined || !isSameMaxAge(maxAge, maxAgeOf(session))) return await renewal;
-    // A concurrent request may have saved another `maxAge`, whose TTL the renewal replaces. The read follows the renewal in call order.
+    // A concurrent request may have saved another `maxAge`, whose TTL the renewal replaces. The read follows
+    // the renewal in call order.
     const [, current] = await Promise.all([renewal, this.#sessions.get(id)]);
     if (current !== null && maxAgeOf(current) !== maxAge)
       await this.#sessions.expire(id, maxAgeOf(current) ?? this.#sessions.defaultTtlMs);
   }
 
   /**
-   * Returns the TTL of a session. For a loaded session it uses `originalMaxAge`, because `touch` does not rewrite the stored `expires`.
-   * That date may therefore be in the past until express-session renews it for the response.
+   * Returns the TTL of a session. For a loaded session it uses `originalMaxAge`, because `touch` does not
+   * rewrite the stored `expires`. That date may therefore be in the past until express-session renews it for
+   * the response.
    */
   #ttlOf(session: SessionData): number {
     return (this.#storedInfo.has(session) ? maxAgeOf(session) : null) ?? this.#sessions.ttlOf(session);
@@ -99,7 +104,10 @@ function maxAgeOf({ cookie }: Partial<SessionData>): number | null {
   return typeof cookie?.originalMaxAge === 'number' ? Math.max(0, cookie.originalMaxAge) : null;
 }
 
-/** express-session reads the clock twice to renew a cookie, and the time in between is missing from its `originalMaxAge`. */
+/**
+ * express-session reads the clock twice to renew a cookie, and the time in between is missing from its
+ * `originalMaxAge`.
+ */
 const RENEWAL_DRIFT_MS = 1_000;
 
 function isSameMaxAge(stored: number | null, renewed: number | null): boolean {

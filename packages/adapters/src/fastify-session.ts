@@ -24,15 +24,18 @@ interface SessionInternals extends FastifySession {
 /** `originalExpires` is the expiry with which the request has loaded the cookie. */
 type Cookie = FastifySession['cookie'] & { readonly originalExpires?: Date };
 
-/** A renewal can move an expiry back by this much, because the clock of the replica that wrote it was ahead. */
+/**
+ * A renewal can move an expiry back by this much, because the clock of the replica that wrote it was ahead.
+ */
 const MAX_CLOCK_SKEW_MS = 5_000;
 
 /** Ends an update that has nothing to write. */
 const ALREADY_RENEWED = new Error('a concurrent request has renewed the session');
 
 /**
- * A store for @fastify/session: `app.register(fastifySession, { store: new SmaltiSessionStore(smalti), ... })`. Pass Fastify's `Session`
- * as the type argument to type the results of `get` and `all`.
+ * A store for @fastify/session:
+ * `app.register(fastifySession, { store: new SmaltiSessionStore(smalti), ... })`. Pass Fastify's `Session` as
+ * the type argument to type the results of `get` and `all`.
  */
 export class SmaltiSessionStore<Session extends FastifySession = FastifySession> {
   readonly #sessions: Sessions<Session>;
@@ -53,9 +56,10 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
   }
 
   /**
-   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. The Fastify plugin has no `touch`,
-   * and saves a rolling session with every response. If the request has not modified the session, only the cookie is written, so newer
-   * session data is not overwritten. If a concurrent request has set a later expiry, that expiry is kept.
+   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. The
+   * Fastify plugin has no `touch`, and saves a rolling session with every response. If the request has not
+   * modified the session, only the cookie is written, so newer session data is not overwritten. If a
+   * concurrent request has set a later expiry, that expiry is kept.
    */
   compareAndSet(id: string, expectedGeneration: string, session: Session, callback?: Callback): void {
     settleWrite(this.#replace(id, expectedGeneration, session), callback);
@@ -103,8 +107,9 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
 }
 
 /**
- * Returns true if the stored cookie expires later than a request's cookie, unless the request has shortened or removed the expiry itself.
- * Fastify computes the expiry when a request begins, so that of a slow request may even have passed.
+ * Returns true if the stored cookie expires later than a request's cookie, unless the request has shortened
+ * or removed the expiry itself. Fastify computes the expiry when a request begins, so that of a slow request
+ * may even have passed.
  */
 function storedCookieOutlasts(stored: Cookie, { expires, originalExpires, originalMaxAge }: Cookie): boolean {
   if (!stored.expires) return false;

@@ -6,7 +6,9 @@ import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of a Keyv store. */
 export interface KeyvStoreOptions extends TimeoutOption {
-  /** The entries are in the map `<name>:<namespace>`, or in `<name>` if Keyv has no namespace. Default `keyv`. */
+  /**
+   * The entries are in the map `<name>:<namespace>`, or in `<name>` if Keyv has no namespace. Default `keyv`.
+   */
   readonly name?: string;
 }
 
@@ -18,12 +20,17 @@ const isKey = (key: unknown): boolean => typeof key === 'string' || key instance
 type Listener = (...args: unknown[]) => void;
 
 /**
- * The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error` event.
+ * The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error`
+ * event.
  *
- * The methods for several keys send their calls concurrently, and are not atomic. Keyv's `disconnect` leaves Smalti open.
+ * The methods for several keys send their calls concurrently, and are not atomic. Keyv's `disconnect` leaves
+ * Smalti open.
  */
 abstract class KeyvStore extends EventEmitter {
-  /** Returns the listeners of an event. It is declared again because Keyv 6 rejects the return type `Function[]` of Node.js. */
+  /**
+   * Returns the listeners of an event. It is declared again because Keyv 6 rejects the return type
+   * `Function[]` of Node.js.
+   */
   declare listeners: (event: string | symbol) => Listener[];
   /** Works like {@link listeners}, but includes the wrappers of `once`. */
   declare rawListeners: (event: string | symbol) => Listener[];
@@ -33,7 +40,10 @@ abstract class KeyvStore extends EventEmitter {
   #namespace: string | undefined;
   /** The namespace that the program has assigned itself. A Keyv 6 without a namespace may use it. */
   #presetNamespace: string | undefined;
-  /** The number of Keyv instances that use this store. Each has added a listener for `error` just before it set the namespace. */
+  /**
+   * The number of Keyv instances that use this store. Each has added a listener for `error` just before it
+   * set the namespace.
+   */
   #keyvCount = 0;
   #errorListenerCount = 0;
   /** True while Keyv 6 adopts this store. If that Keyv has no namespace, it only reads the store's. */
@@ -55,9 +65,11 @@ abstract class KeyvStore extends EventEmitter {
   }
 
   /**
-   * The namespace of the Keyv instance that uses this store. Keyv sets this property, so give each namespace its own store.
+   * The namespace of the Keyv instance that uses this store. Keyv sets this property, so give each namespace
+   * its own store.
    *
-   * @throws TypeError if Keyv instances with different namespaces would share this store, and could not be kept apart.
+   * @throws TypeError if Keyv instances with different namespaces would share this store, and could not be
+   * kept apart.
    */
   get namespace(): string | undefined {
     if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListenerCount)
@@ -71,7 +83,8 @@ abstract class KeyvStore extends EventEmitter {
     this.#errorListenerCount = this.listenerCount('error');
     this.isBeingAdopted = false;
     if (keyvs > 1 && (namespace || '') !== (this.#namespace || '')) {
-      // The map is that of the last namespace, as in release 0.3.0, so entries that were written already would be lost.
+      // The map is that of the last namespace, as in release 0.3.0, so entries that were written already
+      // would be lost.
       if (!this.hasPrefixedKeys || this.#hasWritten) throw this.#sharingError([this.#namespace, namespace]);
       this.#sharingNamespaces.add(this.#namespace).add(namespace);
     }
@@ -153,8 +166,8 @@ abstract class KeyvStore extends EventEmitter {
 /** A store for Keyv 6: `new Keyv(new SmaltiKeyvStore(smalti), { namespace: 'users' })`. */
 export class SmaltiKeyvStore extends KeyvStore {
   /**
-   * This capability makes Keyv pass expiry times instead of TTLs. Keyv's type for `capabilities` lists more fields, but Keyv does not
-   * read them. Keyv reads this property when it adopts a store.
+   * This capability makes Keyv pass expiry times instead of TTLs. Keyv's type for `capabilities` lists more
+   * fields, but Keyv does not read them. Keyv reads this property when it adopts a store.
    */
   get capabilities(): never {
     this.isBeingAdopted = true;
@@ -183,8 +196,8 @@ export class SmaltiKeyvStore extends KeyvStore {
   }
 
   /**
-   * Only Keyv 5 reads `opts`, so this getter rejects that version. Keyv 5 would pass TTLs to `set`, and every entry with a TTL would
-   * silently expire at once.
+   * Only Keyv 5 reads `opts`, so this getter rejects that version. Keyv 5 would pass TTLs to `set`, and every
+   * entry with a TTL would silently expire at once.
    */
   protected get opts(): never {
     throw new TypeError('SmaltiKeyvStore needs Keyv 6; with Keyv 5, use SmaltiKeyv5Store');
@@ -192,11 +205,12 @@ export class SmaltiKeyvStore extends KeyvStore {
 }
 
 /**
- * A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all keys concurrently.
+ * A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all
+ * keys concurrently.
  *
- * Keyv 5 prefixes its keys, so several namespaces can share one store if all are set up before the first write. All entries then go into
- * the map of the namespace that was set last. On such a shared store, `clear` and `iterator` fail, and so does a call whose key has no
- * prefix.
+ * Keyv 5 prefixes its keys, so several namespaces can share one store if all are set up before the first
+ * write. All entries then go into the map of the namespace that was set last. On such a shared store, `clear`
+ * and `iterator` fail, and so does a call whose key has no prefix.
  */
 export class SmaltiKeyv5Store extends KeyvStore {
   /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */
@@ -204,8 +218,8 @@ export class SmaltiKeyv5Store extends KeyvStore {
   protected override readonly hasPrefixedKeys = true;
 
   /**
-   * Returns the stored value. If the read fails, it emits an `error` event and then throws, because Keyv 5 would silently treat the
-   * exception as a cache miss.
+   * Returns the stored value. If the read fails, it emits an `error` event and then throws, because Keyv 5
+   * would silently treat the exception as a cache miss.
    */
   override async get<Value = string>(key: string): Promise<Value | undefined> {
     try {
@@ -216,7 +230,10 @@ export class SmaltiKeyv5Store extends KeyvStore {
     }
   }
 
-  /** Stores a value for `ttlMs` milliseconds, by default without expiry, and returns true. A TTL of 0 or less deletes the entry. */
+  /**
+   * Stores a value for `ttlMs` milliseconds, by default without expiry, and returns true. A TTL of 0 or less
+   * deletes the entry.
+   */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     return await this.write(key, value, ttlMs ?? undefined);
   }

@@ -6,7 +6,10 @@ import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 export interface SessionStoreOptions extends TimeoutOption {
   /** The name of the map that holds the sessions, as JSON. Default `sessions`. */
   readonly name?: string;
-  /** How long a session is kept after its last use if its cookie has no expiry, in milliseconds. Default one day. */
+  /**
+   * How long a session is kept after its last use if its cookie has no expiry, in milliseconds. Default one
+   * day.
+   */
   readonly ttlMs?: number;
 }
 
@@ -17,7 +20,10 @@ export interface SessionWithCookie {
 
 const DEFAULT_TTL_MS = 24 * 60 * 60 * 1_000;
 
-/** Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its cookie. */
+/**
+ * Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its
+ * cookie.
+ */
 export class Sessions<Session extends SessionWithCookie> {
   /** The TTL of a session whose cookie has no expiry. */
   readonly defaultTtlMs: number;
@@ -56,7 +62,10 @@ export class Sessions<Session extends SessionWithCookie> {
     else await this.#map.set(id, session, { ...this.#calls.options, ttlMs, ...condition });
   }
 
-  /** Replaces a session atomically with the result of `replace`, or deletes it if `ttlMs` is 0. `replace` throws to write nothing. */
+  /**
+   * Replaces a session atomically with the result of `replace`, or deletes it if `ttlMs` is 0. `replace`
+   * throws to write nothing.
+   */
   async replace(id: string, ttlMs: number, replace: (stored: Session | undefined) => Session): Promise<void> {
     const update = (stored: Session | undefined): Session | undefined => {
       const session = replace(stored);
@@ -94,8 +103,8 @@ export class Sessions<Session extends SessionWithCookie> {
 export type Callback<T = never> = (error: Error | null, value?: T) => void;
 
 /**
- * Passes the outcome of a read to a callback. An exception in the callback is uncaught, as with any callback API. A test cluster runs
- * microtasks, but not `process.nextTick`, before it moves its clock.
+ * Passes the outcome of a read to a callback. An exception in the callback is uncaught, as with any callback
+ * API. A test cluster runs microtasks, but not `process.nextTick`, before it moves its clock.
  */
 export function settleRead<T>(read: Promise<T>, callback: Callback<T>): void {
   // Only an exception goes through `queueMicrotask`, which the fake timers of Jest stop.

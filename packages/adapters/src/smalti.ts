@@ -1,6 +1,7 @@
 /*
- * The parts of the typed API that the adapters call. They are declared here, because the classes of `@smalti/collections` have private
- * members, and TypeScript would reject the copies of those classes that are bundled in the all-in-one package `smalti`.
+ * The parts of the typed API that the adapters call. They are declared here, because the classes of
+ * `@smalti/collections` have private members, and TypeScript would reject the copies of those classes that
+ * are bundled in the all-in-one package `smalti`.
  */
 
 export interface CallOptions {

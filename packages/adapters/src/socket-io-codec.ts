@@ -1,11 +1,15 @@
 /*
- * Encodes the messages between Socket.IO servers with the semantics of Socket.IO's own packets: JSON, including `toJSON`, plus binary
- * values, which arrive as Buffers. A message is a line with its header, a line with its JSON, and then the bytes of the binary values.
+ * Encodes the messages between Socket.IO servers with the semantics of Socket.IO's own packets: JSON,
+ * including `toJSON`, plus binary values, which arrive as Buffers. A message is a line with its header, a
+ * line with its JSON, and then the bytes of the binary values.
  */
 import { randomUUID } from 'node:crypto';
 
 interface Header {
-  /** A binary value is replaced by this marker and its index. The marker is random, so no user string can be mistaken for it. */
+  /**
+   * A binary value is replaced by this marker and its index. The marker is random, so no user string can be
+   * mistaken for it.
+   */
   readonly marker: string;
   readonly lengths: readonly number[];
 }
@@ -17,7 +21,8 @@ export function encodeMessage(message: object): Uint8Array {
   const binaries: Uint8Array[] = [];
   const replace = (value: unknown) =>
     isBinary(value) ? `${marker}${binaries.push(asUint8Array(value)) - 1}` : value;
-  // Binary values are replaced in their parent, because JSON.stringify would first turn a Buffer into an array of numbers.
+  // Binary values are replaced in their parent, because JSON.stringify would first turn a Buffer into an
+  // array of numbers.
   const json = JSON.stringify(message, (_key, value: unknown) => {
     if (typeof value !== 'object' || value === null || isBinary(value)) return replace(value);
     if (!Object.values(value).some(isBinary)) return value;

@@ -1,9 +1,10 @@
 /*
  * The topics between Socket.IO servers.
  *
- * A namespace normally listens to topics of its own: `<name>#<namespace>`, and `<name>#<namespace>#<uid>` for responses. Release 0.3.0 knows
- * only these. A client has a limited number of subscriptions, so its further namespaces listen together to `<name>#/,shared` and
- * `<name>#/,shared#<id>`. Their uids end in `@<id>`, which shows the other servers where to send copies and responses.
+ * A namespace normally listens to topics of its own: `<name>#<namespace>`, and `<name>#<namespace>#<uid>` for
+ * responses. Release 0.3.0 knows only these. A client has a limited number of subscriptions, so its further
+ * namespaces listen together to `<name>#/,shared` and `<name>#/,shared#<id>`. Their uids end in `@<id>`,
+ * which shows the other servers where to send copies and responses.
  */
 import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
@@ -34,13 +35,19 @@ export type ReportProblem = (problem: string, cause?: unknown) => void;
 
 type MessageHandler = (message: Envelope) => void;
 
-/** A ticket for all namespaces (`<name>#/*`) grants this name. No namespace has it, because a comma ends a namespace in Socket.IO's protocol. */
+/**
+ * A ticket for all namespaces (`<name>#/*`) grants this name. No namespace has it, because a comma ends a
+ * namespace in Socket.IO's protocol.
+ */
 const SHARED_NAMESPACE = '/,shared';
 const RESUBSCRIBE_MS = 1_000;
 /** The codes of the errors after which a member cannot take part in its group any more. */
 const MEMBER_FAILURE_CODES: readonly unknown[] = ['MACHINE_FAILED', 'REMOVED', 'STOPPED'];
 
-/** Messages are encoded before they are published, because a publish can be deferred while the application changes the data. */
+/**
+ * Messages are encoded before they are published, because a publish can be deferred while the application
+ * changes the data.
+ */
 const BYTES_CODEC: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 export function listensToSharedTopic(uid: string): boolean {
@@ -75,9 +82,15 @@ export class Topics {
   }
 }
 
-/** The subscriptions to a topic of messages and a topic of responses, for one namespace or for all that share them. */
+/**
+ * The subscriptions to a topic of messages and a topic of responses, for one namespace or for all that share
+ * them.
+ */
 export class Subscription {
-  /** Resolves after the first attempt to subscribe. Outgoing messages wait for it, because an earlier response would be lost. */
+  /**
+   * Resolves after the first attempt to subscribe. Outgoing messages wait for it, because an earlier response
+   * would be lost.
+   */
   readonly ready: Promise<unknown>;
   readonly #topics: Topics;
   readonly #reportProblem: ReportProblem;
@@ -121,7 +134,10 @@ export class Subscription {
     return this.#isShared ? `${randomId()}@${this.#id}` : this.#id;
   }
 
-  /** Receives a topic's messages until the last receiver closes, and subscribes again after a failure. Resolves after the first attempt. */
+  /**
+   * Receives a topic's messages until the last receiver closes, and subscribes again after a failure.
+   * Resolves after the first attempt.
+   */
   async #listen(topic: SmaltiTopic<Uint8Array>, receive: MessageHandler): Promise<void> {
     const { signal } = this.#closed;
     const retry = async (cause: unknown): Promise<void> => {
@@ -168,7 +184,8 @@ export class Subscription {
     const receiver = this.#receivers.get(nsp);
     if (receiver !== undefined) receiver.receive(message);
     else if (this.#isShared && type === MessageType.INITIAL_HEARTBEAT) {
-      // The sender waits for an answer from each subscriber. If this one is lost, that wait only takes longer.
+      // The sender waits for an answer from each subscriber. If this one is lost, that wait only takes
+      // longer.
       const absent: Envelope = { type: 'absent', nsp, uid: this.#id };
       this.#topics
         .responses(nsp, uid)

@@ -24,25 +24,32 @@ export interface SocketIoAdapterOptions {
   /** The prefix of the topics. Servers with the same name form one Socket.IO cluster. Default `socket.io`. */
   readonly name?: string;
   /**
-   * An idle server announces itself at this interval, in milliseconds. Default 5,000. Each namespace sends its own heartbeats. With
-   * thousands of namespaces, raise this option and `heartbeatTimeout`, and set Socket.IO's `cleanupEmptyChildNamespaces`.
+   * An idle server announces itself at this interval, in milliseconds. Default 5,000. Each namespace sends
+   * its own heartbeats. With thousands of namespaces, raise this option and `heartbeatTimeout`, and set
+   * Socket.IO's `cleanupEmptyChildNamespaces`.
    */
   readonly heartbeatInterval?: number;
   /**
-   * Requests stop waiting for the response of a server that has sent nothing for this many milliseconds. Default 10,000. After a crash, the
-   * other servers' `fetchSockets` and acknowledgements can time out until then.
+   * Requests stop waiting for the response of a server that has sent nothing for this many milliseconds.
+   * Default 10,000. After a crash, the other servers' `fetchSockets` and acknowledgements can time out until
+   * then.
    */
   readonly heartbeatTimeout?: number;
   /**
-   * How many Socket.IO namespaces get topics of their own, at the cost of two subscriptions each. Any further namespaces share one pair of
-   * topics, and receive no messages from servers of release 0.3.0. Default 256 on a client, and no limit on a member.
+   * How many Socket.IO namespaces get topics of their own, at the cost of two subscriptions each. Any further
+   * namespaces share one pair of topics, and receive no messages from servers of release 0.3.0. Default 256
+   * on a client, and no limit on a member.
    *
-   * The messages of the namespaces that share topics are published twice, and reach every server that has any such namespace. The shared
-   * topics need a ticket for all namespaces, such as `socket.io#/*`. If a client's ticket grants only some namespaces, raise this option so
-   * that none has to share. A value of 512 can use all of the client's 1,024 subscriptions.
+   * The messages of the namespaces that share topics are published twice, and reach every server that has any
+   * such namespace. The shared topics need a ticket for all namespaces, such as `socket.io#/*`. If a client's
+   * ticket grants only some namespaces, raise this option so that none has to share. A value of 512 can use
+   * all of the client's 1,024 subscriptions.
    */
   readonly maxOwnTopics?: number;
-  /** Receives an error when a message may have been lost. By default it becomes a process warning, at most every ten seconds. */
+  /**
+   * Receives an error when a message may have been lost. By default it becomes a process warning, at most
+   * every ten seconds.
+   */
   readonly onError?: (error: Error) => void;
 }
 
@@ -88,16 +95,17 @@ interface AdapterContext {
 /**
  * Returns an adapter for Socket.IO: `new Server(httpServer, { adapter: createAdapter(smalti) })`.
  *
- * Broadcasts, rooms, acknowledgements, `fetchSockets`, `socketsJoin`, `socketsLeave`, `disconnectSockets` and `serverSideEmit` work across
- * servers. Data travels as JSON, and binary values arrive as Buffers.
+ * Broadcasts, rooms, acknowledgements, `fetchSockets`, `socketsJoin`, `socketsLeave`, `disconnectSockets` and
+ * `serverSideEmit` work across servers. Data travels as JSON, and binary values arrive as Buffers.
  *
- * - Each message arrives at most once, in the order in which its server has sent it. A server misses messages while it is cut off, or has
- *   fallen about 8 MiB behind.
- * - `fetchSockets` and `serverSideEmitWithAck` first wait up to five seconds for a new or reconnected server to find the others, so later
- *   messages can overtake them.
- * - A server keeps delivering to its own sockets while Smalti is unreachable. If the server's Smalti client is reconnecting or has failed,
- *   requests and acknowledgements fail unless they are `local`. If the server is a member that has been cut off for `heartbeatTimeout`, its
- *   requests include only the servers that it can still reach.
+ * - Each message arrives at most once, in the order in which its server has sent it. A server misses messages
+ *   while it is cut off, or has fallen about 8 MiB behind.
+ * - `fetchSockets` and `serverSideEmitWithAck` first wait up to five seconds for a new or reconnected server
+ *   to find the others, so later messages can overtake them.
+ * - A server keeps delivering to its own sockets while Smalti is unreachable. If the server's Smalti client
+ *   is reconnecting or has failed, requests and acknowledgements fail unless they are `local`. If the server
+ *   is a member that has been cut off for `heartbeatTimeout`, its requests include only the servers that it
+ *   can still reach.
  *
  * @throws TypeError for an invalid argument.
  */
@@ -127,7 +135,8 @@ export function createAdapter(
     onError,
   };
   adaptersWithOwnTopics.set(smalti, context.withOwnTopics);
-  // A request may create a namespace, whose subscription would keep that request's async context for all later messages.
+  // A request may create a namespace, whose subscription would keep that request's async context for all
+  // later messages.
   const scope = createAsyncScope();
   // Socket.IO calls this with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
@@ -170,8 +179,8 @@ class Discovery {
   /** The number of subscribers that the heartbeat has reached; null until it has been published. */
   subscribers: number | null = null;
   /**
-   * The ids of the subscribers to the shared topic that have answered that the namespace does not listen there. A subscriber can also answer
-   * an earlier heartbeat during this wait, and must count once.
+   * The ids of the subscribers to the shared topic that have answered that the namespace does not listen
+   * there. A subscriber can also answer an earlier heartbeat during this wait, and must count once.
    */
   readonly absent = new Set<string>();
   isOver = false;
@@ -200,7 +209,10 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   #isClosed = false;
   /** True from a local `broadcastWithAck` until Socket.IO calls `serverCount` for it. */
   #isCountingLocally = false;
-  /** Resolves with the number of subscribers once the latest message has been published, or with null if publishing failed. */
+  /**
+   * Resolves with the number of subscribers once the latest message has been published, or with null if
+   * publishing failed.
+   */
   #lastPublish: Promise<number | null> = Promise.resolve(0);
 
   constructor(namespace: Namespace, context: AdapterContext) {
@@ -254,8 +266,8 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   }
 
   /*
-   * The base class applies the next four operations to this server's sockets in a later microtask. A `socket.leave()` or `socket.emit()`
-   * that follows a broadcast would then overtake it.
+   * The base class applies the next four operations to this server's sockets in a later microtask. A
+   * `socket.leave()` or `socket.emit()` that follows a broadcast would then overtake it.
    */
 
   override async broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
@@ -288,8 +300,8 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   }
 
   /**
-   * Returns the number of servers from which a broadcast expects acknowledgements. Socket.IO cannot handle a rejection here, so if the
-   * servers are unknown, the count is one that lets the broadcast time out.
+   * Returns the number of servers from which a broadcast expects acknowledgements. Socket.IO cannot handle a
+   * rejection here, so if the servers are unknown, the count is one that lets the broadcast time out.
    */
   override async serverCount(): Promise<number> {
     if (this.#isCountingLocally) {
@@ -346,13 +358,15 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
 
   #send(message: Envelope, topic: SmaltiTopic<Uint8Array>, copy: SmaltiTopic<Uint8Array> | null): void {
     const publish = async (): Promise<number> => {
-      // A `disconnect` handler can broadcast after `close`. The other servers must not begin to wait for this one again.
+      // A `disconnect` handler can broadcast after `close`. The other servers must not begin to wait for this
+      // one again.
       const uid = this.#isClosed ? EMITTER_UID : message.uid;
       const bytes = encodeMessage({ ...message, uid, sharesTopics: true });
       await this.#subscription.ready;
       const [subscribers, others = 0] = await Promise.all([
         topic.publish(bytes),
-        // A ticket may grant only the topics of some namespaces. That matters only if a server needs the copy.
+        // A ticket may grant only the topics of some namespaces. That matters only if a server needs the
+        // copy.
         copy?.publish(bytes).catch((error) => (this.#hasSharedListeners ? Promise.reject(error) : 0)),
       ]);
       return subscribers + others;
@@ -384,8 +398,9 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   }
 
   /**
-   * Returns null if the other servers are known. Otherwise it waits for them, and resolves with an error if Smalti is unreachable. A server
-   * that is cut off takes the others for gone, and would answer a request with its own sockets only.
+   * Returns null if the other servers are known. Otherwise it waits for them, and resolves with an error if
+   * Smalti is unreachable. A server that is cut off takes the others for gone, and would answer a request
+   * with its own sockets only.
    */
   #whenDiscovered(): Promise<Error | null> | null {
     const state = this.#context.topics.smalti.connection?.state;

@@ -3,9 +3,9 @@ import type { CallOptions } from './smalti.ts';
 /** The option that all stores share. */
 export interface TimeoutOption {
   /**
-   * How long a call may wait for Smalti, in milliseconds. Once this process has been without a leader for that long, calls fail at once. By
-   * default a call fails after ten seconds without progress. Calls work again when the process has a leader. A write that has timed out may
-   * still be applied.
+   * How long a call may wait for Smalti, in milliseconds. Once this process has been without a leader for
+   * that long, calls fail at once. By default a call fails after ten seconds without progress. Calls work
+   * again when the process has a leader. A write that has timed out may still be applied.
    */
   readonly timeoutMs?: number;
 }
@@ -17,12 +17,18 @@ interface ConnectionStatusSource {
   readonly group?: { readonly when: { onlineChanges(): AsyncIterable<boolean> } };
 }
 
-/** The default timeout of Smalti's calls. It is repeated here, because the adapters import no package of Smalti. */
+/**
+ * The default timeout of Smalti's calls. It is repeated here, because the adapters import no package of
+ * Smalti.
+ */
 const DEFAULT_CALL_TIMEOUT_MS = 10_000;
 /** A call is still made during an outage, so that its error comes from Smalti and names the cause. */
 const OUTAGE_TIMEOUT_MS = 1;
 const MAX_READ_ATTEMPTS = 3;
-/** A client fails a read with these codes if it has moved to another node, and expects the caller to read again. */
+/**
+ * A client fails a read with these codes if it has moved to another node, and expects the caller to read
+ * again.
+ */
 const INTERRUPTED_READ_CODES: readonly unknown[] = ['OVERTAKEN', 'LINK_LOST'];
 
 /** Measures for how long a client or a member has been without a leader. */
@@ -56,7 +62,10 @@ class OutageTracker {
 /** Stores have no `close`, so all stores of one client or member share one listener. */
 const outageTrackers = new WeakMap<object, OutageTracker>();
 
-/** Bounds the waits of one store, so that a request with several calls does not wait for each of them during an outage. */
+/**
+ * Bounds the waits of one store, so that a request with several calls does not wait for each of them during
+ * an outage.
+ */
 export class StoreCalls {
   readonly #outageTracker: OutageTracker;
   readonly #timeoutMs: number | undefined;

@@ -6,27 +6,29 @@ import { AutoSyncSession } from './session.ts';
 /** The options of `autoSync`. They do not affect the group id. */
 export interface AutoSyncOptions {
   /**
-   * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one in the list that can be used. Default:
-   * `cheapest`.
+   * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one in
+   * the list that can be used. Default: `cheapest`.
    */
   readonly choose?: 'cheapest' | 'first';
   /**
-   * The name of the combined strategy, which must be the same on all nodes. Messages address a child strategy by its position, so the
-   * children under one name cannot change. To change them in a running group, add a second `autoSync` strategy under another name, and
-   * remove the old strategy in a later rolling restart. Default: `auto-sync`.
+   * The name of the combined strategy, which must be the same on all nodes. Messages address a child strategy
+   * by its position, so the children under one name cannot change. To change them in a running group, add a
+   * second `autoSync` strategy under another name, and remove the old strategy in a later rolling restart.
+   * Default: `auto-sync`.
    */
   readonly name?: string;
 }
 
 /**
- * Combines several sync strategies into one that chooses between them by estimated cost. The given strategies are its *children*, and every
- * node runs the providers of all of them. The combined signature includes the signature of each child, so two nodes can use the combined
- * strategy together only if they have the same children.
+ * Combines several sync strategies into one that chooses between them by estimated cost. The given strategies
+ * are its *children*, and every node runs the providers of all of them. The combined signature includes the
+ * signature of each child, so two nodes can use the combined strategy together only if they have the same
+ * children.
  *
- * @param strategies the children in order of preference. Of two children with equal cost, the earlier one is chosen. The order does not
- *   affect the group id.
- * @throws SmaltiError `BAD_OPTION` if the list is empty or has more than 16 items, an item is not a strategy, two strategies have the same
- * name, or the value of `choose` is unknown.
+ * @param strategies the children in order of preference. Of two children with equal cost, the earlier one is
+ *   chosen. The order does not affect the group id.
+ * @throws SmaltiError `BAD_OPTION` if the list is empty or has more than 16 items, an item is not a strategy,
+ * two strategies have the same name, or the value of `choose` is unknown.
  *
  * @example
  * ```ts

@@ -2,7 +2,10 @@ import { SmaltiError, type SyncContext } from '@smalti/core';
 import { forwardingTo, prependHeader } from '@smalti/core/internal';
 import type { ChildMessage, Machine } from './child.ts';
 
-/** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */
+/**
+ * The context members that sync sessions and sync providers have in common. The outer context is the one that
+ * auto-sync itself receives.
+ */
 type ParentContext = Pick<
   SyncContext<Machine, ChildMessage>,
   'sendTo' | 'broadcast' | 'start' | 'log' | 'snapshots' | 'maxMessageBytes'
@@ -18,14 +21,18 @@ export interface Lifecycle {
 type Callback = (...args: readonly unknown[]) => void;
 
 /**
- * Derives a child strategy's context from the context of auto-sync itself. The derived context tags messages with the child's index. It
- * is revoked when the child's session or provider ends, even if auto-sync continues.
+ * Derives a child strategy's context from the context of auto-sync itself. The derived context tags messages
+ * with the child's index. It is revoked when the child's session or provider ends, even if auto-sync
+ * continues.
  */
 export function childContext<Cx extends ParentContext>(outer: Cx, child: number, life: Lifecycle): never {
   const alive = (): void => {
     if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has been abandoned');
   };
-  /** Wraps a method so that its callback, the last argument, is dropped once the child has ended. The runtime checks its result. */
+  /**
+   * Wraps a method so that its callback, the last argument, is dropped once the child has ended. The runtime
+   * checks its result.
+   */
   const guarded =
     (target: object, method: Callback): Callback =>
     (...args) => {

@@ -20,7 +20,10 @@ export function requireSync<T>(strategy: AnyStrategy | undefined, method: string
   return isThenable(result) ? synchronous(result, `${method} of ${strategy?.name}`) : result;
 }
 
-/** Logs the failed task of a child that has no method `completed`. The runtime cannot, because it sees only the combined strategy. */
+/**
+ * Logs the failed task of a child that has no method `completed`. The runtime cannot, because it sees only
+ * the combined strategy.
+ */
 export function warnOfFailure(
   strategy: AnyStrategy | undefined,
   tag: string,
@@ -34,7 +37,10 @@ export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Returns one codec for the messages of all child strategies. The codec prefixes each message with a byte that holds the child's index. */
+/**
+ * Returns one codec for the messages of all child strategies. The codec prefixes each message with a byte
+ * that holds the child's index.
+ */
 export function childCodec(strategies: readonly AnyStrategy[], version: number): Codec<ChildMessage> {
   const codecs = strategies.map((strategy) => {
     const { min, max } = strategy.wireVersions;

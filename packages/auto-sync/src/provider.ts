@@ -16,11 +16,17 @@ import { childContext, parseTag } from './child-context.ts';
 type Context = SyncProviderContext<Machine, ChildMessage>;
 type AnyProvider = SyncProvider<Machine, unknown>;
 
-/** Runs the providers of all children. If one throws, the others are still called before the error is rethrown. */
+/**
+ * Runs the providers of all children. If one throws, the others are still called before the error is
+ * rethrown.
+ */
 export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   readonly #strategies: readonly AnyStrategy[];
   readonly #providers: readonly AnyProvider[];
-  /** This hook is defined only if a child provider defines it, because the runtime calls the hook for every batch of commands. */
+  /**
+   * This hook is defined only if a child provider defines it, because the runtime calls the hook for every
+   * batch of commands.
+   */
   readonly committed?: (at: Cursor, outer: Context) => void;
   readonly #lifecycle = { over: false, installing: false };
   #cachedContexts: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;

@@ -47,8 +47,8 @@ export interface AutoSessionDeps {
 }
 
 /**
- * Asks each child for its cost and runs the cheapest child (or, with `choose: 'first'`, the first child that can run). If that child
- * fails before it has requested an install, the session falls back to another.
+ * Asks each child for its cost and runs the cheapest child (or, with `choose: 'first'`, the first child that
+ * can run). If that child fails before it has requested an install, the session falls back to another.
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #deps: AutoSessionDeps;

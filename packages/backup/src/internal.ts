@@ -1,4 +1,7 @@
-/** What the node and the command line need beyond the public API. These names are not promised to other programs. */
+/**
+ * What the node and the command line need beyond the public API. These names are not promised to other
+ * programs.
+ */
 export { chunksOfDownload } from './download/checkpoint-download.ts';
 export { isBackup } from './file/backup-reader.ts';
 export { openBackup } from './file/verify-backup.ts';

@@ -32,7 +32,10 @@ async function rangesOf(history: ArchivedHistory): Promise<number[][]> {
   return ranges.map(({ from, to }) => [from.index, to.index]);
 }
 
-/** Reads a state, checks that it is the replica's, and returns its index. Null if the archive does not have it. */
+/**
+ * Reads a state, checks that it is the replica's, and returns its index. Null if the archive does not have
+ * it.
+ */
 async function expectRestore(replica: Replica, history: ArchivedHistory, target: RestoreTarget) {
   const point = await history.find(target, signal);
   if (point === null) return null;
@@ -48,7 +51,10 @@ function segmentKeys({ objects }: MemoryArchive): string[] {
   return [...objects.keys()].filter((key) => key.includes('/segments-1/')).sort();
 }
 
-/** Returns a replica with a checkpoint at index 1, and the commands 3 to 12 in two segments. Command `i` has the time `i - 2` s. */
+/**
+ * Returns a replica with a checkpoint at index 1, and the commands 3 to 12 in two segments. Command `i` has
+ * the time `i - 2` s.
+ */
 async function replicaWithBackup(archive = new MemoryArchive()): Promise<Replica> {
   const replica = new Replica(archive);
   await replica.backUp();
@@ -690,7 +696,10 @@ describe('the check of a leader', () => {
 });
 
 describe('the log before a checkpoint that the archive has skipped', () => {
-  /** Returns a replica that keeps only the skipped checkpoint at index 13, and the key of the segment with the entries 3 to 7. */
+  /**
+   * Returns a replica that keeps only the skipped checkpoint at index 13, and the key of the segment with the
+   * entries 3 to 7.
+   */
   async function afterSkip(archive: MemoryArchive) {
     const replica = await replicaWithBackup(archive);
     replica.checkpoint();
@@ -797,7 +806,10 @@ describe('a backup that fails at any request', () => {
   const OPTIONS = { packBytes: 1_024, retention: { generations: 1, days: 0 } };
   const METHODS = ['put', 'get', 'delete'] as const;
 
-  /** Returns an archive, and a function that resets it and returns a writer whose next backup deletes a generation. */
+  /**
+   * Returns an archive, and a function that resets it and returns a writer whose next backup deletes a
+   * generation.
+   */
   async function beforeSweep() {
     const archive = new MemoryArchive();
     const replica = Object.assign(new Replica(archive, OPTIONS), { size: 8 });
@@ -1054,7 +1066,8 @@ describe('retention', () => {
     };
     const ofOriginal = await backUpAfterGap(original, 3, 1_000);
     await backUpAfterGap(copy, 9, 100);
-    // The copy's next leader remembers nothing after the fork, and its checkpoint fits both histories by index and time.
+    // The copy's next leader remembers nothing after the fork, and its checkpoint fits both histories by
+    // index and time.
     const ofCopy = await backUpAfterGap(copy.copy(), 5, 1_000);
     const histories = await listHistories(original);
     const offered = histories.map(({ checkpoints }) => checkpoints.map(({ index }) => index));
@@ -1130,7 +1143,8 @@ describe('retention', () => {
     original.write(10);
     original.checkpoint();
     await original.uploadLog();
-    // The copy's record names only the original's log, so it does not conflict with the original's later records.
+    // The copy's record names only the original's log, so it does not conflict with the original's later
+    // records.
     await copy.upload();
     await original.upload();
     original.write(10);
@@ -1153,7 +1167,8 @@ describe('retention', () => {
     original.write(3);
     await original.backUp();
     const keys = [...archive.objects.keys()];
-    // The copy's checkpoints have higher indexes and later times, and none of its segments reaches the archive.
+    // The copy's checkpoints have higher indexes and later times, and none of its segments reaches the
+    // archive.
     copy.uploadLog = async () => {};
     copy.write(9, 2_000);
     await run(copy, 8);
@@ -1189,7 +1204,10 @@ describe('retention', () => {
   });
 
   describe('by a leader whose log begins after the end of a record', () => {
-    /** Returns two replicas that share the checkpoint at index 1 and the entries up to 2, and that keep only one generation. */
+    /**
+     * Returns two replicas that share the checkpoint at index 1 and the entries up to 2, and that keep only
+     * one generation.
+     */
     async function fork() {
       const archive = new MemoryArchive();
       const original = new Replica(archive, { packBytes: 512, retention: { generations: 1, days: 0 } });
@@ -1206,7 +1224,9 @@ describe('retention', () => {
       return index;
     }
 
-    /** Compacts the log up to a checkpoint that the archive skips. The next leader then backs up every hour. */
+    /**
+     * Compacts the log up to a checkpoint that the archive skips. The next leader then backs up every hour.
+     */
     async function runSuccessor(replica: Replica, hours = 8): Promise<Replica> {
       replica.write(2);
       replica.checkpoint();
@@ -1239,7 +1259,8 @@ describe('retention', () => {
       const { archive, original, copy } = await fork();
       original.write(5);
       await original.uploadLog();
-      // The copy's record names the original's path as foreign. It arrives, with the copy's log, after the original's next record.
+      // The copy's record names the original's path as foreign. It arrives, with the copy's log, after the
+      // original's next record.
       const before = new Map(archive.objects);
       copy.write(3, 500);
       await copy.upload();

@@ -139,7 +139,9 @@ describe('an upload', () => {
 });
 
 describe('an upload after a finished one', () => {
-  /** Returns a checkpoint of `count` items, of which the first `changed` have a value that depends on `seed`. */
+  /**
+   * Returns a checkpoint of `count` items, of which the first `changed` have a value that depends on `seed`.
+   */
   function edited(
     index: number,
     { count = 100, changed = 1, seed = `${index}`, version = 1 } = {},
@@ -215,7 +217,10 @@ describe('an upload after a finished one', () => {
     },
   );
 
-  /** Uploads three checkpoints with one pack each. The third manifest names the second pack without needing it. */
+  /**
+   * Uploads three checkpoints with one pack each. The third manifest names the second pack without needing
+   * it.
+   */
   async function withObsoletePack() {
     const harness = new Harness();
     for (const index of [1, 2]) await harness.upload(edited(index));
@@ -262,7 +267,10 @@ describe('an upload after a finished one', () => {
 });
 
 describe('retention', () => {
-  /** Uploads two checkpoints a day. Each checkpoint declares a size of one byte, so the previous checkpoint's generation counts as full. */
+  /**
+   * Uploads two checkpoints a day. Each checkpoint declares a size of one byte, so the previous checkpoint's
+   * generation counts as full.
+   */
   async function keptOf(generations: number, days: number): Promise<number[]> {
     const harness = new Harness({ packBytes: 1, retention: { generations, days } });
     harness.archive.objects.set('v1/notes', Uint8Array.of(1));

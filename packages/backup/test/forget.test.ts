@@ -134,7 +134,9 @@ describe('forgetting objects of layout 1', () => {
     return leader;
   }
 
-  /** Returns a leader and its stopped copy, which have both archived a checkpoint of their own in layout 1. */
+  /**
+   * Returns a leader and its stopped copy, which have both archived a checkpoint of their own in layout 1.
+   */
   async function forkOld(): Promise<{ leader: Leader; copy: Leader }> {
     const leader = createLeader();
     await leader.backUp();

@@ -23,7 +23,10 @@ async function layoutOf({ writer }: Leader, mayWait = true): Promise<number | nu
   return writer.status.layout;
 }
 
-/** Lets the store refuse these requests for the matching keys or prefixes, until the returned function is called. */
+/**
+ * Lets the store refuse these requests for the matching keys or prefixes, until the returned function is
+ * called.
+ */
 function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' | 'put' | 'delete')[]) {
   const spies = methods.map((method) => {
     const allowed = archive[method].bind(archive) as (...args: unknown[]) => never;

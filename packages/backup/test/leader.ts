@@ -93,7 +93,10 @@ export class Leader extends Replica implements AncestryPort {
     this.recordedEpoch = epoch;
   }
 
-  /** Returns the leader of the next term, after an outage of `ms`. It is a successor or a copy, depending on whether this one goes on. */
+  /**
+   * Returns the leader of the next term, after an outage of `ms`. It is a successor or a copy, depending on
+   * whether this one goes on.
+   */
   elect(host = this.host, ms = 0): Leader {
     const { base, now, leadMs, size, term, origin } = this;
     const lists = {
@@ -142,7 +145,9 @@ export class Leader extends Replica implements AncestryPort {
     await this.flush();
   }
 
-  /** Saves a checkpoint every 12 hours, for long enough that `KEEP_LITTLE` gives up everything from before. */
+  /**
+   * Saves a checkpoint every 12 hours, for long enough that `KEEP_LITTLE` gives up everything from before.
+   */
   async workForDays(): Promise<void> {
     for (let left = 10; left > 0; left--) {
       this.write(1, 12 * HOUR);
@@ -182,7 +187,10 @@ export class Leader extends Replica implements AncestryPort {
     return named[0] as ArchivedHistory;
   }
 
-  /** Returns the ranges of this leader's history, and checks that each of their indexes restores exactly this leader's log. */
+  /**
+   * Returns the ranges of this leader's history, and checks that each of their indexes restores exactly this
+   * leader's log.
+   */
   async verifiedRanges(given?: ArchivedHistory): Promise<number[][]> {
     const history = given ?? (await this.history());
     const ranges = history.ranges(

@@ -81,7 +81,9 @@ export class Replica implements CommittedLog {
     return first <= this.base ? [] : this.entries.slice(first - 1);
   }
 
-  /** Returns a replica with the same log and new uploaders: the next leader, or a copy of the data directory. */
+  /**
+   * Returns a replica with the same log and new uploaders: the next leader, or a copy of the data directory.
+   */
   copy(): Replica {
     const { base, now, leadMs, size, term } = this;
     const state = {
@@ -112,7 +114,10 @@ export class Replica implements CommittedLog {
     await this.uploadLog();
   }
 
-  /** Lets `idleMs` pass, and logs a jump of group time. As a leader does, it allows for a drift of 1/64 of the idle time. */
+  /**
+   * Lets `idleMs` pass, and logs a jump of group time. As a leader does, it allows for a drift of 1/64 of the
+   * idle time.
+   */
   jumpAhead(ms: number, idleMs: number): void {
     const payload = new Uint8Array(8);
     writeSafeInteger(new DataView(payload.buffer), 0, Math.ceil(ms - idleMs / 64));

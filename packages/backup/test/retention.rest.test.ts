@@ -16,7 +16,10 @@ const { signal } = new AbortController();
 type StoreClock = 'no' | "the node's" | 'its own';
 const STORE_CLOCKS: readonly StoreClock[] = ['no', "the node's", 'its own'];
 
-/** A group that backs up every two hours. All times are in hours. Each upload has a new uploader, like a restart or a new leader. */
+/**
+ * A group that backs up every two hours. All times are in hours. Each upload has a new uploader, like a
+ * restart or a new leader.
+ */
 class Group {
   /** How far the node's clock is ahead. */
   clockError = 0;

@@ -1,4 +1,7 @@
-/** Used by the tests that run commands against the servers of `@smalti/server`. These exports are not a public API. */
+/**
+ * Used by the tests that run commands against the servers of `@smalti/server`. These exports are not a public
+ * API.
+ */
 
 export { runAdmin } from './admin/run-admin.ts';
 export { runBackup, runVerify } from './backup/run-backup.ts';

@@ -20,14 +20,15 @@ import { bufferedStreams, standardStreams } from './terminal/streams.ts';
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_TIMEOUT_MS = 500;
 /**
- * The Node.js options for the nodes that `start` runs on one host. With a larger young generation V8 runs a full garbage collection more
- * often than necessary, and with more GC threads the nodes compete for the cores.
+ * The Node.js options for the nodes that `start` runs on one host. With a larger young generation V8 runs a
+ * full garbage collection more often than necessary, and with more GC threads the nodes compete for the
+ * cores.
  */
 const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
 
 /**
- * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon afterwards. `start` launches its
- * nodes with the script that started this process.
+ * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon
+ * afterwards. `start` launches its nodes with the script that started this process.
  */
 export async function runCommand(deps: NodeDeps): Promise<void> {
   guardStartup();
@@ -74,7 +75,10 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   setTimeout(() => process.exit(), FLUSH_TIMEOUT_MS).unref();
 }
 
-/** Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the process at once. */
+/**
+ * Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the
+ * process at once.
+ */
 function interruptSignal(): AbortSignal {
   const end = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => end.abort());

@@ -9,7 +9,10 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 
-/** Writes through `directory`, `file` and `disk`, as a library does that changes its files at every start. Returns the disk of a subfolder. */
+/**
+ * Writes through `directory`, `file` and `disk`, as a library does that changes its files at every start.
+ * Returns the disk of a subfolder.
+ */
 async function rewrite({ directory, file, disk }: StoreContext) {
   appendFileSync(join(directory, 'LOG'), 'opened\n');
   appendFileSync(file, 'opened\n');
@@ -30,7 +33,10 @@ export const rewriting = {
     renameStore(await openChunks({ ...context, disk: await rewrite(context) })),
 };
 
-/** Plugins that keep a built-in store beside the data directory `data`, in a folder that is named after the path of their directory. */
+/**
+ * Plugins that keep a built-in store beside the data directory `data`, in a folder that is named after the
+ * path of their directory.
+ */
 export function keptBeside(data: string) {
   const diskOf = ({ directory }: StoreContext) => openDisk(siblingDirectory(data, directory));
   return {

@@ -16,25 +16,37 @@ const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 const CALL_OVERHEAD_BYTES = 512;
 /** `flush` ends when no call has succeeded for this long, which is enough for an election. */
 const MAX_FLUSH_IDLE_MS = 2_500;
-/** While a lease renewal is pending, the client leaves a node that is silent for this fraction of the renewal's timeout. */
+/**
+ * While a lease renewal is pending, the client leaves a node that is silent for this fraction of the
+ * renewal's timeout.
+ */
 const RENEWAL_FAILOVER_SHARE = 1 / 5;
-/** Each node gets this fraction of a renewal's timeout, even if it answers pings. So one renewal moves the client at most twice. */
+/**
+ * Each node gets this fraction of a renewal's timeout, even if it answers pings. So one renewal moves the
+ * client at most twice.
+ */
 const RENEWAL_OVERDUE_SHARE = 1 / 3;
-/** In a slow group, a node gets twice as long as the last write took, up to this fraction. A move would only restart the renewal. */
+/**
+ * In a slow group, a node gets twice as long as the last write took, up to this fraction. A move would only
+ * restart the renewal.
+ */
 const MAX_RENEWAL_OVERDUE_SHARE = 2 / 3;
 /** A node gets at least this long for a renewal, besides the round trip. */
 const MIN_RENEWAL_WAIT_MS = 100;
 /** A write of this size can hold up a renewal on a slow line. */
 const LARGE_WRITE_BYTES = 32 * 1024;
-/** Later calls wait this long for a withheld linearizable query, which covers the backoff of three lost nodes. */
+/**
+ * Later calls wait this long for a withheld linearizable query, which covers the backoff of three lost nodes.
+ */
 const MAX_ORDER_WAIT_MS = 3_500;
 const WITHHELD_NOTE =
   '; the query was withheld, because several nodes were lost while it ran: check in their logs whether it crashes them';
 
 /**
- * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
- * `renewal` may overtake them. A `page` continues a read on the same connection. A `publish` keeps call order too, and is never resent.
- * A `ticket` call replaces the ticket, and is sent when the previous one has been answered.
+ * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A
+ * `weak` read and a lease `renewal` may overtake them. A `page` continues a read on the same connection. A
+ * `publish` keeps call order too, and is never resent. A `ticket` call replaces the ticket, and is sent when
+ * the previous one has been answered.
  */
 export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page' | 'publish' | 'ticket';
 
@@ -74,10 +86,15 @@ interface Call {
   state: 'waiting' | 'sent' | 'settled';
   /** True once the caller has a result or an error. */
   isSettled: boolean;
-  /** A write's sequence number in the client session, and the log index at which it was applied: 0 if that is unknown, because any read may then have seen it. */
+  /**
+   * A write's sequence number in the client session, and the log index at which it was applied: 0 if that is
+   * unknown, because any read may then have seen it.
+   */
   sequence: number;
   appliedAt: number;
-  /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
+  /**
+   * For a resent read: the writes that were called after the read, and whose effects the read must not see.
+   */
   readonly rivals: Call[];
 }
 
@@ -113,10 +130,11 @@ export interface CallsDeps {
 }
 
 /**
- * The pending calls of a client. A write gets its sequence number when it is first sent, and keeps that number. After every reconnect,
- * all calls without a reply are sent again, in order, and the cluster's session table applies each sequence number once. A write is
- * settled only when the session table reports its outcome. If the caller gives up before that, the write is resent as a no-op (a fill),
- * so that writes with later sequence numbers can be applied.
+ * The pending calls of a client. A write gets its sequence number when it is first sent, and keeps that
+ * number. After every reconnect, all calls without a reply are sent again, in order, and the cluster's
+ * session table applies each sequence number once. A write is settled only when the session table reports its
+ * outcome. If the caller gives up before that, the write is resent as a no-op (a fill), so that writes with
+ * later sequence numbers can be applied.
  */
 export class Calls {
   readonly #deps: CallsDeps;
@@ -138,7 +156,10 @@ export class Calls {
   readonly #sent = new InFlightMap<number, Call>();
   /** The calls in `#sent` that have yet to be resent, in order, on this connection. */
   readonly #resends = new Set<Call>();
-  /** The queries in `#sent` that later calls may overtake during their backoff, each with the value that `#writeCount` had when the wait began. */
+  /**
+   * The queries in `#sent` that later calls may overtake during their backoff, each with the value that
+   * `#writeCount` had when the wait began.
+   */
   readonly #withheld = new Map<Call, number>();
   /** Counts the writes that were sent, without their repetitions. */
   #writeCount = 0;
@@ -146,8 +167,8 @@ export class Calls {
   /** The calls whose callers are waiting. */
   readonly #pending = new InFlightMap<number, Call>();
   /**
-   * Answers that are held back until a `mirror()` copy has caught up, or until the outcomes of the call's `rivals` (later writes that a
-   * resent read must not see) are known.
+   * Answers that are held back until a `mirror()` copy has caught up, or until the outcomes of the call's
+   * `rivals` (later writes that a resent read must not see) are known.
    */
   #heldAnswers: { readonly call: Call; readonly answer: Answer }[] = [];
   #session: Session | null = null;
@@ -162,7 +183,10 @@ export class Calls {
     this.#deps = deps;
   }
 
-  /** A call whose caller has given up counts until the node answers, or short timeouts would hide a silent node. */
+  /**
+   * A call whose caller has given up counts until the node answers, or short timeouts would hide a silent
+   * node.
+   */
   get isBusy(): boolean {
     return this.#pending.size > 0 || this.#sent.size > 0;
   }
@@ -261,7 +285,9 @@ export class Calls {
     if (this.#session !== null) link.send({ goodbye: true });
   }
 
-  /** Must be called first on a new connection, so that no renewal waits behind megabytes of writes or mirrors. */
+  /**
+   * Must be called first on a new connection, so that no renewal waits behind megabytes of writes or mirrors.
+   */
   resendRenewals(): void {
     for (const call of this.#sent.values()) if (call.lane === this.#renewalLane) this.#transmit(call, false);
     this.#sendWaiting(this.#renewalLane);
@@ -316,7 +342,10 @@ export class Calls {
     return true;
   }
 
-  /** Delivers the answers that need not wait any longer, and sends as many waiting calls as the in-flight limits allow. */
+  /**
+   * Delivers the answers that need not wait any longer, and sends as many waiting calls as the in-flight
+   * limits allow.
+   */
   pump(): void {
     if (this.#heldAnswers.length > 0) {
       const now = this.#deps.clock.now();
@@ -391,7 +420,10 @@ export class Calls {
     for (const call of this.#pending.values()) this.#fail(call, linkEndedError(reason, call));
   }
 
-  /** Ends the calls and the client session of the previous subject. A renewal of the ticket stays, because it may have brought the new one. */
+  /**
+   * Ends the calls and the client session of the previous subject. A renewal of the ticket stays, because it
+   * may have brought the new one.
+   */
   endSubject(reason: SmaltiError): void {
     for (const { call, answer } of this.#heldAnswers.splice(0))
       if (call.spec.kind !== 'strong' && call.spec.kind !== 'weak')
@@ -425,11 +457,14 @@ export class Calls {
     }
   }
 
-  /** Assigns the next sequence number of the client session. Returns false if a session must be opened first. */
+  /**
+   * Assigns the next sequence number of the client session. Returns false if a session must be opened first.
+   */
   #assignSequence(call: Call): boolean {
     const { clock, link, nextId } = this.#deps;
     const now = continuous(clock).now();
-    // Drop an idle client session well before it expires. The first write in an expired session would have an unknown outcome.
+    // Drop an idle client session well before it expires. The first write in an expired session would have an
+    // unknown outcome.
     if (this.#session?.writes.size === 0 && now - this.#session.usedAt > SESSION_IDLE_MS / 2)
       this.#session = null;
     const session = this.#session;
@@ -453,7 +488,9 @@ export class Calls {
     this.#session = { secret: secret.slice(), last: 0, usedAt, writes: new Fifo() };
   }
 
-  /** Fails the write that asked for a client session. A client whose ticket allows no writes gets no session. */
+  /**
+   * Fails the write that asked for a client session. A client whose ticket allows no writes gets no session.
+   */
   #denyWaitingWrite({ message }: SmaltiError): void {
     const call = this.#orderedLane.waiting.at(0);
     this.#sessionRequestId = 0;
@@ -461,7 +498,10 @@ export class Calls {
       this.#fail(call, new SmaltiError('DENIED', message, { outcome: 'not-applied' }));
   }
 
-  /** The client session has expired or was evicted. Its writes may have been applied already, so they are never sent again. */
+  /**
+   * The client session has expired or was evicted. Its writes may have been applied already, so they are
+   * never sent again.
+   */
   #loseSession(message: string): never {
     for (const call of this.#sent.values()) {
       if (call.spec.kind !== 'write') continue;
@@ -576,7 +616,10 @@ export class Calls {
     }
   }
 
-  /** An earlier read that has no answer yet will be repeated, and may then see a write whose outcome is unknown. */
+  /**
+   * An earlier read that has no answer yet will be repeated, and may then see a write whose outcome is
+   * unknown.
+   */
   #failWithNodeError(call: Call, error: SmaltiError): void {
     if (error.outcome === 'unknown' && call.spec.kind === 'write') {
       call.appliedAt = 0;
@@ -604,8 +647,8 @@ export class Calls {
 }
 
 /**
- * Returns the time at which a wait without `timeoutMs` ends, if it began or last made progress at `since`. For a call, progress is the
- * success of any call in its lane (the queue for its kind of call).
+ * Returns the time at which a wait without `timeoutMs` ends, if it began or last made progress at `since`.
+ * For a call, progress is the success of any call in its lane (the queue for its kind of call).
  */
 export function defaultDeadline({ slowFrameAt }: Link, since: number): number {
   return Math.min(Math.max(since, slowFrameAt), since + MAX_POSTPONED_MS) + DEFAULT_CALL_TIMEOUT_MS;
@@ -649,13 +692,19 @@ function lostPublishError(): SmaltiError {
   return new SmaltiError('LINK_LOST', text, { outcome: 'unknown' });
 }
 
-/** Returns the error for a paged read whose connection was lost. The read cannot continue elsewhere, because its snapshot is on one node. */
+/**
+ * Returns the error for a paged read whose connection was lost. The read cannot continue elsewhere, because
+ * its snapshot is on one node.
+ */
 export function lostPagesError(): SmaltiError {
   const text = 'the connection was lost in the middle of a large read; read again';
   return new SmaltiError('LINK_LOST', text, { retryable: true });
 }
 
-/** Returns true if the command can change the result of the query. Null stands for a call of a custom state machine. */
+/**
+ * Returns true if the command can change the result of the query. Null stands for a call of a custom state
+ * machine.
+ */
 function mayAffectQuery(command: KvCommand | null, query: KvQuery | null): boolean {
   return command === null || query === null || overlaps(query, command);
 }

@@ -9,21 +9,25 @@ import { CLIENT_PATH } from './protocol/limits.ts';
 import { ServiceClient } from './service-client.ts';
 import { DefinedClient, MachineClient, type MachineCodecs, SmaltiClient } from './smalti-client.ts';
 
-/** The options of `connectSmalti` and `connectService`. `timeoutMs` (default 10,000) and `signal` apply to the first connection only. */
+/**
+ * The options of `connectSmalti` and `connectService`. `timeoutMs` (default 10,000) and `signal` apply to the
+ * first connection only.
+ */
 export interface ConnectOptions extends CallOptions {
   /** A password of the nodes. It grants access to all data, so do not put it in a web page. */
   readonly password?: string | undefined;
   /**
-   * A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and installs the new ticket
-   * without reconnecting. While connecting, the client calls the function again if it has returned no ticket within 8 seconds.
+   * A ticket, or a function that fetches one. The client calls the function again before the ticket expires,
+   * and installs the new ticket without reconnecting. While connecting, the client calls the function again
+   * if it has returned no ticket within 8 seconds.
    *
-   * If the function throws, the client keeps trying. A connection or call that gets no ticket in time fails with `OFFLINE`, whose `cause`
-   * is the function's error.
+   * If the function throws, the client keeps trying. A connection or call that gets no ticket in time fails
+   * with `OFFLINE`, whose `cause` is the function's error.
    */
   readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /**
-   * The certificate authorities that `wss://` trusts instead of the system's, as PEM text or its bytes. Only Node.js supports this option.
-   * For example, pass `readFileSync('ca.pem')`.
+   * The certificate authorities that `wss://` trusts instead of the system's, as PEM text or its bytes. Only
+   * Node.js supports this option. For example, pass `readFileSync('ca.pem')`.
    */
   readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined;
   /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
@@ -49,9 +53,10 @@ const OPTION_NAMES: OptionNames<ConnectOptions> = {
 const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
 /**
- * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass the same `machine` as on the
- * nodes. The nodes check the input of clients, and limit the time of their queries. Set `requireCheckedInput` on the nodes so that input
- * that they cannot check fails with `BAD_OPTION`: see [state machines](docs/reference/machines.md).
+ * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass
+ * the same `machine` as on the nodes. The nodes check the input of clients, and limit the time of their
+ * queries. Set `requireCheckedInput` on the nodes so that input that they cannot check fails with
+ * `BAD_OPTION`: see [state machines](docs/reference/machines.md).
  */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],
@@ -60,7 +65,10 @@ export function connectSmalti<Commands, Queries>(
     readonly machine: MachineDefinition<Commands, Queries>;
   },
 ): Promise<DefinedClient<Commands, Queries>>;
-/** Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used, and the client never closes it. */
+/**
+ * Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used, and
+ * the client never closes it.
+ */
 export function connectSmalti<Command, Query, Result>(
   addresses: string | readonly string[],
   options: ConnectOptions & {
@@ -69,19 +77,21 @@ export function connectSmalti<Command, Query, Result>(
   },
 ): Promise<MachineClient<Command, Query, Result>>;
 /**
- * Connects to a cluster as a client, and resolves when a node has accepted it. The client moves to another address when its node fails.
+ * Connects to a cluster as a client, and resolves when a node has accepted it. The client moves to another
+ * address when its node fails.
  *
- * The client appends `/client` to each address, so an address may end in the path under which a proxy serves the nodes. Use `wss://` for
- * nodes with TLS.
+ * The client appends `/client` to each address, so an address may end in the path under which a proxy serves
+ * the nodes. Use `wss://` for nodes with TLS.
  *
- * The call fails with `OFFLINE` if no node accepts the client within `timeoutMs`. The message has the last error of each address. On
- * Node.js, that error distinguishes an untrusted certificate, a closed port, an unknown host and the HTTP status of a proxy. Browsers hide
- * these details from a page.
+ * The call fails with `OFFLINE` if no node accepts the client within `timeoutMs`. The message has the last
+ * error of each address. On Node.js, that error distinguishes an untrusted certificate, a closed port, an
+ * unknown host and the HTTP status of a proxy. Browsers hide these details from a page.
  *
- * @param addresses the HTTP ports of the nodes, such as `ws://a:8001`, `wss://smalti.example.com` or `a:8001`. One string may list several,
- *   separated by commas.
- * @throws SmaltiError `BAD_OPTION` if an address or option is invalid, `OFFLINE` after `timeoutMs`, `DENIED` if the password or ticket is
- *   missing or refused, `VERSION_MISMATCH` if the nodes run another state machine or protocol version, or `ABORTED` if `signal` aborts.
+ * @param addresses the HTTP ports of the nodes, such as `ws://a:8001`, `wss://smalti.example.com` or
+ *   `a:8001`. One string may list several, separated by commas.
+ * @throws SmaltiError `BAD_OPTION` if an address or option is invalid, `OFFLINE` after `timeoutMs`, `DENIED`
+ *   if the password or ticket is missing or refused, `VERSION_MISMATCH` if the nodes run another state
+ *   machine or protocol version, or `ABORTED` if `signal` aborts.
  * @example
  * ```ts
  * import { connectSmalti } from 'smalti/client';
@@ -115,13 +125,16 @@ export async function connectSmalti(
 }
 
 /**
- * Connects to a cluster that runs a service from `defineService`, as `connectService<typeof shop>(addresses)`. Import `shop` with
- * `import type`, so that a browser's bundle contains none of its handlers. The addresses and options are those of {@link connectSmalti}.
+ * Connects to a cluster that runs a service from `defineService`, as
+ * `connectService<typeof shop>(addresses)`. Import `shop` with `import type`, so that a browser's bundle
+ * contains none of its handlers. The addresses and options are those of {@link connectSmalti}.
  *
- * The connection succeeds whichever service the nodes run, because the type argument does not exist at run time. A call that the service
- * lacks fails with `REJECTED`, whose `cause.reason` is `unknown-command` or `unknown-query`.
+ * The connection succeeds whichever service the nodes run, because the type argument does not exist at run
+ * time. A call that the service lacks fails with `REJECTED`, whose `cause.reason` is `unknown-command` or
+ * `unknown-query`.
  *
- * @throws SmaltiError `VERSION_MISMATCH` if the nodes run no service, and otherwise as {@link connectSmalti} does.
+ * @throws SmaltiError `VERSION_MISMATCH` if the nodes run no service, and otherwise as {@link connectSmalti}
+ * does.
  * @example
  * ```ts
  * import { connectService, defineService, mapOf } from 'smalti';

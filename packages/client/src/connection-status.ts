@@ -4,29 +4,39 @@ import { Listeners } from './listeners.ts';
 import type { ClientPlatform } from './platform.ts';
 
 /**
- * The state of a client's connection. The object is replaced at each change, and never modified. So React can read it with
- * `useSyncExternalStore(smalti.onConnectionChange, () => smalti.connection)`.
+ * The state of a client's connection. The object is replaced at each change, and never modified. So React can
+ * read it with `useSyncExternalStore(smalti.onConnectionChange, () => smalti.connection)`.
  *
- * A client notices that its node has stopped responding within 2 s while it has calls in flight, within 5 s while it has a subscription or
- * a listener, and otherwise within 25 s. After 10 s in `no-leader` or `reconnecting` it logs a warning, and repeats it every minute.
+ * A client notices that its node has stopped responding within 2 s while it has calls in flight, within 5 s
+ * while it has a subscription or a listener, and otherwise within 25 s. After 10 s in `no-leader` or
+ * `reconnecting` it logs a warning, and repeats it every minute.
  */
 export interface ConnectionStatus {
   /**
    * - `connected`: the client's node leads or follows a leader.
-   * - `no-leader`: the client's node has no leader, is catching up or is stalled, so writes wait, and watches and mirrors may be stale.
+   * - `no-leader`: the client's node has no leader, is catching up or is stalled, so writes wait, and watches
+   *   and mirrors may be stale.
    * - `reconnecting`: the client has no node, and keeps trying.
    * - `failed`: the client has given up, and `closed`: `close()` was called. These two are final.
    */
   readonly state: 'connected' | 'no-leader' | 'reconnecting' | 'failed' | 'closed';
-  /** Why the client has failed, or the last error of each address while it is reconnecting; null in the other states. */
+  /**
+   * Why the client has failed, or the last error of each address while it is reconnecting; null in the other
+   * states.
+   */
   readonly reason: string | null;
 }
 
 export type ConnectionListener = (status: ConnectionStatus) => void;
 
-/** A running client logs a warning when it has not been `connected` for this long. An election or a failover takes less. */
+/**
+ * A running client logs a warning when it has not been `connected` for this long. An election or a failover
+ * takes less.
+ */
 const OUTAGE_WARNING_MS = 10_000;
-/** The warning is repeated at this interval, because the reason may change, and the client may never give up. */
+/**
+ * The warning is repeated at this interval, because the reason may change, and the client may never give up.
+ */
 const REPEAT_WARNING_MS = 60_000;
 
 /** Derives the status from a link, and reports its changes to the listeners and the log. */

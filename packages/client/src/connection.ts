@@ -11,7 +11,10 @@ import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
 const CALL_LIVENESS: LivenessTimeouts = { pingMs: 250, failoverMs: 1_500 };
-/** A custom query can silence its node until the node ends it, by default after 2 s. Leaving earlier would block the next node too. */
+/**
+ * A custom query can silence its node until the node ends it, by default after 2 s. Leaving earlier would
+ * block the next node too.
+ */
 const QUERY_LIVENESS: LivenessTimeouts = { pingMs: 250, failoverMs: 2_500 };
 const SUBSCRIBED_LIVENESS: LivenessTimeouts = { pingMs: 3_000, failoverMs: 2_000 };
 /** Proxies close a connection that is idle for 30 to 60 seconds. */
@@ -144,7 +147,10 @@ export class Connection {
     }
   }
 
-  /** Replaces the ticket of the open connection, and of later ones. If the call times out, a later connection can still use the ticket. */
+  /**
+   * Replaces the ticket of the open connection, and of later ones. If the call times out, a later connection
+   * can still use the ticket.
+   */
   async renew(ticket: string, options?: CallOptions): Promise<void> {
     const { credentials } = this.link;
     const payload = new Uint8Array(ticket.length);

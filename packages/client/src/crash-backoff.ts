@@ -4,11 +4,19 @@ import type { Link } from './link.ts';
 
 /** This far exceeds a restart and an election. It is a multiple of every shorter period. */
 const MAX_PERIOD_MS = 96_000;
-/** The periods after the first four losses. Up to three may be an ordinary outage. After that, short periods only cost more nodes. */
+/**
+ * The periods after the first four losses. Up to three may be an ordinary outage. After that, short periods
+ * only cost more nodes.
+ */
 const PERIODS_MS = [0, 1_500, 3_000, 24_000];
-/** Queries are released at random times in this first part of a period, which separates harmless inputs from a fatal one. */
+/**
+ * Queries are released at random times in this first part of a period, which separates harmless inputs from a
+ * fatal one.
+ */
 const RELEASE_SHARE = 1 / 8;
-/** The shift of a name changes this often, so that no harmless query always shares its turn with a fatal one. */
+/**
+ * The shift of a name changes this often, so that no harmless query always shares its turn with a fatal one.
+ */
 const SHIFT_LIFE_MS = 4 * MAX_PERIOD_MS;
 /** A node that still serves this long after a result of a live query has survived the query. */
 const SURVIVAL_MS = 2_000;
@@ -27,11 +35,12 @@ interface Suspect {
 }
 
 /**
- * Decides when an encoded query may be sent again. A client cannot tell whether its query has ended a node's process. Resending it at once
- * would end each node as soon as it has restarted.
+ * Decides when an encoded query may be sent again. A client cannot tell whether its query has ended a node's
+ * process. Resending it at once would end each node as soon as it has restarted.
  *
- * A query waits until the next period of group time begins. So all clients try at about the same time, and the group serves in between,
- * however many they are. The name of a service's query shifts its periods, so that harmless queries are tried while the group serves.
+ * A query waits until the next period of group time begins. So all clients try at about the same time, and
+ * the group serves in between, however many they are. The name of a service's query shifts its periods, so
+ * that harmless queries are tried while the group serves.
  */
 export class CrashBackoff {
   readonly #deps: CrashBackoffDeps;
@@ -52,7 +61,10 @@ export class CrashBackoff {
     if (this.#suspects.size > 0) this.#suspects.delete(hashOf(query));
   }
 
-  /** Resets the count of a live query if the connection lasts, because the query's next run may be the fatal one. */
+  /**
+   * Resets the count of a live query if the connection lasts, because the query's next run may be the fatal
+   * one.
+   */
   recordResult(query: Uint8Array): void {
     const suspect = this.#find(query);
     if (suspect !== undefined) suspect.answeredAt ??= this.#deps.clock.now();

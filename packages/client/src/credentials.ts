@@ -10,22 +10,26 @@ export type TicketSource = string | (() => string | Promise<string>);
 const ERROR_TEXT_PATTERN = /^[<{]|\s/;
 
 /**
- * Chooses the ticket for each hello message. A client without a ticket presents the empty string. The ticket that a node has accepted is
- * reused until a node denies it, so that a failover does not depend on the issuer.
+ * Chooses the ticket for each hello message. A client without a ticket presents the empty string. The ticket
+ * that a node has accepted is reused until a node denies it, so that a failover does not depend on the
+ * issuer.
  */
 export class Credentials {
   /** Null if the client has no ticket function. */
   readonly fetcher: TicketFetcher | null;
   readonly #clock: Clock;
-  /** The ticket that a node has accepted last, or the fixed ticket; null until the first connection of a ticket function. */
+  /**
+   * The ticket that a node has accepted last, or the fixed ticket; null until the first connection of a
+   * ticket function.
+   */
   #currentTicket: string | null;
   /** The local time at which `#currentTicket` expires. */
   #expiresAt = Number.POSITIVE_INFINITY;
   /** True if a node has denied the client since the last acceptance. */
   #isDenied = false;
   /**
-   * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because it may have another subject,
-   * which ends the client's calls.
+   * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because it may
+   * have another subject, which ends the client's calls.
    */
   #unconfirmedTicket: string | null = null;
   /** A ticket that the next hello message presents instead of the usual choice. */
@@ -52,7 +56,10 @@ export class Credentials {
     return this.#sendPendingHello !== null;
   }
 
-  /** How long the socket should wait for the ticket function. It is 0 if there is no wait, or if an earlier ticket can be tried instead. */
+  /**
+   * How long the socket should wait for the ticket function. It is 0 if there is no wait, or if an earlier
+   * ticket can be tried instead.
+   */
   get waitMs(): number {
     const hasEarlier = this.#currentTicket !== null && !this.#hasExpired;
     return this.isWaiting && !hasEarlier ? (this.fetcher?.waitMs ?? 0) : 0;
@@ -72,12 +79,16 @@ export class Credentials {
     return this.#clock.now() >= this.#expiresAt;
   }
 
-  /** Calls `use` with a ticket, synchronously unless it must be fetched. A ticket that arrives after its socket has closed serves the next one. */
+  /**
+   * Calls `use` with a ticket, synchronously unless it must be fetched. A ticket that arrives after its
+   * socket has closed serves the next one.
+   */
   present(use: (ticket: string) => void, failed: (error: unknown) => void): void {
     const acceptances = this.#acceptedCount;
     this.#sendPendingHello = use;
     const arrived = (ticket: string): void => {
-      // Successive sockets can wait for the same call. Its ticket must not be presented again if a node denies it.
+      // Successive sockets can wait for the same call. Its ticket must not be presented again if a node
+      // denies it.
       if (
         acceptances !== this.#acceptedCount ||
         (this.#sendPendingHello === null && ticket === this.#presentedTicket)
@@ -98,7 +109,8 @@ export class Credentials {
 
   /** Must be called when a socket is given up. */
   stopWaiting(): void {
-    // The ticket function has failed. Other nodes may still accept the old ticket, if only one node has lost its key.
+    // The ticket function has failed. Other nodes may still accept the old ticket, if only one node has lost
+    // its key.
     if (this.isWaiting && !this.#hasExpired) this.#nextTicket ??= this.#currentTicket;
     this.#sendPendingHello = null;
   }
@@ -128,7 +140,8 @@ export class Credentials {
   denied(): void {
     this.#isDenied = true;
     if (this.#presentedTicket !== this.#unconfirmedTicket) return;
-    // Without a ticket function, two valid tickets take turns, because the denial may come from one node that lacks a new key.
+    // Without a ticket function, two valid tickets take turns, because the denial may come from one node that
+    // lacks a new key.
     if (this.fetcher !== null) this.#unconfirmedTicket = null;
     else if (!this.#hasExpired) this.#nextTicket = this.#currentTicket;
   }

@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/client/internal`: the client protocol, which the server imports, and the components that the simulator
- * drives. It may change in any release.
+ * The entry point `@smalti/client/internal`: the client protocol, which the server imports, and the
+ * components that the simulator drives. It may change in any release.
  */
 export type { CallKind } from './calls.ts';
 export { Connection } from './connection.ts';

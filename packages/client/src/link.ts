@@ -26,7 +26,10 @@ export interface LinkOptions {
 export interface LivenessTimeouts {
   /** The link pings a node that has been silent for this long. */
   readonly pingMs: number;
-  /** The link switches to another node if the current node has not answered a ping, or has been unable to serve, for this long. */
+  /**
+   * The link switches to another node if the current node has not answered a ping, or has been unable to
+   * serve, for this long.
+   */
   readonly failoverMs: number;
 }
 
@@ -43,12 +46,18 @@ export interface LinkEvents {
    * @param isPong true if the frame answers a ping.
    */
   received(frame: NodeFrame, isPong: boolean): void;
-  /** Called if the current node's state has diverged from the majority's, so that what the node has sent may be wrong. */
+  /**
+   * Called if the current node's state has diverged from the majority's, so that what the node has sent may
+   * be wrong.
+   */
   distrusted(): void;
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
   tick(): void;
   livenessTimeouts(): LivenessTimeouts;
-  /** Returns true if a lease renewal should be tried on another node, because it has had no answer for too long. */
+  /**
+   * Returns true if a lease renewal should be tried on another node, because it has had no answer for too
+   * long.
+   */
   isRenewalOverdue(): boolean;
 }
 
@@ -56,10 +65,16 @@ export interface LinkEvents {
 const HANDSHAKE_TIMEOUT_MS = 2_000;
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 2_000;
-/** The longest pause between attempts while the ticket function fails. Every page of a signed-out user keeps calling it. */
+/**
+ * The longest pause between attempts while the ticket function fails. Every page of a signed-out user keeps
+ * calling it.
+ */
 const MAX_TICKET_BACKOFF_MS = 10_000;
 const MAX_TICK_MS = 1_000;
-/** Each time the link leaves a silent node, the next node's timeout doubles, up to this factor. A slow network needs the longer timeouts. */
+/**
+ * Each time the link leaves a silent node, the next node's timeout doubles, up to this factor. A slow network
+ * needs the longer timeouts.
+ */
 const MAX_TIMEOUT_FACTOR = 16;
 /** The timeouts suit a round trip of up to this long, and grow in proportion to a longer one. */
 const USUAL_ROUND_TRIP_MS = 750;
@@ -78,9 +93,9 @@ const NOT_OPENED_MESSAGE =
 const REQUEST_OVERHEAD_BYTES = 48;
 
 /**
- * The connection to one node at a time. It moves to the next address when its node fails or is silent. It leaves a node that answers
- * but cannot serve only once it has found a better one, because weak reads and topics may still work there.
- * A single address is dialled again, because it may be a balancer.
+ * The connection to one node at a time. It moves to the next address when its node fails or is silent. It
+ * leaves a node that answers but cannot serve only once it has found a better one, because weak reads and
+ * topics may still work there. A single address is dialled again, because it may be a balancer.
  */
 export class Link {
   /** The highest log index that any node has reported. */
@@ -95,7 +110,10 @@ export class Link {
   welcome: Welcome | null = null;
   /** The time of the last frame that was received from a node that could serve. */
   confirmedAt = Number.NEGATIVE_INFINITY;
-  /** The last time at which a part of a slow frame arrived. Replies that wait behind that frame are not overdue. */
+  /**
+   * The last time at which a part of a slow frame arrived. Replies that wait behind that frame are not
+   * overdue.
+   */
   slowFrameAt = Number.NEGATIVE_INFINITY;
   /** Why the last connection or attempt ended; null while the link is up. */
   lastError: Error | null = null;
@@ -162,7 +180,10 @@ export class Link {
     return this.#endController.signal;
   }
 
-  /** Aborts like {@link ended}, and also when the ticket's subject changes. The next subject then gets a new signal. */
+  /**
+   * Aborts like {@link ended}, and also when the ticket's subject changes. The next subject then gets a new
+   * signal.
+   */
   get subjectEnded(): AbortSignal {
     return this.#subjectController.signal;
   }
@@ -196,7 +217,10 @@ export class Link {
     return this.#options.urls[this.#urlIndex] as string;
   }
 
-  /** Returns the group time, estimated from the time in the last frame plus the local time that has passed since. */
+  /**
+   * Returns the group time, estimated from the time in the last frame plus the local time that has passed
+   * since.
+   */
   time(): number | null {
     return this.#groupTimeOffsetMs === null
       ? null
@@ -209,8 +233,8 @@ export class Link {
   }
 
   /**
-   * Queues a request for the frame that is sent in this event loop turn. The request is dropped if the link is down, or goes down before
-   * the node receives the request.
+   * Queues a request for the frame that is sent in this event loop turn. The request is dropped if the link
+   * is down, or goes down before the node receives the request.
    */
   send(request: OutgoingRequest, payloadBytes = 0): void {
     if (!this.isUp) return;
@@ -240,7 +264,8 @@ export class Link {
     const error = typeof trouble === 'string' ? new Error(trouble) : trouble;
     const lacksTicket = this.credentials.isWaiting;
     const isErrorText = isRefusal(error) && error.code === 'DENIED' && this.credentials.isErrorText;
-    // A node ends the connection when a call times out. If the search has found no better node in that time, the client stays.
+    // A node ends the connection when a call times out. If the search has found no better node in that time,
+    // the client stays.
     const stays =
       this.#nodeSearch.hasProbedAll && !this.isServed && TIMEOUT_CODES.has((error as SmaltiError).code);
     if (stays) this.#failureCount = 0;
@@ -274,7 +299,10 @@ export class Link {
     this.#subjectController.abort(reason);
   }
 
-  /** Keeps only the messages of denials, because the nodes may accept the ticket that the client is still trying to fetch. */
+  /**
+   * Keeps only the messages of denials, because the nodes may accept the ticket that the client is still
+   * trying to fetch.
+   */
   #expireDenials(): void {
     for (const [url, error] of this.#lastErrorByUrl)
       if (isRefusal(error) && error.code === 'DENIED')
@@ -348,13 +376,18 @@ export class Link {
     };
   }
 
-  /** Starts the time limit for one step of the handshake: opening the socket, getting a ticket, or receiving the welcome message. */
+  /**
+   * Starts the time limit for one step of the handshake: opening the socket, getting a ticket, or receiving
+   * the welcome message.
+   */
   #startHandshakeTimer(ms = HANDSHAKE_TIMEOUT_MS * this.#timeoutFactor): void {
     this.#connectTimer?.cancel();
     this.#connectTimer = this.#platform.clock.setTimer(ms, () => this.#dropSilent());
   }
 
-  /** This never ends the client, because an issuer that is down cannot be told from a user who is signed out. */
+  /**
+   * This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
+   */
   #dropWithoutTicket(cause: unknown): void {
     this.ticketError = new SmaltiError('OFFLINE', `the ticket could not be fetched: ${cause}`, {
       retryable: true,
@@ -395,7 +428,8 @@ export class Link {
 
   #receive(bytes: Uint8Array): void {
     this.#frameSince = null;
-    // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node that is catching up.
+    // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node
+    // that is catching up.
     if (!this.isUp)
       this.roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#helloSentAt);
     try {
@@ -476,14 +510,18 @@ export class Link {
     this.#subjectController = new AbortController();
   }
 
-  /** Must be called when a call or a ping was answered with nothing left in flight, which shows that the network keeps up. */
+  /**
+   * Must be called when a call or a ping was answered with nothing left in flight, which shows that the
+   * network keeps up.
+   */
   recordResponsive(): void {
     this.#timeoutFactor = this.#minTimeoutFactor;
   }
 
   #dropSilent(): void {
     const { isWaiting } = this.credentials;
-    // One silent node does not prove that the network is slow, so the timeouts double only once per round of all addresses.
+    // One silent node does not prove that the network is slow, so the timeouts double only once per round of
+    // all addresses.
     if (!isWaiting)
       this.#timeoutFactor = Math.min(
         MAX_TIMEOUT_FACTOR,
@@ -508,8 +546,8 @@ export class Link {
   /** @param gapMs the time since the last tick, which can be a minute in a hidden tab. */
   #checkLiveness(gapMs: number): void {
     const { pingMs, failoverMs } = this.#events.livenessTimeouts();
-    // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
-    // only if the previous tick had it too.
+    // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a
+    // delay counts against the node only if the previous tick had it too.
     this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastTickGapMs)) : gapMs;
     this.#lastTickGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
@@ -522,7 +560,10 @@ export class Link {
     }
   }
 
-  /** Returns true if the node has been unable to serve for longer than an election takes, or if a lease is at risk. */
+  /**
+   * Returns true if the node has been unable to serve for longer than an election takes, or if a lease is at
+   * risk.
+   */
   #shouldLeave(): boolean {
     const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     const offlineMs = this.#offlineSince === null ? 0 : this.#platform.clock.now() - this.#offlineSince;
@@ -562,7 +603,8 @@ export class Link {
   #moveTo({ urlAt, socket, frame, roundTripMs }: Candidate): SocketEvents | null {
     this.#hangUp();
     this.#urlIndex = urlAt;
-    // The old node has advanced during the probe. A new hello message makes the next node wait for that index.
+    // The old node has advanced during the probe. A new hello message makes the next node wait for that
+    // index.
     if (frame.applied < this.seen) {
       this.#dial();
       return null;

@@ -1,7 +1,10 @@
 import type { Logger } from '@smalti/core';
 import { captureContext } from '@smalti/core/internal';
 
-/** Calls a program's listeners. Each runs in its own microtask, so that it can call the client, and its exception harms no other. */
+/**
+ * Calls a program's listeners. Each runs in its own microtask, so that it can call the client, and its
+ * exception harms no other.
+ */
 export class Listeners<Values extends unknown[]> {
   readonly #subject: string;
   readonly #logger: Logger;

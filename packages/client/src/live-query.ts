@@ -6,8 +6,9 @@ import type { Connection } from './connection.ts';
 import type { Subscription } from './subscriptions.ts';
 
 /**
- * Returns the results of a live query on a client. The client asks for each result when its reader does, so no backlog exists, even in the
- * network. Results stay in order across connections, because the link accepts no node that is behind an earlier one.
+ * Returns the results of a live query on a client. The client asks for each result when its reader does, so
+ * no backlog exists, even in the network. Results stay in order across connections, because the link accepts
+ * no node that is behind an earlier one.
  */
 export function liveQuery(
   connection: Connection,
@@ -38,7 +39,8 @@ async function* generateResults(
     receive({ answer }) {
       const bytes = answer?.results[0];
       if (bytes === undefined) return;
-      // A new connection answers even if the reader is busy. That result could grow old, so the reader subscribes again later.
+      // A new connection answers even if the reader is busy. That result could grow old, so the reader
+      // subscribes again later.
       if (deliver === null) unsubscribe();
       else deliver(new Uint8Array(bytes));
       deliver = null;

@@ -19,33 +19,46 @@ import type { Connection } from './connection.ts';
 import { Listeners } from './listeners.ts';
 import { type Reply, toError } from './protocol/frames.ts';
 
-/** A live store is loading, has a result, or has an error. Checking `isLoading` and `error` narrows the type of `data`. */
+/**
+ * A live store is loading, has a result, or has an error. Checking `isLoading` and `error` narrows the type
+ * of `data`.
+ */
 export type LiveSnapshot<Result> =
   | { readonly data: undefined; readonly error: undefined; readonly isLoading: true }
   | { readonly data: Result; readonly error: undefined; readonly isLoading: false }
   | { readonly data: undefined; readonly error: SmaltiError; readonly isLoading: false };
 
 /**
- * Holds the newest result or error of a live query, for use in a web page. Its functions need no `this`, and fit React's
- * `useSyncExternalStore`. The reference says [when an error goes away](docs/reference/services.md#live-stores).
+ * Holds the newest result or error of a live query, for use in a web page. Its functions need no `this`, and
+ * fit React's `useSyncExternalStore`. The reference says
+ * [when an error goes away](docs/reference/services.md#live-stores).
  */
 export interface LiveStore<Result> {
   /**
-   * Calls `listener` after the snapshot has changed, and returns a function that removes the listener. The query runs only while a store
-   * has listeners.
+   * Calls `listener` after the snapshot has changed, and returns a function that removes the listener. The
+   * query runs only while a store has listeners.
    */
   subscribe(listener: () => void): () => void;
-  /** Returns the same object until the result or the error changes. All readers share its `data`, so do not modify it. */
+  /**
+   * Returns the same object until the result or the error changes. All readers share its `data`, so do not
+   * modify it.
+   */
   getSnapshot(): LiveSnapshot<Result>;
 }
 
 const LOADING: LiveSnapshot<never> = { data: undefined, error: undefined, isLoading: true };
-/** A subscription outlasts its last listener by this time, because a component that is mounted again first unsubscribes. */
+/**
+ * A subscription outlasts its last listener by this time, because a component that is mounted again first
+ * unsubscribes.
+ */
 const LINGER_MS = 1_000;
 const MIN_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 30_000;
 
-/** Gives equal calls the same store. The references are weak, because a render may create a store and never subscribe to it. */
+/**
+ * Gives equal calls the same store. The references are weak, because a render may create a store and never
+ * subscribe to it.
+ */
 export class LiveStores {
   readonly #connection: Connection;
   readonly #byCall = new Map<string, WeakRef<QueryStore>>();

@@ -15,12 +15,18 @@ import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
 
 const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
 
-/** The local copy of one collection. It moves from one log index to the next, so it never shows a part of a write. */
+/**
+ * The local copy of one collection. It moves from one log index to the next, so it never shows a part of a
+ * write.
+ */
 class CollectionCopy {
   /** The copy includes the log up to this index; -1 until the first content has arrived. */
   at = -1;
   failure: SmaltiError | null = null;
-  /** The number of open `mirror()` handles that share this copy. The largest of their size limits applies to the copy. */
+  /**
+   * The number of open `mirror()` handles that share this copy. The largest of their size limits applies to
+   * the copy.
+   */
   users = 0;
   maxBytes = 0;
   /** The last time at which the copy was as up to date as an online node. */
@@ -30,13 +36,19 @@ class CollectionCopy {
   readonly changed = new Notifier();
   readonly subject: FeedSubject;
   readonly feed: RemoteFeed;
-  /** The stored values, keyed by the collection's member (element or field). The value of a string key is stored under the member `''`. */
+  /**
+   * The stored values, keyed by the collection's member (element or field). The value of a string key is
+   * stored under the member `''`.
+   */
   #members = new Map<string, string>();
   #list: string[] = [];
   #bytes = 0;
   /** The error that the content query returned because the key holds another type; null otherwise. */
   #wrongTypeError: KvResult | null = null;
-  /** The changes received so far from the current write. They are buffered because more changes of that write may follow. */
+  /**
+   * The changes received so far from the current write. They are buffered because more changes of that write
+   * may follow.
+   */
   #pendingChanges = new Fifo<FeedChange>();
 
   constructor(subscriptions: Subscriptions, subject: FeedSubject) {
@@ -149,7 +161,9 @@ class CollectionCopy {
   }
 }
 
-/** The local copies that a client has opened with `mirror()`. Mirrors of the same collection share one copy. */
+/**
+ * The local copies that a client has opened with `mirror()`. Mirrors of the same collection share one copy.
+ */
 export class Mirrors {
   readonly #subscriptions: Subscriptions;
   readonly #clock: Clock;

@@ -21,15 +21,18 @@ export interface ProbeOptions {
   readonly timeoutMs: number;
   /** A long search slows down to one probe in this time, on average. */
   readonly intervalMs: number;
-  /** Takes the connection over and returns the receiver of its further events, or returns null to decline it. */
+  /**
+   * Takes the connection over and returns the receiver of its further events, or returns null to decline it.
+   */
   readonly adopt: (candidate: Candidate) => SocketEvents | null;
   /** Called if a node has denied the client's password or ticket. */
   readonly denied: () => void;
 }
 
 /**
- * Looks for a node that can serve, while the client keeps its connection to one that cannot. A probe sends only a hello message, so at
- * most one connection ever carries calls. Probes overlap, so that a silent address delays no other.
+ * Looks for a node that can serve, while the client keeps its connection to one that cannot. A probe sends
+ * only a hello message, so at most one connection ever carries calls. Probes overlap, so that a silent
+ * address delays no other.
  */
 export class NodeSearch {
   readonly #platform: ClientPlatform;
@@ -49,7 +52,10 @@ export class NodeSearch {
     return this.#attempts >= this.#urls.length;
   }
 
-  /** Probes the next address, except in the pause after each round. A single address is probed too, because it may be a balancer. */
+  /**
+   * Probes the next address, except in the pause after each round. A single address is probed too, because it
+   * may be a balancer.
+   */
   advance(options: ProbeOptions): void {
     const now = this.#platform.clock.now();
     const others = Math.max(1, this.#urls.length - 1);

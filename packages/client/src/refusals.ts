@@ -9,7 +9,10 @@ const MAX_REFUSED_MS = {
   wrongCluster: 5_000,
   /** Nodes need some time to load a new password or key. */
   running: 30_000,
-  /** The ticket function returns an error message. Its route may be down for a deploy, or the user may be signed out. */
+  /**
+   * The ticket function returns an error message. Its route may be down for a deploy, or the user may be
+   * signed out.
+   */
   errorText: 300_000,
 };
 /** One address may be a balancer, and a suspended process makes no attempts, so time alone proves nothing. */
@@ -33,13 +36,19 @@ export class RefusalCounter {
     this.#minAttempts = Math.max(MIN_REFUSED_ATTEMPTS, addresses);
   }
 
-  /** Must be called for each attempt that ends in any other way. The node that was not reached might have accepted the client. */
+  /**
+   * Must be called for each attempt that ends in any other way. The node that was not reached might have
+   * accepted the client.
+   */
   reset(): void {
     this.#attempts = 0;
     this.#limitMs = 0;
   }
 
-  /** Records a refusal, and returns true if the client should give up. The longest limit of the consecutive refusals applies. */
+  /**
+   * Records a refusal, and returns true if the client should give up. The longest limit of the consecutive
+   * refusals applies.
+   */
   add(kind: RefusalKind, now: number): boolean {
     if (this.#attempts++ === 0) this.#refusedSince = now;
     this.#limitMs = Math.max(this.#limitMs, MAX_REFUSED_MS[kind]);

@@ -93,7 +93,10 @@ export function remoteBackend(connection: Connection): RemoteBackend {
   };
 }
 
-/** Rethrows an error. A node of an older release cannot decode the operations of later versions, so it cannot name the version that they need. */
+/**
+ * Rethrows an error. A node of an older release cannot decode the operations of later versions, so it cannot
+ * name the version that they need.
+ */
 function rethrowWithVersionHint(error: SmaltiError, activeVersion: number): never {
   const [, op] = error?.code === 'ENCODING' ? (/unknown operation (\w+)$/.exec(error.message) ?? []) : [];
   if (op === undefined) throw error;
@@ -118,8 +121,8 @@ function decodeConditions({ conditions }: Answer): readonly KvCondition[] {
 }
 
 /**
- * Fetches the pages of a result as the loop advances. The node holds the result's snapshot until the last page is fetched or the caller
- * leaves the loop.
+ * Fetches the pages of a result as the loop advances. The node holds the result's snapshot until the last
+ * page is fetched or the caller leaves the loop.
  */
 async function* fetchPages(
   connection: Connection,

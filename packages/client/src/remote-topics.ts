@@ -6,8 +6,8 @@ import type { Connection } from './connection.ts';
 const MAX_ORIGINS = 256;
 
 /**
- * Returns the topics of a client. A subscription is renewed on every new connection, and then reports that messages may have been
- * missed.
+ * Returns the topics of a client. A subscription is renewed on every new connection, and then reports that
+ * messages may have been missed.
  */
 export function remoteTopics(connection: Connection): TopicPort {
   const { subscriptions } = connection;
@@ -36,7 +36,8 @@ export function remoteTopics(connection: Connection): TopicPort {
           return { subscribe: bytesOf(name) };
         },
         receive({ answer, message, origin, number }) {
-          // A node forwards messages before all members have confirmed the subscription, so a message can precede the answer.
+          // A node forwards messages before all members have confirmed the subscription, so a message can
+          // precede the answer.
           if (hasGap) listener.lost();
           hasGap = false;
           hasReceived = true;
@@ -53,7 +54,10 @@ export function remoteTopics(connection: Connection): TopicPort {
   };
 }
 
-/** Recognizes the messages that an earlier node has delivered. The next node repeats those that were still in flight to it. */
+/**
+ * Recognizes the messages that an earlier node has delivered. The next node repeats those that were still in
+ * flight to it.
+ */
 class DuplicateFilter {
   /** The newest number of each origin, with the origin of the newest message last. */
   readonly #newestByOrigin = new Map<number, number>();

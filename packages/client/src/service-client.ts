@@ -22,13 +22,16 @@ const callCodec = {
 };
 
 /**
- * A client of a service from `defineService` knows only the service's type. You therefore cannot enumerate the functions of `commands` and
- * `queries`, and it is the nodes that check the name and the input of each call. These objects have no function for a handler named `then`
- * or `toJSON`. They have one for every other name, so [in NestJS](docs/reference/client.md#nestjs), provide the client
- * instead of these objects.
+ * A client of a service from `defineService` knows only the service's type. You therefore cannot enumerate
+ * the functions of `commands` and `queries`, and it is the nodes that check the name and the input of each
+ * call. These objects have no function for a handler named `then` or `toJSON`. They have one for every other
+ * name, so [in NestJS](docs/reference/client.md#nestjs), provide the client instead of these objects.
  */
 export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery, MachineQuery, unknown> {
-  /** Each function sends its command like {@link execute}. Internal commands are left out, because the nodes deny them. */
+  /**
+   * Each function sends its command like {@link execute}. Internal commands are left out, because the nodes
+   * deny them.
+   */
   readonly commands: CallsOf<PublicCommands<Commands>, CallOptions> = functionsByName(
     (name) => async (input: unknown, options?: CallOptions) =>
       this.execute(createCall('command', name, input), options),
@@ -39,18 +42,20 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
       this.query(createCall('query', name, input), options),
   );
   /**
-   * `live.NAME(input, { signal })` returns an async iterator over the results of a query, until the signal aborts or this client closes.
-   * The first result is linearizable. Each later one is the newest after a change, so a slow reader skips results.
+   * `live.NAME(input, { signal })` returns an async iterator over the results of a query, until the signal
+   * aborts or this client closes. The first result is linearizable. Each later one is the newest after a
+   * change, so a slow reader skips results.
    *
-   * The iterator continues on another node after a failover, and never yields an older result after a newer one. It counts against the
-   * client's [limit on subscriptions](docs/reference/client.md#limits). It throws if the query fails or the ticket stops allowing it. In a
-   * test cluster, wait for a result with `cluster.run(results.next())`.
+   * The iterator continues on another node after a failover, and never yields an older result after a newer
+   * one. It counts against the client's [limit on subscriptions](docs/reference/client.md#limits). It throws
+   * if the query fails or the ticket stops allowing it. In a test cluster, wait for a result with
+   * `cluster.run(results.next())`.
    */
   readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
   /**
-   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for use in a web page. An error does not end a store: the next result
-   * replaces the error. Equal inputs share one store and one subscription. The call sends nothing, so a component may make it in every
-   * render.
+   * `stores.NAME(input)` returns the {@link LiveStore} of a query, for use in a web page. An error does not
+   * end a store: the next result replaces the error. Equal inputs share one store and one subscription. The
+   * call sends nothing, so a component may make it in every render.
    */
   readonly stores: {
     readonly [Name in keyof Queries]: CallFunction<
@@ -79,7 +84,10 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
   }
 }
 
-/** Returns an object that has one function for each name. Awaiting, serializing or printing the object calls none of them. */
+/**
+ * Returns an object that has one function for each name. Awaiting, serializing or printing the object calls
+ * none of them.
+ */
 function functionsByName<Functions>(create: (name: string) => unknown): Functions {
   const members = new Map<string | symbol, unknown>([
     ['then', undefined],

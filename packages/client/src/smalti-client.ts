@@ -18,14 +18,18 @@ import type { ConnectionListener, ConnectionStatus } from './connection-status.t
 import type { Answer } from './protocol/frames.ts';
 import { remoteBackend } from './remote-backend.ts';
 
-/** A process's connection to a cluster, with the typed API. A client stores no data and is not a member of the group. */
+/**
+ * A process's connection to a cluster, with the typed API. A client stores no data and is not a member of the
+ * group.
+ */
 export class SmaltiClient extends Collections implements AsyncDisposable {
   /**
-   * Resolves with the reason when this client gives up. Every call, watch, subscription, worker, election and schedule then throws that
-   * reason, and the signals of locks and running jobs abort. To go on, call `connectSmalti` again.
+   * Resolves with the reason when this client gives up. Every call, watch, subscription, worker, election and
+   * schedule then throws that reason, and the signals of locks and running jobs abort. To go on, call
+   * `connectSmalti` again.
    *
-   * A client [gives up](docs/reference/client.md#when-a-client-gives-up) when the nodes keep refusing it, as after a password change or a
-   * restore. It keeps trying while the nodes are only unreachable.
+   * A client [gives up](docs/reference/client.md#when-a-client-gives-up) when the nodes keep refusing it, as
+   * after a password change or a restore. It keeps trying while the nodes are only unreachable.
    *
    * The promise never settles if the client is closed first.
    */
@@ -44,21 +48,27 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. This method works unbound. */
+  /**
+   * Calls `listener` after each change of {@link connection}, and returns a function that removes the
+   * listener. This method works unbound.
+   */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting. While the client is offline, the ticket may [change the subject](docs/reference/tickets.md#a-change-of-subject).
+   * Replaces the ticket without reconnecting. While the client is offline, the ticket may
+   * [change the subject](docs/reference/tickets.md#a-change-of-subject).
    *
-   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
-   *   ticket.
+   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the
+   *   client connected without a ticket.
    */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
     return renewTicket(this.#connection, ticket, options);
   }
 
-  /** Drains locks and jobs as {@link Collections.close} describes, waits for pending writes, and disconnects. */
+  /**
+   * Drains locks and jobs as {@link Collections.close} describes, waits for pending writes, and disconnects.
+   */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);
     await this.#connection.close();
@@ -72,7 +82,10 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
 
 /** The part of a state machine that a client needs. */
 export interface MachineCodecs<Command, Query, Result> {
-  /** The signature identifies the machine, and must equal that of the nodes' machine, or connecting fails with `VERSION_MISMATCH`. */
+  /**
+   * The signature identifies the machine, and must equal that of the nodes' machine, or connecting fails with
+   * `VERSION_MISMATCH`.
+   */
   readonly signature: string;
   /** The client encodes its commands with this codec. */
   readonly commands: Codec<Command>;
@@ -104,7 +117,8 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Applies a command exactly once, and resolves with its result. Calls take effect in call order.
-   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
+   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says
+   * whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     const call = readOptions('a command', options, CALL_OPTIONS);
@@ -115,8 +129,8 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Runs a query on a node. By default the read is linearizable.
-   * @throws SmaltiError `TIMEOUT` with `details.reason` `query-limit` if the query runs longer than the node's `clientQueryTimeoutMs`,
-   *   or than a service's time limit.
+   * @throws SmaltiError `TIMEOUT` with `details.reason` `query-limit` if the query runs longer than the
+   *   node's `clientQueryTimeoutMs`, or than a service's time limit.
    */
   async query(query: Query, options: ReadOptions = {}): Promise<Result> {
     const { consistency = 'strong', ...call } = readOptions('a query', options, READ_OPTIONS);
@@ -130,15 +144,19 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. This method works unbound. */
+  /**
+   * Calls `listener` after each change of {@link connection}, and returns a function that removes the
+   * listener. This method works unbound.
+   */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
     addConnectionListener(this.#connection, listener);
 
   /**
-   * Replaces the ticket without reconnecting. While the client is offline, the ticket may [change the subject](docs/reference/tickets.md#a-change-of-subject).
+   * Replaces the ticket without reconnecting. While the client is offline, the ticket may
+   * [change the subject](docs/reference/tickets.md#a-change-of-subject).
    *
-   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the client connected without a
-   *   ticket.
+   * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the
+   *   client connected without a ticket.
    */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
     return renewTicket(this.#connection, ticket, options);

@@ -126,13 +126,15 @@ interface PagedContent {
 /** A feed request with the extra fields that `mirror()` needs. */
 export interface RemoteFeedRequest extends FeedRequest {
   readonly contentOnly?: boolean;
-  /** Checks the size of a collection's whole content. Returns an error if it is too large, and otherwise null. */
+  /**
+   * Checks the size of a collection's whole content. Returns an error if it is too large, and otherwise null.
+   */
   readonly checkSize?: (bytes: number) => SmaltiError | null;
 }
 
 /**
- * A change feed whose cursor is held by a node. The feed buffers a window of changes, and can resume on any node after the last change
- * received.
+ * A change feed whose cursor is held by a node. The feed buffers a window of changes, and can resume on any
+ * node after the last change received.
  */
 export class RemoteFeed implements Feed, Subscription {
   /** The feed has received every change up to this position. */
@@ -145,8 +147,8 @@ export class RemoteFeed implements Feed, Subscription {
   readonly #events = new Fifo<FeedChange | PagedContent>();
   readonly #unlisten: () => void;
   /**
-   * True if the node may choose the start position ("now"). That is allowed only for a request that is sent while the feed is being
-   * created.
+   * True if the node may choose the start position ("now"). That is allowed only for a request that is sent
+   * while the feed is being created.
    */
   #startsNow: boolean;
   /** True if a diverged node may have sent changes since the last whole content. */

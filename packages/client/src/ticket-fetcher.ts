@@ -4,14 +4,17 @@ import type { ClientPlatform } from './platform.ts';
 import { MAX_HELLO_BYTES } from './protocol/limits.ts';
 
 /**
- * A ticket that was fetched by a function is renewed when this fraction of its remaining lifetime has passed. If the renewal fails or
- * hangs, it is retried after the same fraction of the lifetime that is then left.
+ * A ticket that was fetched by a function is renewed when this fraction of its remaining lifetime has passed.
+ * If the renewal fails or hangs, it is retried after the same fraction of the lifetime that is then left.
  */
 const RENEW_AT_LIFE_SHARE = 2 / 3;
 const MIN_RENEW_MS = 100;
 /** Timers cannot wait much longer than this. */
 const MAX_RENEW_MS = 20 * 86_400_000;
-/** A call that has taken this long counts as hung. That leaves time for a second call within the default timeout of a connection. */
+/**
+ * A call that has taken this long counts as hung. That leaves time for a second call within the default
+ * timeout of a connection.
+ */
 const MAX_CALL_MS = 8_000;
 
 /** Calls a client's ticket function, and renews the ticket before it expires. */
@@ -26,7 +29,8 @@ export class TicketFetcher {
 
   constructor(platform: ClientPlatform, source: () => string | Promise<string>) {
     this.#platform = platform;
-    // The function may read its user from the async context, so each call gets that of the request that has connected.
+    // The function may read its user from the async context, so each call gets that of the request that has
+    // connected.
     const runInContext = captureContext();
     this.#source = () => runInContext(source);
   }
@@ -40,8 +44,8 @@ export class TicketFetcher {
     this.#timer = clock.setTimer(delayMs, () => {
       if (this.#pendingFetch !== null)
         logger.warn('the ticket function has not returned, so it is called again', {});
-      // Schedule the next renewal attempt first, because the current attempt may never settle. A successful renewal replaces the
-      // scheduled attempt.
+      // Schedule the next renewal attempt first, because the current attempt may never settle. A successful
+      // renewal replaces the scheduled attempt.
       this.planRenewal(lifeMs - delayMs, renew);
       const plan = this.#renewalEpoch;
       this.#callSource()

@@ -4,7 +4,10 @@ import { build } from 'rolldown';
 import { expect, it } from 'vitest';
 import * as client from '../src/index.ts';
 
-/** Bundles these exports for browsers. A cluster runs either the keyspace or a service, so each client has its own limit. */
+/**
+ * Bundles these exports for browsers. A cluster runs either the keyspace or a service, so each client has its
+ * own limit.
+ */
 async function bundle(names: readonly string[]) {
   const source = `export { ${names} } from ${JSON.stringify(join(import.meta.dirname, '../src/index.ts'))}`;
   const entry = {

@@ -8,7 +8,10 @@ import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const PAYLOAD = Uint8Array.of(1);
 
-/** For each kind of call: its request, and its error if its connection is lost after it was sent. Without an error, it is sent again. */
+/**
+ * For each kind of call: its request, and its error if its connection is lost after it was sent. Without an
+ * error, it is sent again.
+ */
 const KINDS: Record<CallKind, { readonly request?: OutgoingRequest; readonly error?: object }> = {
   write: {},
   renewal: {},

@@ -19,11 +19,17 @@ export function grantSession({ openSession }: Request): OutgoingReply | undefine
   return openSession == null ? undefined : { answer: { results: [new Uint8Array(32)] } };
 }
 
-/** A real client on fake timers, and nodes whose behaviour a test sets. The nodes themselves answer hellos, pings and ticket renewals. */
+/**
+ * A real client on fake timers, and nodes whose behaviour a test sets. The nodes themselves answer hellos,
+ * pings and ticket renewals.
+ */
 export class ScriptedNodes {
   /** Returns the error with which a node answers a hello; undefined accepts the client. */
   judge: (hello: Hello, url: string) => ErrorCode | undefined = () => undefined;
-  /** Returns the reply to any other request, if there is one. By default only a request for a client session gets one. */
+  /**
+   * Returns the reply to any other request, if there is one. By default only a request for a client session
+   * gets one.
+   */
   respond: (request: Request, url: string) => OutgoingReply | undefined = grantSession;
   isReachable: (url: string) => boolean = () => true;
   hasLeader: (connection: number, url: string) => boolean = () => true;

@@ -13,7 +13,10 @@ import { END_OF_ENTRY, FEED_WINDOW_BYTES } from '../src/protocol/limits.ts';
 import { RemoteFeed } from '../src/subscriptions.ts';
 import { advance, ScriptedNodes } from './scripted-nodes.ts';
 
-/** Follows a key from entry 10, receives `frames`, and loses the node. Returns the start that the client asks of the next node. */
+/**
+ * Follows a key from entry 10, receives `frames`, and loses the node. Returns the start that the client asks
+ * of the next node.
+ */
 async function startAfter(...frames: OutgoingFrame[]): Promise<Pick<Follow, 'index' | 'ordinal'>> {
   let fireLastTimer = (): void => {};
   const setTimer = (_: number, fire: () => void) => {

@@ -1,4 +1,7 @@
-/* The entry point `@smalti/collections/cron`, for nodes and simulations. It imports the cron library statically. Programs should not import it. */
+/*
+ * The entry point `@smalti/collections/cron`, for nodes and simulations. It imports the cron library
+ * statically. Programs should not import it.
+ */
 import * as cronCode from './jobs/schedule/cron-code.ts';
 import { provideCron } from './jobs/schedule/with-cron.ts';
 
@@ -14,7 +17,10 @@ export {
 export { nextOccurrenceOf } from './jobs/schedule/stored-schedule-calls.ts';
 export { parseTiming, resolveTiming, type Timing, warnOfMisleadingTiming } from './jobs/schedule/timing.ts';
 
-/** Keeps schedules from loading the cron library on first use. Loading is real I/O, which a virtual clock would outrun. */
+/**
+ * Keeps schedules from loading the cron library on first use. Loading is real I/O, which a virtual clock
+ * would outrun.
+ */
 export function preloadCron(): void {
   provideCron(cronCode);
 }

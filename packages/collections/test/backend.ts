@@ -13,13 +13,17 @@ export interface HarnessMember {
 
 /**
  * The backend on which this package's tests run. Here they run on group members. They run a second time in
- * `tooling/integration-tests/test/typed-api/on-clients.rest.test.ts`, which replaces these fields with clients that connect to those members.
+ * `tooling/integration-tests/test/typed-api/on-clients.rest.test.ts`, which replaces these fields with
+ * clients that connect to those members.
  */
 export const backend = {
   isClient: false,
   Collections,
   of: ({ client }: HarnessMember): Backend => client,
-  /** The operation that reaches the log for a plain `put`. A client's commands pass a gateway, which gives the jobs random ids. */
+  /**
+   * The operation that reaches the log for a plain `put`. A client's commands pass a gateway, which gives the
+   * jobs random ids.
+   */
   putOp: 'putjobs',
   /** The number of microtask turns that a simulation allows between two events. */
   microtaskTurns: 32,

@@ -56,8 +56,8 @@ interface QueuedWrite {
 }
 
 /**
- * A minimal durable log store: one file, one record and one sync per change, and all data in memory. It is correct unless bugs
- * are planted, and is used to show that the suite finds them.
+ * A minimal durable log store: one file, one record and one sync per change, and all data in memory. It is
+ * correct unless bugs are planted, and is used to show that the suite finds them.
  */
 export async function openJournal(ports: SimPorts, node: PeerId, bugs: Bugs = {}): Promise<LogStore> {
   const { disk } = ports;

@@ -10,7 +10,10 @@ import { type LogChange, type LogHead, type LogMedium, outlineOf, storeOver } fr
 import { describe, expect, it } from 'vitest';
 import { failuresOf, logStoreSuite, simulatedLogStore } from '../src/index.ts';
 
-/** Returns a medium that keeps entries under sorted keys, as LevelDB does, and passes the terms of its hard states through `termOf`. */
+/**
+ * Returns a medium that keeps entries under sorted keys, as LevelDB does, and passes the terms of its hard
+ * states through `termOf`.
+ */
 function sortedMedium(keyOf: (index: number) => string, termOf: (term: number) => number): LogMedium {
   let identity: StoreIdentity | null = null;
   const heads = new Map<GroupId, LogHead>();

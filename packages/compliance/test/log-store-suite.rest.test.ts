@@ -12,7 +12,10 @@ import { type Bugs, openJournal } from './journal-store.ts';
 const journal = (bugs: Bugs = {}, more: Partial<SimulatedLogStore> = {}): LogStoreFactory =>
   simulatedLogStore({ open: (ports, node) => openJournal(ports, node, bugs), ...more });
 
-/** Returns the suite without the cases that the journal fails by design: it only grows, and takes any damage for a torn write. */
+/**
+ * Returns the suite without the cases that the journal fails by design: it only grows, and takes any damage
+ * for a torn write.
+ */
 const journalSuite: typeof logStoreSuite = (...args) =>
   logStoreSuite(...args).filter(({ id }) => !/-frees|damaged-|unreadable-/.test(id));
 

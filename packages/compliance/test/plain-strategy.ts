@@ -67,7 +67,10 @@ type ProviderContext = SyncProviderContext<AnyStateMachine, PlainMessage>;
 
 let instanceCount = 0;
 
-/** Returns a strategy that copies one range of entries at a time, trying the peers in turn and the leader last. */
+/**
+ * Returns a strategy that copies one range of entries at a time, trying the peers in turn and the leader
+ * last.
+ */
 export function plainStrategy(bugs: Bugs = {}): StateSync<AnyStateMachine, PlainMessage> {
   instanceCount += 1;
   return {

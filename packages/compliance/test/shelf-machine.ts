@@ -11,7 +11,9 @@ import {
   textCodec,
 } from '@smalti/core';
 
-/** Puts bytes on a shelf, or takes them off. Taking from an empty shelf is rejected. A take has empty `bytes`. */
+/**
+ * Puts bytes on a shelf, or takes them off. Taking from an empty shelf is rejected. A take has empty `bytes`.
+ */
 export interface ShelfCommand {
   readonly op: 'put' | 'take';
   readonly shelf: string;

@@ -16,7 +16,10 @@ const nothing: StateMachineFactory<void, void, void> = {
 };
 registerCases({ describe, it }, 'the no-op machine', stateMachineSuite(nothing));
 
-/** A state machine that trusts `jsonCodec` never to give it `undefined` as a command. Its query and its command results are `void`. */
+/**
+ * A state machine that trusts `jsonCodec` never to give it `undefined` as a command. Its query and its
+ * command results are `void`.
+ */
 const jsonTotal: StateMachineFactory<{ add: number }, void, number | undefined> = {
   abilities: [],
   create() {

@@ -16,8 +16,8 @@ export interface VersionBugs {
 }
 
 /**
- * A shelf state machine with a second version. From version 2 on, each put counts twice, and the snapshot stores the count in an 8-byte
- * item.
+ * A shelf state machine with a second version. From version 2 on, each put counts twice, and the snapshot
+ * stores the count in an 8-byte item.
  */
 class VersionedShelves extends ShelfMachine {
   readonly version = 2;
@@ -84,7 +84,10 @@ function toOldFormat(value: Uint8Array, key: Uint8Array): Uint8Array {
   return new ByteWriter().varint(new DataView(padded.buffer).getFloat64(0) | 0).finish();
 }
 
-/** Returns a factory for the shelf state machine with two versions. The single-version state machine serves as its older release. */
+/**
+ * Returns a factory for the shelf state machine with two versions. The single-version state machine serves as
+ * its older release.
+ */
 export function versionedShelves(bugs: VersionBugs = {}): StateMachineFactory<ShelfCommand, string, string> {
   const older = shelves();
   const abilities = [...ABILITIES, 'versions'] as const;

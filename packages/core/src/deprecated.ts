@@ -1,6 +1,6 @@
 /*
- * Releases up to 0.5.0 exported these names from the root, so they stay there. Each name needs its own tag, because TypeScript ignores
- * a tag on the whole statement.
+ * Releases up to 0.5.0 exported these names from the root, so they stay there. Each name needs its own tag,
+ * because TypeScript ignores a tag on the whole statement.
  */
 
 export {

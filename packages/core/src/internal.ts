@@ -1,4 +1,7 @@
-/* The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in any release. */
+/*
+ * The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in
+ * any release.
+ */
 
 export { abortedError, withSignal } from './building-blocks/abort.ts';
 export { captureContext, runDetached } from './building-blocks/async-scope.ts';

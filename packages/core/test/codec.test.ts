@@ -125,7 +125,8 @@ describe('codecs', () => {
     );
     expect(toHex(Uint8Array.of(0, 9, 10, 15, 16, 0x9a, 0xff))).toBe('00090a0f109aff');
     expect(toHex(new Uint8Array(32).fill(0xe1))).toBe('e1'.repeat(32));
-    // These include the ASCII neighbours of the hex digits, and characters above 0xff whose low bits equal those of a digit.
+    // These include the ASCII neighbours of the hex digits, and characters above 0xff whose low bits equal
+    // those of a digit.
     for (const text of ['a', 'AB', 'zz', '0x', '/0', '0:', '0@', '`0', '0g', '0\u0130', '\u06610'])
       expect(() => fromHex(text)).toThrow(RangeError);
   });
@@ -158,7 +159,10 @@ describe('codecs', () => {
 });
 
 describe('a reused writer', () => {
-  /** Creates a reused writer whose `finish` returns copies, and records every underlying writer that is created. */
+  /**
+   * Creates a reused writer whose `finish` returns copies, and records every underlying writer that is
+   * created.
+   */
   function counting() {
     const made: { bytes: number[] }[] = [];
     const encoded = reusedWriter(() => {

@@ -62,7 +62,10 @@ class TableDriver {
     this.table.close(keyOf(n), this.stamp);
   }
 
-  /** Advances group time in steps that are small enough for the session expiry clock to follow each step in full. */
+  /**
+   * Advances group time in steps that are small enough for the session expiry clock to follow each step in
+   * full.
+   */
   advance(ms: number): void {
     for (let left = ms; left > 0; left -= SESSION_STEP_MS) {
       this.stamp += Math.min(left, SESSION_STEP_MS);
@@ -184,7 +187,10 @@ describe('the table of client sessions', () => {
   });
 });
 
-/** Random operations on a table. The generated numbers select among the operations and arguments that are valid at each step. */
+/**
+ * Random operations on a table. The generated numbers select among the operations and arguments that are
+ * valid at each step.
+ */
 const steps = fc.array(
   fc.record({
     kind: fc.constantFrom('next', 'next', 'next', 'copy', 'skip', 'open', 'close', 'time'),

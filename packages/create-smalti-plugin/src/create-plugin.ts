@@ -41,7 +41,8 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
 function buildManifest(kind: PluginKind, name: string): object {
   const { title, needs, testsNeed, oldestCore = '0.1.0' } = KINDS[kind];
   const own = JSON.parse(readFileSync(fileURLToPath(new URL('../package.json', import.meta.url)), 'utf8'));
-  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range.
+  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this
+  // range.
   const core = `^${oldestCore}`;
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(names.map((each) => [each, `^${own.version}`]));
@@ -72,7 +73,9 @@ function buildManifest(kind: PluginKind, name: string): object {
   };
 }
 
-/** Replaces the template's name with the package's name wherever users, error messages and other nodes see it. */
+/**
+ * Replaces the template's name with the package's name wherever users, error messages and other nodes see it.
+ */
 function replaceTemplateName(file: string, example: string, name: string): void {
   const renamed = readFileSync(file, 'utf8')
     .replaceAll(`example.com/${example}/`, `${name}/`)

@@ -16,7 +16,10 @@ export interface KindFacts {
   /** The Smalti packages that the plugin needs besides the contracts, and those that only its tests need. */
   readonly needs: readonly string[];
   readonly testsNeed: readonly string[];
-  /** The oldest version of `@smalti/core` that has what the template and its `needs` use. The default is 0.1.0. */
+  /**
+   * The oldest version of `@smalti/core` that has what the template and its `needs` use. The default is
+   * 0.1.0.
+   */
   readonly oldestCore?: string;
   /** The page in `@smalti/core` that explains this kind. */
   readonly guide: string;

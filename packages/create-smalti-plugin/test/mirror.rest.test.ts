@@ -25,7 +25,8 @@ async function runWithLaggingNode(sync: (id: string) => readonly AnyStateSync[])
   await grow(cluster, leader, 20);
   await cluster.converge();
   cluster.kill(laggard);
-  // Write more entries than fit in one reply. Do it in steps, because a group handle accepts only a limited number of commands at once.
+  // Write more entries than fit in one reply. Do it in steps, because a group handle accepts only a limited
+  // number of commands at once.
   for (let i = 0; i < 8; i++) await grow(cluster, leader, 1_000);
   await cluster.boot(laggard);
   return { cluster, leader, laggard, source };

@@ -4,11 +4,12 @@ import type { LogReplayMessage } from './messages.ts';
 import { type LogReplayOptions, resolveSettings } from './options.ts';
 
 /**
- * Creates a sync strategy that fetches the missing committed entries and applies them in order. It fetches from all peers in parallel, and
- * prefers followers to the leader.
+ * Creates a sync strategy that fetches the missing committed entries and applies them in order. It fetches
+ * from all peers in parallel, and prefers followers to the leader.
  *
- * It works with any state machine, as long as some peer's log still has the entries. If all peers have compacted them, the session fails
- * with `CANNOT_SYNC`. On its own, this strategy never allows log compaction.
+ * It works with any state machine, as long as some peer's log still has the entries. If all peers have
+ * compacted them, the session fails with `CANNOT_SYNC`. On its own, this strategy never allows log
+ * compaction.
  *
  * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
  *
@@ -47,7 +48,7 @@ class LogReplayProvider extends EntryServer {
 }
 
 /**
- * Fetches the entries after `verified`, up to `ceiling` (the highest index that may be fetched), from all peers that have them, and
- * appends them in order. Verified entries stay valid across leader changes.
+ * Fetches the entries after `verified`, up to `ceiling` (the highest index that may be fetched), from all
+ * peers that have them, and appends them in order. Verified entries stay valid across leader changes.
  */
 class LogReplaySession extends EntrySession {}

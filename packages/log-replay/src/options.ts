@@ -1,32 +1,42 @@
 import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
 
-/** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may use different values. */
+/**
+ * Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may
+ * use different values.
+ */
 export interface LogReplayOptions {
   /** The maximum number of entries per request. Default: 2,000. Range: 1 to 65,536. */
   readonly batchEntries?: number;
   /**
-   * The maximum bytes of entries per response, both in the responses that this node requests and in those that it sends. A response with a
-   * single entry may be larger, and the transport's message limit may lower the maximum. Default: 1 MiB. Range: 1 KiB to 64 MiB.
+   * The maximum bytes of entries per response, both in the responses that this node requests and in those
+   * that it sends. A response with a single entry may be larger, and the transport's message limit may lower
+   * the maximum. Default: 1 MiB. Range: 1 KiB to 64 MiB.
    */
   readonly batchBytes?: number;
   /**
-   * The memory limit in bytes for entries that are verified but not yet durable, including a few hundred bytes of overhead per entry. A
-   * single entry is accepted whatever its size. Default: 16 MiB. Range: 64 KiB to 1 GiB.
+   * The memory limit in bytes for entries that are verified but not yet durable, including a few hundred
+   * bytes of overhead per entry. A single entry is accepted whatever its size. Default: 16 MiB. Range: 64 KiB
+   * to 1 GiB.
    */
   readonly windowBytes?: number;
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election timeout, the requests that were
-   * sent to it go to other peers sooner. Default: 25,000. Range: 100 to 600,000.
+   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election
+   * timeout, the requests that were sent to it go to other peers sooner. Default: 25,000. Range: 100 to
+   * 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * A cap on the fetch rate while the group is committing, in bytes per second. Set it if catch-up must not saturate the network. The
-   * cap rises to four times the group's commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
+   * A cap on the fetch rate while the group is committing, in bytes per second. Set it if catch-up must not
+   * saturate the network. The cap rises to four times the group's commit rate if that is higher. Default: 0,
+   * which means no cap. Range: up to 1 GiB.
    */
   readonly busyBytesPerSecond?: number;
-  /** The memory limit in bytes for entries read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
+  /**
+   * The memory limit in bytes for entries read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1
+   * GiB.
+   */
   readonly servedBytes?: number;
 }
 

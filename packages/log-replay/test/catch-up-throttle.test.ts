@@ -7,8 +7,8 @@ import { Harness } from './harness.ts';
 const MIB = 1024 * 1024;
 
 /**
- * Returns a joining node that lacks 10,000 entries of about a kilobyte each. Meanwhile the leader announces one new entry every 20 ms,
- * `commits` times in all.
+ * Returns a joining node that lacks 10,000 entries of about a kilobyte each. Meanwhile the leader announces
+ * one new entry every 20 ms, `commits` times in all.
  */
 function laggingJoiner(commits: number, busyBytesPerSecond: number): Harness {
   const length = 10_000 + commits;
@@ -41,7 +41,8 @@ describe('while the group commits', () => {
   it('the rate stays above the commit rate', () => {
     const courtesy = new CatchUpThrottle(resolveSettings({ busyBytesPerSecond: 1_000 }), 100, TIMING, 0);
     for (let ms = 1; ms <= 1_000; ms++) courtesy.notice(100 + ms, ms);
-    // A thousand entries of a hundred bytes are committed per second, and the throttle allows four times that rate.
+    // A thousand entries of a hundred bytes are committed per second, and the throttle allows four times that
+    // rate.
     courtesy.received(400, 40_000, 1_000);
     expect(courtesy.waitMs(1_000)).toBeGreaterThan(70);
     expect(courtesy.waitMs(1_000)).toBeLessThanOrEqual(100);

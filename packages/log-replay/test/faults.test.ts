@@ -10,7 +10,10 @@ function setUp() {
   return new Harness({ source: makeLog(LENGTH, { 1: 1, 2500: 2, 7500: 4 }), options: { batchEntries: 100 } });
 }
 
-/** The faults that can be injected into a sync provider. Only a provider that sends false data keeps causing harm. */
+/**
+ * The faults that can be injected into a sync provider. Only a provider that sends false data keeps causing
+ * harm.
+ */
 const FAULTS: Readonly<Record<string, (provider: HarnessProvider<LogReplayMessage>) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -41,7 +44,8 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
     world.run();
     expect(world.joiner.end).toEqual({ done: { index: LENGTH, term: 4 } });
     expect(world.joiner.appended).toHaveLength(LENGTH);
-    // The ranges assigned to a peer that leaves are reassigned immediately, without waiting for a hedged request.
+    // The ranges assigned to a peer that leaves are reassigned immediately, without waiting for a hedged
+    // request.
     const left = fault === 'killed' || fault === 'restarted';
     const soon = left && percent === 90 ? 2 * TIMING.heartbeatMs : TIMING.electionMs;
     expect(world.sim.now - since).toBeLessThan(soon);

@@ -27,7 +27,10 @@ export class Harness extends SyncHarness<LogReplayMessage> {
     return logReplay(this.options);
   }
 
-  /** Creates a sync provider whose log holds the source entries: committed up to `last`, and pruned before `first`. */
+  /**
+   * Creates a sync provider whose log holds the source entries: committed up to `last`, and pruned before
+   * `first`.
+   */
   protected make(name: string, options: ProviderOptions = {}): HarnessProvider<LogReplayMessage> {
     return new HarnessProvider(this, name, options);
   }

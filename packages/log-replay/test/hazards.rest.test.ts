@@ -60,8 +60,8 @@ describe('responses', () => {
     harness.run(5_000);
     expect(harness.joiner.end).toMatchObject({ done: { index: 5_000 } });
     expect(harness.joiner.sources()).toEqual({ b: 5_000 });
-    // After three faults the peer gets no new requests, so the count includes only those three and the requests that were already in
-    // flight.
+    // After three faults the peer gets no new requests, so the count includes only those three and the
+    // requests that were already in flight.
     expect(harness.fetches('a')).toBeLessThanOrEqual(6);
   });
 
@@ -85,7 +85,8 @@ describe('responses', () => {
       harness.joiner.start();
       harness.run(5_000);
       expect(harness.joiner.end).toMatchObject({ done: { index: 1_000 } });
-      // At the end of the log, even a reply that is meant to be too long has only the requested number of entries.
+      // At the end of the log, even a reply that is meant to be too long has only the requested number of
+      // entries.
       expect(harness.joiner.sources().a ?? 0).toBeLessThanOrEqual(shift === 'longer' ? 100 : 0);
     }
   });
@@ -127,7 +128,8 @@ describe('responses', () => {
     const a = harness.add('a');
     harness.add('b');
     let late = 0;
-    // One peer's first replies arrive after the entries were requested from another peer, in different ranges.
+    // One peer's first replies arrive after the entries were requested from another peer, in different
+    // ranges.
     a.extraMs = 700;
     harness.joiner.start();
     harness.sim.schedule(600, 'faster', () => {
@@ -164,7 +166,8 @@ describe('responses', () => {
   });
 
   it('H17: a response to an older session is never accepted', () => {
-    // When the second session begins, the first session's replies, requests or batches of entries are still in flight.
+    // When the second session begins, the first session's replies, requests or batches of entries are still
+    // in flight.
     for (const at of [7, 12, 17]) {
       const harness = new Harness({ source: makeLog(3_000), options: { batchEntries: 100 } });
       harness.add('a');

@@ -128,7 +128,8 @@ describe('a provider', () => {
     provider.writable();
     const runs = answers().filter(({ type }) => type === 'run');
     expect(runs.map(({ nonce }) => nonce)).toEqual([2]);
-    // Two reads were in flight when the new sync session announced itself. The third read is for the new session.
+    // Two reads were in flight when the new sync session announced itself. The third read is for the new
+    // session.
     expect(provider.reads).toBe(3);
   });
 

@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/machine/internal` serves code that calls a service without having its definition. It loads no store, so that a
- * browser's bundle stays small. It may change in any release.
+ * The entry point `@smalti/machine/internal` serves code that calls a service without having its definition.
+ * It loads no store, so that a browser's bundle stays small. It may change in any release.
  */
 
 export type {

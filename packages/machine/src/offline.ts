@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/machine/offline` lets the command line read and build the state of a defined machine without its definition. It
- * may change in any release.
+ * The entry point `@smalti/machine/offline` lets the command line read and build the state of a defined
+ * machine without its definition. It may change in any release.
  */
 import { type AnyStateMachine, RejectCommand, type StateMachine, withoutCopies } from '@smalti/core';
 import { ENCODING_ID, HIDDEN_PREFIX, MEMBER_NAME_PATTERN } from './declaration/handler-table.ts';
@@ -52,12 +52,18 @@ export function toStoredRow({ map, key, value }: JsonRow): StoredRow {
   return [encodeText(`${map}\0${key}`), encodeStored(fromTagged(value))];
 }
 
-/** Returns true for a key in the index of tasks, which {@link checkHiddenRow} derives from the tasks themselves. */
+/**
+ * Returns true for a key in the index of tasks, which {@link checkHiddenRow} derives from the tasks
+ * themselves.
+ */
 export function isDerivedKey(key: string): boolean {
   return key.startsWith(`${DUE_MAP}\0`);
 }
 
-/** Only a given index row has the count of a task's open claims. That row is kept if it still has the task's id and attempts. */
+/**
+ * Only a given index row has the count of a task's open claims. That row is kept if it still has the task's
+ * id and attempts.
+ */
 export function reconcileDerived(derived: string, given: string): string {
   const [ours, theirs] = [decodeStored(derived), decodeStored(given)];
   const matches = Array.isArray(ours) && Array.isArray(theirs) && ours.every((each, i) => each === theirs[i]);
@@ -65,8 +71,8 @@ export function reconcileDerived(derived: string, given: string): string {
 }
 
 /**
- * Returns a machine of any version that reports logged writes instead of storing them. Its results equal those of a replica, because
- * client sessions store them.
+ * Returns a machine of any version that reports logged writes instead of storing them. Its results equal
+ * those of a replica, because client sessions store them.
  * @param onCall receives each command in the form of `defineMachine`, whose writes only its handler knows.
  */
 export function recordingMachine(

@@ -8,7 +8,10 @@ type Call = (...args: unknown[]) => unknown;
 type Rows = Record<'get' | 'set' | 'update' | 'delete' | 'clear' | 'keys' | 'scan', Call>;
 type Script = (rows: Rows, context: Record<'schedule' | 'cancel', Call>) => unknown;
 
-/** Runs a script as a command on the rows `a` and `b`. Returns its error, the warnings and the keys that are left. */
+/**
+ * Runs a script as a command on the rows `a` and `b`. Returns its error, the warnings and the keys that are
+ * left.
+ */
 function run(script: Script, where: 'on the leader' | 'on every replica') {
   let error: string | undefined;
   const declaration = {

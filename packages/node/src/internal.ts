@@ -1,4 +1,7 @@
-/** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
+/**
+ * Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any
+ * release.
+ */
 
 export { processHeap } from '@smalti/platform-node/internal';
 export { describeCluster, describeOrigin } from './archive/archive-labels.ts';

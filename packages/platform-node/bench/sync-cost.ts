@@ -1,4 +1,7 @@
-/** Measures what a synced write costs on this machine, in each mode of a disk: node bench/sync-cost.ts [folder] */
+/**
+ * Measures what a synced write costs on this machine, in each mode of a disk: node bench/sync-cost.ts
+ * [folder]
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Detects that the directory of an archive accepts files, but would not keep them through the loss of the node. */
+/**
+ * Detects that the directory of an archive accepts files, but would not keep them through the loss of the
+ * node.
+ */
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { SmaltiError } from '@smalti/core';
@@ -54,8 +57,10 @@ export class ArchiveVolume {
   }
 
   /**
-   * Examines the directory, and updates `warnings`. Call it before a change, and before reporting that an object is absent.
-   * @throws SmaltiError `ARCHIVE_FAILED` if the directory was on a volume of its own, which is no longer mounted.
+   * Examines the directory, and updates `warnings`. Call it before a change, and before reporting that an
+   * object is absent.
+   * @throws SmaltiError `ARCHIVE_FAILED` if the directory was on a volume of its own, which is no longer
+   * mounted.
    */
   async check(): Promise<void> {
     const [last, now] = [this.#lastPlacement, await this.#locate(this.#directory)];

@@ -6,8 +6,8 @@ import { clearTimeout, performance, setTimeout, type Timeout } from './real-time
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * The Node.js clock: monotonic time since process start, the machine's wall clock, and timers. A timer never fires early, and its callback
- * runs outside the async context of the request that has set it.
+ * The Node.js clock: monotonic time since process start, the machine's wall clock, and timers. A timer never
+ * fires early, and its callback runs outside the async context of the request that has set it.
  */
 export const nodeClock: Clock = Object.freeze({
   now: () => performance.now(),

@@ -13,7 +13,10 @@ import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from './real-t
 import { type CallArguments, callInPool } from './threads/system-calls.ts';
 import { ThreadClaim } from './threads/thread-claim.ts';
 
-/** The maximum number of jobs in the thread pool. The pool has four threads by default, and the application needs them too. */
+/**
+ * The maximum number of jobs in the thread pool. The pool has four threads by default, and the application
+ * needs them too.
+ */
 const MAX_RUNNING_JOBS = 2;
 /** A job is overdue after this time, plus the time that its input takes at the slowest expected rate. */
 const MAX_POOL_WAIT_MS = 100;
@@ -36,7 +39,9 @@ interface Format {
 type Formats = ReadonlyMap<CompressionCodec, Format>;
 
 const chunkSizeFor = (bytes: number): number => Math.min(bytes + MIN_OUTPUT_BYTES, MAX_OUTPUT_BYTES);
-/** Most data shrinks to less than a third. A larger output buffer would cause needless garbage collections. */
+/**
+ * Most data shrinks to less than a third. A larger output buffer would cause needless garbage collections.
+ */
 const compressedSizeFor = ({ length }: Uint8Array): number => chunkSizeFor(Math.ceil(length / 3));
 // zlib accepts no limit of 0.
 const limitsFor = (maxBytes: number) => ({
@@ -48,8 +53,9 @@ let overdueJobCount = 0;
 let threadClaim: ThreadClaim | undefined;
 
 /**
- * Runs a job in the thread pool. If the application has filled the pool, a catch-up would advance by one message for each wait, and time
- * out. So an overdue job is repeated on a thread, and later jobs go there until the pool has finished it.
+ * Runs a job in the thread pool. If the application has filled the pool, a catch-up would advance by one
+ * message for each wait, and time out. So an overdue job is repeated on a thread, and later jobs go there
+ * until the pool has finished it.
  */
 function runZlib(args: CallArguments<'zlib'>, done: Callback): void {
   let isDone = false;
@@ -89,7 +95,10 @@ function runZlib(args: CallArguments<'zlib'>, done: Callback): void {
   );
 }
 
-/** Retains a pooled input until the returned callback is called. Each run needs that, because the slower of two runs outlasts their job. */
+/**
+ * Retains a pooled input until the returned callback is called. Each run needs that, because the slower of
+ * two runs outlasts their job.
+ */
 function retaining<Done extends (...args: never[]) => void>(
   input: Uint8Array,
   done: Done,
@@ -101,7 +110,8 @@ function retaining<Done extends (...args: never[]) => void>(
   };
 }
 
-// The gzip container has a CRC-32. The Adler-32 of zlib's own container misses some flipped bits in repetitive records.
+// The gzip container has a CRC-32. The Adler-32 of zlib's own container misses some flipped bits in
+// repetitive records.
 const DEFLATE: Format = {
   compress: (bytes, done) =>
     runZlib(['gzip', bytes, { level: 1, chunkSize: compressedSizeFor(bytes) }], done),
@@ -121,7 +131,10 @@ const ZSTD: Format = {
   },
 };
 
-/** Follows the block headers of a frame (RFC 8878, 3.1.1), because Node.js returns the start of a truncated frame without an error. */
+/**
+ * Follows the block headers of a frame (RFC 8878, 3.1.1), because Node.js returns the start of a truncated
+ * frame without an error.
+ */
 function isWholeZstdFrame(bytes: Uint8Array): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length < 5 || view.getUint32(0, true) !== 0xfd2fb528) return false;
@@ -200,7 +213,10 @@ function startJobs(): void {
   }
 }
 
-/** The Node.js compressor, which works in the thread pool, or on a thread of its own while the pool is full. It has `deflate`, and since Node.js 22.15 also `zstd`. */
+/**
+ * The Node.js compressor, which works in the thread pool, or on a thread of its own while the pool is full.
+ * It has `deflate`, and since Node.js 22.15 also `zstd`.
+ */
 export const nodeCompressor: Compressor = createCompressor(
   new Map([...('zstdCompress' in zlib ? [['zstd', ZSTD] as const] : []), ['deflate', DEFLATE] as const]),
   (job) => {
@@ -210,8 +226,9 @@ export const nodeCompressor: Compressor = createCompressor(
 );
 
 /**
- * Creates a deterministic compressor for tests on virtual time. It has only `deflate`, and works on the main thread in a later turn of the
- * scheduler. It does not search for repeated byte sequences, because zlib finds different ones on different processors.
+ * Creates a deterministic compressor for tests on virtual time. It has only `deflate`, and works on the main
+ * thread in a later turn of the scheduler. It does not search for repeated byte sequences, because zlib finds
+ * different ones on different processors.
  */
 export function inlineCompressor(scheduler: Pick<Scheduler, 'nextTurn'>): Compressor {
   const finish = (result: Uint8Array, done: Callback): void => scheduler.nextTurn(() => done(null, result));

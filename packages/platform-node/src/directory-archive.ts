@@ -18,7 +18,10 @@ const KEY_SEGMENT_PATTERN = /^[\w-]+$/;
 const TEMP_FOLDER = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_TEMP_FILE_MS = 86_400_000;
-/** A range up to this length is read without asking for the file's size. Each upload reads one byte of every pack. */
+/**
+ * A range up to this length is read without asking for the file's size. Each upload reads one byte of every
+ * pack.
+ */
 const MAX_SHORT_READ_BYTES = 4096;
 const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'EXDEV']);
 const ACCESS_ADVICE = 'use a directory that this user may read and write';
@@ -28,16 +31,20 @@ const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of several
- * machines, use a network file system that all nodes mount. The archive's `warnings` report it if losing this machine, or the volume of the
- * node's `dataDirectory`, would also lose `directory`. Calls fail while a volume that the archive has used is unmounted.
+ * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the
+ * first put. For a group of several machines, use a network file system that all nodes mount. The archive's
+ * `warnings` report it if losing this machine, or the volume of the node's `dataDirectory`, would also lose
+ * `directory`. Calls fail while a volume that the archive has used is unmounted.
  */
 export function directoryArchive(
   directory: string,
   {
     dataDirectory,
   }: {
-    /** The node's data directory, so that the archive can warn if it would be lost together with that directory. */
+    /**
+     * The node's data directory, so that the archive can warn if it would be lost together with that
+     * directory.
+     */
     readonly dataDirectory?: string | undefined;
   } = {},
 ): CheckpointArchive {
@@ -146,8 +153,8 @@ class DirectoryArchive implements CheckpointArchive {
   }
 
   /**
-   * Lists a folder. After the last entry it reads the folder again, in case an entry was deleted and replaced by another during the
-   * listing.
+   * Lists a folder. After the last entry it reads the folder again, in case an entry was deleted and replaced
+   * by another during the listing.
    */
   async *#listFolder(
     folder: string,
@@ -171,7 +178,10 @@ class DirectoryArchive implements CheckpointArchive {
     }
   }
 
-  /** Returns the keys of a folder's entries that the prefix concerns; those of folders end in `/`. Links are followed, as in reads and writes. */
+  /**
+   * Returns the keys of a folder's entries that the prefix concerns; those of folders end in `/`. Links are
+   * followed, as in reads and writes.
+   */
   async #keysIn(folder: string, prefix: string): Promise<string[]> {
     const entries = await readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent);
     const keys: string[] = [];
@@ -194,8 +204,8 @@ class DirectoryArchive implements CheckpointArchive {
   }
 
   /**
-   * Removes the temporary files that crashes have left. The current time is read from a new file, because this machine's clock may be
-   * ahead of the file server's, and other nodes may be writing.
+   * Removes the temporary files that crashes have left. The current time is read from a new file, because
+   * this machine's clock may be ahead of the file server's, and other nodes may be writing.
    */
   async #sweepTempFiles(probe: string): Promise<void> {
     const folder = dirname(probe);
@@ -234,8 +244,9 @@ class DirectoryArchive implements CheckpointArchive {
 }
 
 /**
- * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four libuv threads, which the
- * application also needs. So the next task starts only when the previous one has really returned.
+ * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four libuv
+ * threads, which the application also needs. So the next task starts only when the previous one has really
+ * returned.
  */
 class SerialQueue {
   readonly #waiting = new Set<() => void>();

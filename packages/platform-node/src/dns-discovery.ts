@@ -86,7 +86,8 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
     const services = records.filter((each) => each.name !== '' && each.name !== '.');
     const all = services.map(async (service) => {
       const hosts = await hostsOf(service.name);
-      // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without it.
+      // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without
+      // it.
       return (hosts.length > 0 ? hosts : [service.name]).map((host) => formatAddress(host, service.port));
     });
     return (await Promise.all(all)).flat();
@@ -103,9 +104,10 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
 }
 
 /**
- * Returns the SRV records of `name`, or else of the first search domain that has any. Node.js applies search domains only to addresses.
- * A failure for `name` itself does not end the search, because servers often forward a short name to one that refuses it. A failure in a
- * search domain does, because a later domain may hold another cluster's service.
+ * Returns the SRV records of `name`, or else of the first search domain that has any. Node.js applies search
+ * domains only to addresses. A failure for `name` itself does not end the search, because servers often
+ * forward a short name to one that refuses it. A failure in a search domain does, because a later domain may
+ * hold another cluster's service.
  */
 export async function searchServices<Service>(
   query: (name: string) => Promise<Service[]>,
@@ -125,15 +127,18 @@ async function systemSearchDomains(): Promise<string[]> {
   );
 }
 
-/** Returns the search domains of a resolv.conf. Its last `search` or `domain` line counts, unless the variable `LOCALDOMAIN` is set. */
+/**
+ * Returns the search domains of a resolv.conf. Its last `search` or `domain` line counts, unless the variable
+ * `LOCALDOMAIN` is set.
+ */
 export function parseSearchDomains(resolvConf: string, localDomain?: string): string[] {
   const line = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1];
   return (localDomain ?? line ?? '').split(/\s+/).filter((domain) => domain !== '' && domain !== '.');
 }
 
 /**
- * Returns the A and AAAA records of a name. One of the two queries may fail if the other returns records, because some servers refuse
- * AAAA queries.
+ * Returns the A and AAAA records of a name. One of the two queries may fail if the other returns records,
+ * because some servers refuse AAAA queries.
  */
 async function queryHosts(resolver: Resolver, name: string): Promise<string[]> {
   const queries = [recordsOrEmpty(resolver.resolve4(name)), recordsOrEmpty(resolver.resolve6(name))];

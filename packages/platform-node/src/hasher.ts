@@ -3,7 +3,10 @@ import { crc32 } from 'node:zlib';
 import { declareBorrower, type Hasher } from '@smalti/core';
 import { shortCrc32 } from './short-crc32.ts';
 
-/** Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint are this short. */
+/**
+ * Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint
+ * are this short.
+ */
 const MAX_JS_CRC_BYTES = 48;
 
 /** The Node.js hasher, which uses OpenSSL for hashes and zlib for CRC-32. */
@@ -13,7 +16,8 @@ export const nodeHasher: Hasher = Object.freeze({
   ),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;
-    // Use the one-shot API: checkpoint chunks are hashed one by one, and creating a Hash object costs as much as hashing a chunk.
+    // Use the one-shot API: checkpoint chunks are hashed one by one, and creating a Hash object costs as much
+    // as hashing a chunk.
     if (parts.length === 1 && only !== undefined) return new Uint8Array(hashAtOnce('sha256', only, 'buffer'));
     const hash = createHash('sha256');
     for (const part of parts) hash.update(part);

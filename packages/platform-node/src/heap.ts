@@ -14,16 +14,24 @@ export interface Heap {
   readonly limit: number;
   /** Bytes available to the whole process, on this machine or in this container. */
   readonly machine: number;
-  /** Bytes that the process has in physical memory. The allocator often keeps freed memory, so this need not fall. */
+  /**
+   * Bytes that the process has in physical memory. The allocator often keeps freed memory, so this need not
+   * fall.
+   */
   readonly resident: number;
-  /** Bytes that the heap and the buffers and strings outside it occupy. This falls when garbage is collected. */
+  /**
+   * Bytes that the heap and the buffers and strings outside it occupy. This falls when garbage is collected.
+   */
   readonly allocated: number;
   /**
    * Calls `listener` after each full collection.
    * @returns a function that unsubscribes.
    */
   collected(listener: () => void): () => void;
-  /** Prompts V8 to run a full collection soon, in the background. An idle process may otherwise go minutes without one. */
+  /**
+   * Prompts V8 to run a full collection soon, in the background. An idle process may otherwise go minutes
+   * without one.
+   */
   collect(): void;
 }
 
@@ -32,8 +40,8 @@ const UNCOUNTED_SPACES = /^(read_only|shared)/;
 
 const MIB = 1024 * 1024;
 /**
- * V8 starts a full collection when external memory has grown by 64 MiB since the last one. An allocation of this size exceeds that
- * threshold.
+ * V8 starts a full collection when external memory has grown by 64 MiB since the last one. An allocation of
+ * this size exceeds that threshold.
  */
 const GC_TRIGGER_BYTES = 72 * MIB;
 
@@ -95,7 +103,8 @@ function usedBytesInSpaces(counts: (space: string) => boolean): number {
  *
  * @param v8 the version of V8.
  * @param machine the memory of the machine or container, from which V8 derives the default semi-space.
- * @param workerYoungMiB the size of the young generation if this thread is a `Worker`. A flag in `options` overrides it.
+ * @param workerYoungMiB the size of the young generation if this thread is a `Worker`. A flag in `options`
+ * overrides it.
  */
 export function oldGenerationLimit(
   limit: number,

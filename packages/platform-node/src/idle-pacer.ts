@@ -1,21 +1,33 @@
 import { type Pacer, SmaltiError } from '@smalti/core';
 
-/** The share of the event loop that background work gets while the process is busy, unless another is configured. */
+/**
+ * The share of the event loop that background work gets while the process is busy, unless another is
+ * configured.
+ */
 const DEFAULT_BACKGROUND_SHARE = 0.25;
 /** The foreground load is measured over at least this many milliseconds. */
 const LOAD_WINDOW_MS = 100;
 /**
- * The event loop time reserved for foreground work is its measured load times this factor. A factor above 1 lets the foreground grow at
- * the background's expense.
+ * The event loop time reserved for foreground work is its measured load times this factor. A factor above 1
+ * lets the foreground grow at the background's expense.
  */
 const FOREGROUND_RESERVE_FACTOR = 1.5;
-/** Timers fire late, so a pause can be too long. While turns are short, background work may make up for this many milliseconds of the excess. */
+/**
+ * Timers fire late, so a pause can be too long. While turns are short, background work may make up for this
+ * many milliseconds of the excess.
+ */
 const MAX_CREDIT_MS = 2;
-/** The longest pause. It bounds the debt (the pause time still owed) that one slow time slice, or a suspended process, can cause. */
+/**
+ * The longest pause. It bounds the debt (the pause time still owed) that one slow time slice, or a suspended
+ * process, can cause.
+ */
 const MAX_PAUSE_MS = 250;
 /** Time slices are extended until they take this many milliseconds of one turn together. */
 const MAX_TURN_BUDGET_MS = 30;
-/** They also take at most this multiple of the turn's other work, so that a share near 1 leaves short turns short. */
+/**
+ * They also take at most this multiple of the turn's other work, so that a share near 1 leaves short turns
+ * short.
+ */
 const MAX_TURN_BUDGET_FACTOR = 3;
 /** Turns are measured until this many have passed in which no time slice has reached its limit. */
 const MEASURED_TURNS = 16;
@@ -25,7 +37,10 @@ export interface LoopTimes {
   now(): number;
   /** The total time that the loop has spent waiting for events. */
   idleMs(): number;
-  /** Calls `done` once when the loop next ends a turn, without waking the loop. Without this method, no time slice is extended. */
+  /**
+   * Calls `done` once when the loop next ends a turn, without waking the loop. Without this method, no time
+   * slice is extended.
+   */
   afterTurn?(done: () => void): void;
 }
 
@@ -34,8 +49,9 @@ export interface LoopTimes {
  *
  *     share = max(minShare, 1 - 1.5 * foreground)
  *
- * `foreground` is the loop's utilization without the work that was reported to this pacer. Pauses keep the work down to its share. A job
- * runs only one time slice in each turn, so the pacer extends the slices when turns are long.
+ * `foreground` is the loop's utilization without the work that was reported to this pacer. Pauses keep the
+ * work down to its share. A job runs only one time slice in each turn, so the pacer extends the slices when
+ * turns are long.
  */
 export class IdlePacer implements Pacer {
   readonly #loopTimes: LoopTimes;
@@ -96,7 +112,10 @@ export class IdlePacer implements Pacer {
     return false;
   }
 
-  /** Sets the next turn's budget from the foreground work of this turn, and divides it among the jobs that have competed for it. */
+  /**
+   * Sets the next turn's budget from the foreground work of this turn, and divides it among the jobs that
+   * have competed for it.
+   */
   #measureTurn(): void {
     const loop = this.#loopTimes;
     const busyBefore = loop.now() - loop.idleMs();

@@ -15,7 +15,10 @@ export interface FieldsFirstLogger {
   child(fields: object): FieldsFirstLogger;
 }
 
-/** Adapts a pino-style logger to the `Logger` port. A field named `error` is renamed to `err`, which pino serializes in full. */
+/**
+ * Adapts a pino-style logger to the `Logger` port. A field named `error` is renamed to `err`, which pino
+ * serializes in full.
+ */
 export function adaptLogger(logger: FieldsFirstLogger): Logger {
   return {
     debug: (message, fields) => logger.debug(renameErrorField(fields), message),
@@ -45,8 +48,8 @@ function createStderrLogger(common: LogFields): Logger {
 }
 
 /**
- * Writes warnings and errors to stderr, one line each, and drops the rest. It is the default logger, so that problems which keep
- * a node out of its group are visible without any configuration.
+ * Writes warnings and errors to stderr, one line each, and drops the rest. It is the default logger, so that
+ * problems which keep a node out of its group are visible without any configuration.
  */
 export const stderrLogger: Logger = createStderrLogger({});
 
@@ -72,7 +75,10 @@ export interface MessageFirstLogger {
   with?(fields: LogFields): LoggerLike;
 }
 
-/** The values that a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with some of their methods. */
+/**
+ * The values that a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with
+ * some of their methods.
+ */
 export type LoggerLike =
   | Logger
   | MessageFirstLogger
@@ -85,8 +91,8 @@ type Level = 'debug' | 'info' | 'warn' | 'error';
 type Methods = Readonly<Record<string, unknown>>;
 
 /**
- * The logger methods that can write each level, in order of preference. A line is dropped if the logger has none of the methods for its
- * level.
+ * The logger methods that can write each level, in order of preference. A line is dropped if the logger has
+ * none of the methods for its level.
  */
 const METHODS_BY_LEVEL: Readonly<Record<Level, readonly string[]>> = {
   debug: ['debug'],
@@ -99,8 +105,8 @@ const METHODS_BY_LEVEL: Readonly<Record<Level, readonly string[]>> = {
 const safeLoggers = new WeakSet<object>([silentLogger, stderrLogger]);
 
 /**
- * Converts the value of a `logger` option to a `Logger` that never throws. `false` logs nothing; `true`, null and undefined give
- * `fallback`; a function receives every line from `info` up.
+ * Converts the value of a `logger` option to a `Logger` that never throws. `false` logs nothing; `true`, null
+ * and undefined give `fallback`; a function receives every line from `info` up.
  *
  * @throws SmaltiError `BAD_OPTION` if the value has no logging method.
  */
@@ -156,7 +162,10 @@ function wrapLogger(target: Methods, bound: LogFields): Logger {
   return logger;
 }
 
-/** Chooses the calling convention. pino and bunyan have `child` and take the fields first; winston has `child` too, but also `log`. */
+/**
+ * Chooses the calling convention. pino and bunyan have `child` and take the fields first; winston has `child`
+ * too, but also `log`.
+ */
 function chooseCallConvention(target: Methods): (message: string, fields: LogFields) => unknown[] {
   if (hasMethod(target, 'with') || !hasMethod(target, 'child')) {
     return (message, fields) => (Object.keys(fields).length === 0 ? [message] : [message, fields]);

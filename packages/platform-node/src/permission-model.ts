@@ -18,7 +18,10 @@ const FLAG_BY_PERMISSION: Readonly<Record<string, string>> = {
 /** Bounds the search, because causes can form a cycle. */
 const MAX_CAUSES = 8;
 
-/** Returns what the permission model has denied and which flag helps, if such a denial has caused the error. Otherwise it returns null. */
+/**
+ * Returns what the permission model has denied and which flag helps, if such a denial has caused the error.
+ * Otherwise it returns null.
+ */
 export function explainDenial(error: unknown): string | null {
   let cause = error as Denial | null | undefined;
   for (let depth = 0; cause && depth < MAX_CAUSES; depth++, cause = cause.cause as Denial) {

@@ -34,18 +34,25 @@ export interface NodePlatform {
   readonly logger: Logger;
   /** Receives the node's metrics. */
   readonly meter: Meter;
-  /** The name of the host, which an archive shows as the writer of a history. Always set by {@link nodePlatform}. */
+  /**
+   * The name of the host, which an archive shows as the writer of a history. Always set by
+   * {@link nodePlatform}.
+   */
   readonly host?: string | undefined;
   /** Always set by {@link nodePlatform}. */
   readonly compressor?: Compressor;
   /**
-   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Always set by {@link nodePlatform}. With
-   * `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Always set
+   * by {@link nodePlatform}. With `onPromise`, it also reports each promise that `work` creates, and makes
+   * `process.exit` throw during `work`.
    */
   readonly watchdog?:
     | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
     | undefined;
-  /** The used bytes and the limit of the heap, both without the young generation. Always set by {@link nodePlatform}. */
+  /**
+   * The used bytes and the limit of the heap, both without the young generation. Always set by
+   * {@link nodePlatform}.
+   */
   readonly heap?:
     | {
         /** The bytes in use, without the young generation. */
@@ -65,15 +72,16 @@ export interface NodePlatformOptions {
   /** Receives metrics. By default they are discarded. */
   readonly meter?: Meter;
   /**
-   * The share of the event loop that background work (taking checkpoints and serving lagging peers) gets while the process is busy. This work
-   * also uses any idle time. The share must be above 0 and at most 1. Default 0.25.
+   * The share of the event loop that background work (taking checkpoints and serving lagging peers) gets
+   * while the process is busy. This work also uses any idle time. The share must be above 0 and at most 1.
+   * Default 0.25.
    */
   readonly backgroundShare?: number;
 }
 
 /**
- * Creates the platform ports (clock, scheduler and so on) for Node.js. Call it once per process, so that all components share one
- * scheduler and therefore the same event loop turns.
+ * Creates the platform ports (clock, scheduler and so on) for Node.js. Call it once per process, so that all
+ * components share one scheduler and therefore the same event loop turns.
  */
 export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
   const { meter = silentMeter, backgroundShare } = options;

@@ -9,7 +9,10 @@ export function listNodeOptions({ env, execArgv }: Pick<NodeJS.Process, 'env' | 
 /** The limits of `ulimit -v` and `ulimit -d`, each with the field of the process's status that it bounds. */
 const USAGE_BY_LIMIT = { 'address space': 'VmSize:', 'data size': 'VmData:' };
 
-/** Returns a soft limit of this process. It is infinite if there is none, or if it cannot be read, as on systems other than Linux. */
+/**
+ * Returns a soft limit of this process. It is infinite if there is none, or if it cannot be read, as on
+ * systems other than Linux.
+ */
 export function readSoftLimit(name: 'open files' | keyof typeof USAGE_BY_LIMIT): number {
   return readNumber('/proc/self/limits', `Max ${name}`) ?? Number.POSITIVE_INFINITY;
 }

@@ -1,6 +1,6 @@
 /*
- * Timers that keep running while a test of the application fakes the global ones. Code on Node.js imports these in place of the globals
- * with the same names.
+ * Timers that keep running while a test of the application fakes the global ones. Code on Node.js imports
+ * these in place of the globals with the same names.
  */
 import { performance as nodePerformance } from 'node:perf_hooks';
 import nodeTimers from 'node:timers';
@@ -127,8 +127,8 @@ const REAL_TIMERS = findRealTimers();
 let source = REAL_TIMERS;
 
 /**
- * Takes all timers from `timers`, until the returned function is called. With `globalThis`, Smalti's own tests and simulations can
- * control the time of code that has no injected clock.
+ * Takes all timers from `timers`, until the returned function is called. With `globalThis`, Smalti's own
+ * tests and simulations can control the time of code that has no injected clock.
  */
 export function replaceTimers(timers: TimerSource): () => void {
   source = timers;

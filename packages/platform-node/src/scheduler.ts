@@ -4,13 +4,17 @@ import { IdlePacer } from './idle-pacer.ts';
 import { inModuleScope } from './module-scope.ts';
 import { performance, setImmediate } from './real-timers.ts';
 
-/** The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits for the next turn. */
+/**
+ * The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits
+ * for the next turn.
+ */
 const MAX_ROUNDS = 8;
 
 /**
- * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one event loop turn includes all available socket
- * input. If end-of-turn work schedules more such work, the new work runs straight afterwards. The number of such rounds in one turn is
- * limited, so that I/O is never starved. Work runs outside the async context of the request that has scheduled it.
+ * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one event loop
+ * turn includes all available socket input. If end-of-turn work schedules more such work, the new work runs
+ * straight afterwards. The number of such rounds in one turn is limited, so that I/O is never starved. Work
+ * runs outside the async context of the request that has scheduled it.
  */
 export class NodeScheduler implements Scheduler {
   readonly pacer = new IdlePacer({

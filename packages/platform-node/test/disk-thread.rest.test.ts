@@ -16,7 +16,10 @@ beforeAll(() => replaceTimers(globalThis));
 
 vi.mock('node:fs', { spy: true });
 
-/** A mock of `node:fs` does not reach a thread, so each thread runs these helpers and `faults` before its program. */
+/**
+ * A mock of `node:fs` does not reach a thread, so each thread runs these helpers and `faults` before its
+ * program.
+ */
 const FAULT_HELPERS = `
   const fs = require('node:fs');
   const { gate } = require('node:worker_threads').workerData;
@@ -190,7 +193,8 @@ describe('the thread of a disk', () => {
   });
 
   it('lets the event loop turn during a chain of calls', async () => {
-    // The thread opens the gate when it runs out of calls, so each reply arrives while the previous callback runs.
+    // The thread opens the gate when it runs out of calls, so each reply arrives while the previous callback
+    // runs.
     faults = `const { wait } = Atomics;
       Atomics.wait = (signals, at, count) => (Atomics.store(gate, 0, count), Atomics.notify(gate, 0), wait(signals, at, count))`;
     const file = await createFile();

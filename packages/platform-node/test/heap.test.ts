@@ -21,7 +21,8 @@ describe('the heap of a process', () => {
   });
 
   it.each([
-    // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in containers without that flag.
+    // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in
+    // containers without that flag.
     [560, 24_000, [], NODE_22, 512],
     [704, 24_000, [], NODE_24, 512],
     [560, 24_000, ['--max-semi-space-size=16'], NODE_24, 512],

@@ -6,8 +6,8 @@ import { nodePlatform } from '../src/index.ts';
 import { NodeScheduler } from '../src/scheduler.ts';
 
 /**
- * Runs background work in slices of 1 ms, competing with clients that need the fraction `load` of the event loop's time. Returns the
- * share that the background work got.
+ * Runs background work in slices of 1 ms, competing with clients that need the fraction `load` of the event
+ * loop's time. Returns the share that the background work got.
  */
 function backgroundShare(load: number, minShare?: number): number {
   const loop = { now: 0, idleMs: 0 };
@@ -18,7 +18,8 @@ function backgroundShare(load: number, minShare?: number): number {
     loop.now += 1;
     workedMs += 1;
     pacer.worked(1);
-    // In each event loop turn, clients run for at most one time slice, plus the whole of any pause in the background work.
+    // In each event loop turn, clients run for at most one time slice, plus the whole of any pause in the
+    // background work.
     const pauseMs = Math.ceil(pacer.waitMs());
     const clientMs = Math.min(load * (loop.now + pauseMs) - servedMs, Math.max(0.25, pauseMs));
     servedMs += clientMs;

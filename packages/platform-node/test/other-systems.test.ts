@@ -10,8 +10,9 @@ import { replaceTimers } from '../src/real-timers.ts';
 beforeAll(() => replaceTimers(globalThis));
 
 /**
- * The next call of each function in `refusals` fails with the error code stored there. As in Deno, the mocked functions report success
- * with undefined instead of null. Mocks reach only the pool: disk-thread.rest.test.ts has the same faults on a thread.
+ * The next call of each function in `refusals` fails with the error code stored there. As in Deno, the mocked
+ * functions report success with undefined instead of null. Mocks reach only the pool:
+ * disk-thread.rest.test.ts has the same faults on a thread.
  */
 const refusals = vi.hoisted(() => new Map<string, string>());
 

@@ -68,7 +68,8 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     expect(await findExposed(folder, 'lock')).toBe(null);
     writeFileSync(join(folder, 'wal'), 'secret', { mode: 0o640 });
     expect(await findExposed(folder, 'lock')).toBe('wal');
-    // The owning group may read the file but not traverse the directory. Other users may traverse the directory but not read the file.
+    // The owning group may read the file but not traverse the directory. Other users may traverse the
+    // directory but not read the file.
     chmodSync(parent, 0o701);
     expect(await findExposed(folder, 'lock')).toBe(null);
   });

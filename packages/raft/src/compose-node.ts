@@ -9,13 +9,15 @@ import { explainForeign, StoreDirectory } from './plugins/store-directory.ts';
 import { STORE_PATHS } from './plugins/store-record.ts';
 
 /**
- * Opens a transport and a log store with their factories, and resolves with a node that owns them. Call the node's `join` for each group.
- * The directory stays locked until the node is closed. If the start fails, everything that was opened is closed again.
+ * Opens a transport and a log store with their factories, and resolves with a node that owns them. Call the
+ * node's `join` for each group. The directory stays locked until the node is closed. If the start fails,
+ * everything that was opened is closed again.
  *
  * It rejects with one of these codes, or with another error of a plugin, such as `ADDRESS_IN_USE`:
  * - `BAD_OPTION`: an option is unknown or invalid.
  * - `PLUGIN_MISMATCH`: a factory failed, or opened a plugin of another kind or contract version.
- * - `STORAGE_FOREIGN`: the directory belongs to another node or store, has an unfinished restore, or was replaced by `smalti recover`.
+ * - `STORAGE_FOREIGN`: the directory belongs to another node or store, has an unfinished restore, or was
+ *   replaced by `smalti recover`.
  * - `STORAGE_LOCKED`: another node is using the directory.
  *
  * @example

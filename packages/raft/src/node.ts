@@ -59,16 +59,20 @@ import { checkVoterCount } from './members/voter-count.ts';
 import { checkOpenedLog } from './plugins/opened-log.ts';
 import { RollbackDetector } from './rollback/rollback-detector.ts';
 
-/** The default interval between two generations while the data directory is being written, in milliseconds. */
+/**
+ * The default interval between two generations while the data directory is being written, in milliseconds.
+ */
 const GENERATION_INTERVAL_MS = 60_000;
 
 const NO_COMPACTION_WARNING =
   'the log is not compacted: it is on disk, but its checkpoints are in memory, or in a store not yet shown to be durable';
 
 /**
- * Creates a node from a platform, and a log store and a transport that are already open. `composeNode` opens them itself.
+ * Creates a node from a platform, and a log store and a transport that are already open. `composeNode` opens
+ * them itself.
  *
- * @throws PluginMismatch `PLUGIN_MISMATCH` if the store or the transport is not a compatible plugin of that kind.
+ * @throws PluginMismatch `PLUGIN_MISMATCH` if the store or the transport is not a compatible plugin of that
+ * kind.
  */
 export function createNode(options: NodeOptions): SmaltiNode {
   return new Node(options);
@@ -77,7 +81,10 @@ export function createNode(options: NodeOptions): SmaltiNode {
 // biome-ignore lint/suspicious/noExplicitAny: groups of every type of machine live side by side
 type AnyGroup = Group<any, any, any>;
 
-/** Opens a group's checkpoint store once the node has accepted the group, so that a refused group claims no directory. */
+/**
+ * Opens a group's checkpoint store once the node has accepted the group, so that a refused group claims no
+ * directory.
+ */
 export interface CheckpointOpener {
   open(owner: CheckpointOwner): Promise<CheckpointOptions>;
   /** Closes the store, if it was opened, after a failed join. */
@@ -151,7 +158,10 @@ export class Node implements SmaltiNode {
     return deriveCandidateGroupIds(join, this.#options.network, this.#options.platform.hasher);
   }
 
-  /** Returns the first of the candidate group ids for which the store has a log. If there is no such log, returns the first candidate. */
+  /**
+   * Returns the first of the candidate group ids for which the store has a log. If there is no such log,
+   * returns the first candidate.
+   */
   #chooseStoredGroupId(groups: readonly GroupId[]): GroupId {
     return groups.find((id) => this.#options.store.groups.includes(id)) ?? (groups[0] as GroupId);
   }
@@ -230,8 +240,8 @@ export class Node implements SmaltiNode {
     machine.views = paging?.views ?? null;
     diagnosticsOf(machine.inner)?.warnTo(platform.logger);
     if (checkpoints?.compactsLog === false) platform.logger.warn(NO_COMPACTION_WARNING);
-    // Record the signatures only if the group id was derived from them. An id given by the `group` option proves nothing about the
-    // signatures.
+    // Record the signatures only if the group id was derived from them. An id given by the `group` option
+    // proves nothing about the signatures.
     const { group: _, ...derivedOnly } = join;
     const signatures = { machine: join.machine.signature, strategies: groupIdSignatures(join) };
     if (this.#deriveGroupIds(derivedOnly).includes(slot))
@@ -241,8 +251,8 @@ export class Node implements SmaltiNode {
     let restored: Restored;
     try {
       checkOpenedLog(log, store);
-      // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
-      // again.
+      // An earlier start may have created this empty log, and then stopped because of another log in the
+      // store. So check the other logs again.
       if (!isNew && log.last.index === 0) await this.#storedClusters.scan((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireCheckpointStrategy(join.sync);
       restored = await this.#restore(log, checkpoints, machine);
@@ -375,7 +385,10 @@ export class Node implements SmaltiNode {
     return this.#closePromise;
   }
 
-  /** Closes everything even if a step fails: a store left open would keep the directory locked for the next node. */
+  /**
+   * Closes everything even if a step fails: a store left open would keep the directory locked for the next
+   * node.
+   */
   async #close(): Promise<void> {
     const { store, transport } = this.#options;
     const failures: unknown[] = [];
@@ -384,7 +397,8 @@ export class Node implements SmaltiNode {
     };
     const groups = await Promise.allSettled(this.#groups.values());
     for (const group of groups) if (group.status === 'fulfilled') await end(() => group.value.close());
-    // A group that its user has begun to close is no longer listed, but its machine may still use the directory.
+    // A group that its user has begun to close is no longer listed, but its machine may still use the
+    // directory.
     await this.#logOperationQueue;
     await end(() => transport.close());
     if (this.#fault === null) await new Promise<void>((resolve) => this.#rollbackDetector.close(resolve));

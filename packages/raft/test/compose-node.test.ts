@@ -1,4 +1,7 @@
-/* Interrupts a composed node at each call of its plugins and of its disk. Its stores have no lock of their own. */
+/*
+ * Interrupts a composed node at each call of its plugins and of its disk. Its stores have no lock of their
+ * own.
+ */
 import { Leaks } from '@smalti/config/leaks';
 import {
   noopMachine,
@@ -20,7 +23,10 @@ const PLUGIN_MS = 100;
 const EMPTY: Snapshot = { length: 0, items: () => [], append() {}, release() {} };
 const snapshots = { createSnapshot: () => EMPTY, emptySnapshot: () => EMPTY, installSnapshot() {} };
 
-/** One start, join and close. `onPoint` is called at each call of a plugin, and makes the call fail if it throws. */
+/**
+ * One start, join and close. `onPoint` is called at each call of a plugin, and makes the call fail if it
+ * throws.
+ */
 class Run {
   readonly sim = new Simulation();
   readonly host = this.sim.node('n1');

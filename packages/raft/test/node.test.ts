@@ -16,7 +16,8 @@ import type { GroupMeter } from '../src/api/group.ts';
 import { createNode } from '../src/node.ts';
 
 /**
- * Returns a node whose components record when they are closed. The components named in `failing` fail to close.
+ * Returns a node whose components record when they are closed. The components named in `failing` fail to
+ * close.
  *
  * @param data the stored data of the node's previous process.
  */

@@ -6,7 +6,10 @@ import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts'
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
 const DEFAULT_HANDLE_PENDING = 1_024;
 const DEFAULT_HANDLE_BYTES = 16 * 1024 * 1024;
-/** The share of the heap for Redis clients. The state may not use the last quarter of the heap, and the clients get half of that quarter. */
+/**
+ * The share of the heap for Redis clients. The state may not use the last quarter of the heap, and the
+ * clients get half of that quarter.
+ */
 const CLIENT_HEAP_SHARE = 1 / 8;
 
 /** Creates the Redis and HTTP servers of a node. Each protocol's code is loaded when its port is opened. */
@@ -16,8 +19,8 @@ export const protocols: Protocols = {
     return new RespServer(service, logger, respLimits(settings), access, tls);
   },
   async http({ service, settings, logger, access, tls }) {
-    // Keep recent changes, because a client that fails over to this node resumes its watches from a point before it connected to this
-    // node.
+    // Keep recent changes, because a client that fails over to this node resumes its watches from a point
+    // before it connected to this node.
     if (usesKeyspace(service)) service.machine.keepRecentChanges();
     const { HttpServer } = await import('./http/http-server.ts');
     return new HttpServer(service, logger, httpLimits(settings), access, tls);
@@ -34,7 +37,8 @@ function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {
   const { maxRespConnections, maxClientBytes = Math.floor(processHeap.limit * CLIENT_HEAP_SHARE) } = servers;
   const { maxOutstanding, maxOutstandingBytes } = { ...DEFAULT_RESP_LIMITS, ...servers };
   return {
-    // When a connection has used up the flow-control credit of its group handle, the server pauses reading instead of refusing commands.
+    // When a connection has used up the flow-control credit of its group handle, the server pauses reading
+    // instead of refusing commands.
     maxOutstanding: Math.min(maxOutstanding, maxHandlePending),
     maxOutstandingBytes: Math.min(maxOutstandingBytes, Math.ceil(maxHandleBytes / 2)),
     maxBulkBytes: maxCommandBytes,

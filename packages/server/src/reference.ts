@@ -1,4 +1,6 @@
-/** Descriptions of a node's routes, commands and settings as data, for reference pages and shell completion. */
+/**
+ * Descriptions of a node's routes, commands and settings as data, for reference pages and shell completion.
+ */
 export { type CommandDescription, commandDescriptions } from '@smalti/cli';
 export { type MetricDescription, metricDescriptions, type SettingNames, settingNames } from '@smalti/node';
 export { HTTP_ERROR_CATALOGUE, type HttpErrorDescription } from './http-requests/http-error-catalogue.ts';

@@ -40,17 +40,19 @@ export class KvNode extends BaseNode {
 /**
  * Joins a group as a member, opens the requested ports, and waits until the group accepts reads and writes.
  *
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left
+ * open.
  */
 export function openMember(options: MemberOptions): Promise<Member> {
   return openMemberWith(options, SERVER_NODE_DEPS);
 }
 
 /**
- * Opens Redis and HTTP ports for a group that the caller has joined. Backups are refused, because they need the checkpoint
- * store of a full node.
+ * Opens Redis and HTTP ports for a group that the caller has joined. Backups are refused, because they need
+ * the checkpoint store of a full node.
  *
- * @throws SmaltiError `ADDRESS_IN_USE` if a port is taken, or `BAD_OPTION` if an option is invalid. After an error, nothing is left open.
+ * @throws SmaltiError `ADDRESS_IN_USE` if a port is taken, or `BAD_OPTION` if an option is invalid. After an
+ * error, nothing is left open.
  */
 export function openServers(held: JoinedGroup, options: LoggedServers): Promise<OpenServers> {
   return openServersWith(held, options, SERVER_NODE_DEPS);

@@ -336,8 +336,8 @@ interface Observed {
 }
 
 /**
- * Generates the history of a correct register. Each operation takes effect between its call and its return. An open operation takes
- * effect late, or never.
+ * Generates the history of a correct register. Each operation takes effect between its call and its return.
+ * An open operation takes effect late, or never.
  */
 function correctHistory(seed: number, { operations, clients, open, kinds }: Observed): KvOperation[] {
   const random = new SimRandom(seed);

@@ -1,4 +1,7 @@
-/* The entry point `smalti/internal`: the parts of a test cluster, for this repository's simulation. It may change in any release. */
+/*
+ * The entry point `smalti/internal`: the parts of a test cluster, for this repository's simulation. It may
+ * change in any release.
+ */
 
 export { CLUSTER_INTERNALS, type ClusterInternals } from './testing/cluster-internals.ts';
 export { TestClient } from './testing/test-client.ts';

@@ -6,10 +6,15 @@ import type { Member } from '@smalti/node';
 
 type ServiceNode = Member<StateMachine<MachineCommand, MachineQuery, unknown>>;
 
-/** A node that cannot answer, or whose state is older than the last result, is asked again after this time. */
+/**
+ * A node that cannot answer, or whose state is older than the last result, is asked again after this time.
+ */
 const RETRY_MS = 100;
 
-/** Returns the results of a live query on a member. The query runs only while a reader waits, so no backlog exists. */
+/**
+ * Returns the results of a live query on a member. The query runs only while a reader waits, so no backlog
+ * exists.
+ */
 export function liveQuery(
   member: ServiceNode,
   query: MachineQuery,
@@ -59,7 +64,10 @@ async function* generateResults(
   }
 }
 
-/** Rethrows a failure of the query itself. Any other error is temporary, or comes from the end of the group, which also ends the iterator. */
+/**
+ * Rethrows a failure of the query itself. Any other error is temporary, or comes from the end of the group,
+ * which also ends the iterator.
+ */
 function ignoreOutage(error: SmaltiError): 'deferred' | null {
   if (error.code === 'REJECTED' || error.details?.reason === 'query-limit') throw error;
   // The service marks a deferred query as stale later.

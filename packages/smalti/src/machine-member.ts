@@ -21,7 +21,10 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   readonly group: GroupOf<StateMachine<Command, Query, Result>>;
   /** The addresses at which this process serves clients. */
   readonly servers: SmaltiServers;
-  /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
+  /**
+   * Resolves with the reason if this process can no longer take part, for example after a disk failure or its
+   * removal from the group.
+   */
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member<StateMachine<Command, Query, Result>>;
 
@@ -34,9 +37,10 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and in a burst each call waits until the
-   * group has capacity for it.
-   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
+   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and in a
+   * burst each call waits until the group has capacity for it.
+   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says
+   * whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     checkOptions(options, COMMAND_OPTIONS);
@@ -51,19 +55,20 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Waits for the commands in flight, transfers leadership if this process leads, and closes all ports and files. The process stays a
-   * member unless it is `ephemeral`, and acknowledged commands are kept.
+   * Waits for the commands in flight, transfers leadership if this process leads, and closes all ports and
+   * files. The process stays a member unless it is `ephemeral`, and acknowledged commands are kept.
    */
   close(): Promise<void> {
     return this.#member.close();
   }
 
   /**
-   * Leaves the group for good, and closes. If this process is a voter, a caught-up learner is first promoted in its place. If there is no
-   * such learner, the voter waits for one. It does not wait if the group already has more voters than its target, the `voters` setting. To
-   * rejoin, the process needs an empty directory.
+   * Leaves the group for good, and closes. If this process is a voter, a caught-up learner is first promoted
+   * in its place. If there is no such learner, the voter waits for one. It does not wait if the group already
+   * has more voters than its target, the `voters` setting. To rejoin, the process needs an empty directory.
    *
-   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
+   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and
+   * stays open.
    */
   async leave(options: Omit<LeaveOptions, 'drainMs'> = {}): Promise<void> {
     checkShapes('leave', options, { timeoutMs: true, force: true, signal: true });
@@ -91,7 +96,10 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 }
 
-/** A member whose state machine comes from `defineMachine`. It has one typed function for each command and query. */
+/**
+ * A member whose state machine comes from `defineMachine`. It has one typed function for each command and
+ * query.
+ */
 export class DefinedMember<Commands, Queries> extends MachineMember<MachineCommand, MachineQuery, unknown> {
   /** Each function validates its input, and then behaves like {@link execute}. */
   readonly commands: CallsOf<Commands, CallOptions>;

@@ -27,11 +27,12 @@ export interface CollectionsPlatform {
 }
 
 /**
- * Returns the typed API for a group that the program has joined itself with `composeNode` or `createNode`. Create `machine` with
- * `new KvMachine()` from `@smalti/keyspace`, and join with the same instance. Most programs use `openSmalti` instead.
+ * Returns the typed API for a group that the program has joined itself with `composeNode` or `createNode`.
+ * Create `machine` with `new KvMachine()` from `@smalti/keyspace`, and join with the same instance. Most
+ * programs use `openSmalti` instead.
  *
- * Call this function on every voter. A leader that has not called it neither fires stored schedules nor deletes the unneeded job results of
- * batches when memory is short.
+ * Call this function on every voter. A leader that has not called it neither fires stored schedules nor
+ * deletes the unneeded job results of batches when memory is short.
  */
 export function openCollections(
   group: KvGroup,
@@ -57,7 +58,9 @@ export function openCollections(
   return new Collections(createKeyspaceClient({ group, machine, calls, tracer: spans }, platform));
 }
 
-/** How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds. */
+/**
+ * How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds.
+ */
 const SLICE_MS = 4;
 
 /** The parts of a member that the typed API depends on. */
@@ -116,7 +119,10 @@ export function createKeyspaceClient(
   };
 }
 
-/** Yields the pages of a result, and lets the event loop run after each time slice. Merely awaiting a promise would not let it run. */
+/**
+ * Yields the pages of a result, and lets the event loop run after each time slice. Merely awaiting a promise
+ * would not let it run.
+ */
 async function* streamPages(
   result: ReturnType<KvMachine['read']>,
   clock: Clock,

@@ -13,20 +13,23 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
 // This overload comes first, because TypeScript picks the first overload for options of the type `any`.
 /**
- * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a running majority of the group's
- * voters. The options decide whether the process uses the disk and the network:
+ * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a
+ * running majority of the group's voters. The options decide whether the process uses the disk and the
+ * network:
  *
  * - `openSmalti()` keeps its own data in memory. It opens no port, and needs no key.
- * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, whose initial size is below 1 MB.
- * - `openSmalti({ data, listen, key })` can replicate to other processes. With `peers` it forms a group with them, and with `join` it
- *   enters an existing one. With neither, it is a group of one.
+ * - `openSmalti({ data })` also opens no port, and keeps the data in a directory, whose initial size is below
+ *   1 MB.
+ * - `openSmalti({ data, listen, key })` can replicate to other processes. With `peers` it forms a group with
+ *   them, and with `join` it enters an existing one. With neither, it is a group of one.
  *
- * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is refused with `BAD_OPTION`. So an
- * unset variable cannot turn off the disk, the port or authentication.
+ * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is
+ * refused with `BAD_OPTION`. So an unset variable cannot turn off the disk, the port or authentication.
  *
- * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a `STORAGE_*` code if the data directory
- *   cannot be used, or `ABORTED` if `signal` aborts. After an error, nothing is left open. As an exception, an aborted start keeps its
- *   directory and ports until a pending `open` of the state machine has settled.
+ * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a
+ *   `STORAGE_*` code if the data directory cannot be used, or `ABORTED` if `signal` aborts. After an error,
+ *   nothing is left open. As an exception, an aborted start keeps its directory and ports until a pending
+ *   `open` of the state machine has settled.
  * @example
  * ```ts
  * import { openSmalti } from 'smalti';
@@ -37,11 +40,17 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * ```
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
-/** Starts this process as a member of a group that runs a service from `defineService`, with typed commands and queries. */
+/**
+ * Starts this process as a member of a group that runs a service from `defineService`, with typed commands
+ * and queries.
+ */
 export function openSmalti<Commands, Queries>(
   options: Partial<MemberOptions> & { readonly machine: ServiceDefinition<Commands, Queries> },
 ): Promise<ServiceMember<Commands, Queries>>;
-/** Starts this process as a member of a group that runs a state machine from `defineMachine`, with typed commands and queries. */
+/**
+ * Starts this process as a member of a group that runs a state machine from `defineMachine`, with typed
+ * commands and queries.
+ */
 export function openSmalti<Commands, Queries>(
   options: Partial<MemberOptions> & { readonly machine: MachineDefinition<Commands, Queries> },
 ): Promise<DefinedMember<Commands, Queries>>;
@@ -49,7 +58,9 @@ export function openSmalti<Commands, Queries>(
 export function openSmalti<Command, Query, Result>(
   options: Partial<MemberOptions> & { readonly machine: HandWrittenMachine<Command, Query, Result> },
 ): Promise<MachineMember<Command, Query, Result>>;
-/** This overload takes options of the type `SmaltiOptions`, and assumes that they specify no state machine. */
+/**
+ * This overload takes options of the type `SmaltiOptions`, and assumes that they specify no state machine.
+ */
 export function openSmalti(options: Partial<MemberOptions>): Promise<Smalti>;
 export async function openSmalti(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
   return (await open(options)).api;
@@ -85,18 +96,20 @@ export function createApi(
 }
 
 /**
- * The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may re-evaluate this module as well as
- * the application's.
+ * The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may
+ * re-evaluate this module as well as the application's.
  */
 const SHARED_INSTANCES = Symbol.for('smalti.shared');
 
 /**
- * Works like `openSmalti`, but reuses instances. If an earlier call in this process opened the same `data`, that instance is returned
- * and the other options are ignored. Use it in a module that a development server evaluates again on each change. Once the instance has
- * been closed, or has failed to open, the next call opens a new one.
+ * Works like `openSmalti`, but reuses instances. If an earlier call in this process opened the same `data`,
+ * that instance is returned and the other options are ignored. Use it in a module that a development server
+ * evaluates again on each change. Once the instance has been closed, or has failed to open, the next call
+ * opens a new one.
  *
- * The instance keeps the handlers with which it was opened. A call with a new copy of its `machine` logs a warning that an edit needs a
- * restart, except if `NODE_ENV` is `production`. A call with a machine of another name always logs a warning.
+ * The instance keeps the handlers with which it was opened. A call with a new copy of its `machine` logs a
+ * warning that an edit needs a restart, except if `NODE_ENV` is `production`. A call with a machine of
+ * another name always logs a warning.
  * @example
  * ```ts
  * import { sharedSmalti } from 'smalti';
@@ -128,7 +141,8 @@ function warnOfIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial
   if (!machine || machine === opened.machine) return;
   const warning = ignoredMachineWarning(opened.machine, machine);
   if (warning === null) return;
-  // The factory of a hand-written machine is often a new closure in each call, so all of them share one warning.
+  // The factory of a hand-written machine is often a new closure in each call, so all of them share one
+  // warning.
   const subject = isMachineDefinition(machine) ? machine : opened;
   opened.ignored ??= new WeakSet();
   if (opened.ignored.has(subject)) return;
@@ -143,8 +157,9 @@ function ignoredMachineWarning(running: MemberOptions['machine'], ignored: unkno
   );
   if (runningName !== ignoredName)
     return 'sharedSmalti was called with another machine than the open instance runs, and ignores it: pass the same machine in every call, or give each machine its own data directory';
-  // A production server reloads no code, but each of its bundles evaluates its own copy of a module. The handlers' source cannot tell a
-  // copy from an edit: bundles are minified differently, and an edit may be in a function that a handler calls.
+  // A production server reloads no code, but each of its bundles evaluates its own copy of a module. The
+  // handlers' source cannot tell a copy from an edit: bundles are minified differently, and an edit may be in
+  // a function that a handler calls.
   if (process.env.NODE_ENV === 'production') return null;
   return 'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process';
 }

@@ -16,11 +16,20 @@ import { COMMAND_OPTIONS, checkOptions, DefinedMember, QUERY_OPTIONS } from './m
 
 type LiveOptions = Pick<CallOptions, 'signal'> & CallerOptions;
 
-/** A member that runs a service from `defineService`. Members are trusted: they may name a `caller`, and call internal commands. */
+/**
+ * A member that runs a service from `defineService`. Members are trusted: they may name a `caller`, and call
+ * internal commands.
+ */
 export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Queries> {
-  /** Each function behaves like {@link execute}. Invalid input, an exception or an exceeded limit gives `REJECTED`, with a `cause.reason`. */
+  /**
+   * Each function behaves like {@link execute}. Invalid input, an exception or an exceeded limit gives
+   * `REJECTED`, with a `cause.reason`.
+   */
   override readonly commands: CallsOf<Commands, CallOptions & CallerOptions>;
-  /** Each function yields the result of its query, and then the newest result after each change, until the signal aborts or this member closes. */
+  /**
+   * Each function yields the result of its query, and then the newest result after each change, until the
+   * signal aborts or this member closes.
+   */
   readonly live: LiveQueriesOf<Queries, LiveOptions>;
   /** Each function behaves like {@link query}. */
   override readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;

@@ -5,7 +5,10 @@ import { gatewayOf, guardedGroup } from '@smalti/node/internal';
 import { createKeyspaceClient } from './open-collections.ts';
 import { checkShapes } from './option-shapes.ts';
 
-/** The addresses of this process's servers, with the actual port if port 0 was requested. A field is null if that server is not open. */
+/**
+ * The addresses of this process's servers, with the actual port if port 0 was requested. A field is null if
+ * that server is not open.
+ */
 export interface SmaltiServers {
   readonly redis: string | null;
   readonly http: string | null;
@@ -13,7 +16,9 @@ export interface SmaltiServers {
 
 /** Options for {@link Smalti.leave}. */
 export interface LeaveOptions {
-  /** How long to wait for a learner that can replace this process as a voter, in milliseconds. Default 10,000. */
+  /**
+   * How long to wait for a learner that can replace this process as a voter, in milliseconds. Default 10,000.
+   */
   readonly timeoutMs?: number;
   /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
   readonly force?: boolean;
@@ -36,7 +41,10 @@ export class Smalti extends Collections implements AsyncDisposable {
   readonly group: KvGroup;
   /** The addresses at which this process serves Redis and HTTP clients. */
   readonly servers: SmaltiServers;
-  /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
+  /**
+   * Resolves with the reason if this process can no longer take part, for example after a disk failure or its
+   * removal from the group.
+   */
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member;
 
@@ -52,10 +60,10 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the pending
-   * requests of its servers, and closes all ports and files. A caught-up learner replaces this process as a voter, but an `ephemeral`
-   * learner never replaces a member that is not `ephemeral`. The process stays a member unless it is `ephemeral`, and acknowledged writes
-   * are kept.
+   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this
+   * process leads, answers the pending requests of its servers, and closes all ports and files. A caught-up
+   * learner replaces this process as a voter, but an `ephemeral` learner never replaces a member that is not
+   * `ephemeral`. The process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
    */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);
@@ -63,11 +71,13 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. If this process is a voter, a caught-up learner is first promoted in its place. If there is no
-   * such learner, the voter waits for one. It does not wait if the group already has more voters than its target, the `voters` setting.
-   * Locks and jobs then drain as for `close`. To rejoin, the process needs an empty directory.
+   * Leaves the group for good, and closes. If this process is a voter, a caught-up learner is first promoted
+   * in its place. If there is no such learner, the voter waits for one. It does not wait if the group already
+   * has more voters than its target, the `voters` setting. Locks and jobs then drain as for `close`. To
+   * rejoin, the process needs an empty directory.
    *
-   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
+   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and
+   * stays open.
    */
   async leave(options: LeaveOptions = {}): Promise<void> {
     checkShapes('leave', options, LEAVE_OPTIONS);

@@ -1,7 +1,8 @@
 /*
- * The entry point `smalti/types` has the types that public signatures take from other packages. With the option `declaration`, TypeScript
- * must write an import for each inferred type, and a program can import only from `smalti`. The compiler searches the modules that it has
- * loaded, so the root loads this module, and the other entry points load the root.
+ * The entry point `smalti/types` has the types that public signatures take from other packages. With the
+ * option `declaration`, TypeScript must write an import for each inferred type, and a program can import only
+ * from `smalti`. The compiler searches the modules that it has loaded, so the root loads this module, and the
+ * other entry points load the root.
  *
  * Each name here is public. Add one only if an exported value needs it, and never a whole package.
  */

@@ -1,4 +1,7 @@
-/** A node:cluster primary with two workers. It relays options from its parent to a worker, which opens Smalti with them. */
+/**
+ * A node:cluster primary with two workers. It relays options from its parent to a worker, which opens Smalti
+ * with them.
+ */
 import cluster from 'node:cluster';
 import { once } from 'node:events';
 import type { SmaltiError, SmaltiOptions } from '../src/index.ts';

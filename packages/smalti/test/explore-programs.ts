@@ -1,4 +1,6 @@
-/** Programs with a bug that `explore` must find, each written in several ways, and each with its correction. */
+/**
+ * Programs with a bug that `explore` must find, each written in several ways, and each with its correction.
+ */
 import assert from 'node:assert/strict';
 import type { Collections, Held } from '../src/index.ts';
 import { type Exploration, ExploreError, type ExploreOptions, explore } from '../src/testing.ts';
@@ -43,7 +45,10 @@ async function startWorkers(
     );
 }
 
-/** Workers write to a resource under a lock. Unless the resource checks tokens, an earlier holder can overwrite a later one. */
+/**
+ * Workers write to a resource under a lock. Unless the resource checks tokens, an earlier holder can
+ * overwrite a later one.
+ */
 export const writers = (style: LockStyle, isCorrect: boolean) => async (run: Exploration) => {
   const { by, checksSignal, ttlMs, rounds = Infinity, restMs = 1_000 } = style;
   const options = ttlMs === undefined ? {} : { ttlMs };

@@ -6,7 +6,10 @@ import * as programs from './explore-programs.ts';
 
 const ORDERS = ['a', 'b', 'c', 'd'];
 
-/** Returns a scenario whose worker charges each order. The handler takes no time, so only a fault at a write can make it run twice. */
+/**
+ * Returns a scenario whose worker charges each order. The handler takes no time, so only a fault at a write
+ * can make it run twice.
+ */
 const payments = (isIdempotent: boolean) =>
   async function scenario({ cluster, onEachNode, injectFaults }: Exploration) {
     const charges: string[] = [];
@@ -150,7 +153,10 @@ it('ends its faults if the scenario restarts a node at the moment that it resume
 });
 
 describe('a pause of a holder that outlasts the period of faults', () => {
-  /** Fails the first seed that pauses the only holder in its work, with a message that shows whether the work has ended. */
+  /**
+   * Fails the first seed that pauses the only holder in its work, with a message that shows whether the work
+   * has ended.
+   */
   const failureWith = (
     work: (node: Smalti, sleep: WorkerContext['sleep']) => Promise<unknown>,
     timeoutMs?: number,

@@ -10,7 +10,10 @@ export const SIGNATURE = 'example.com/names/1';
 const NO_VALUE = new Uint8Array(0);
 
 export type Names = SnapshotStateMachine<string, string | null, number>;
-/** Receives the machine and its set, and returns the members that replace the machine's. They may break the contract. */
+/**
+ * Receives the machine and its set, and returns the members that replace the machine's. They may break the
+ * contract.
+ */
 export type OverrideMembers = (machine: Names, set: Set<string>) => object;
 
 function snapshotOf(items: SnapshotItem[]): Snapshot {

@@ -224,7 +224,10 @@ describe("a skip does not stretch a worker's wait of one lease", () => {
   });
 });
 
-/** Runs a story in which the seed chooses who does what and when, and returns the time of each thing that happened. */
+/**
+ * Runs a story in which the seed chooses who does what and when, and returns the time of each thing that
+ * happened.
+ */
 async function runScenario(seed: number, skipIdleTime: boolean): Promise<Map<string, number>> {
   await using test = await start({ seed, skipIdleTime });
   const { cluster } = test;

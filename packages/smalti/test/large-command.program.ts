@@ -6,7 +6,9 @@ import { openSmalti } from '../src/index.ts';
 export interface Task {
   readonly options: { readonly data: string; readonly http?: string; readonly adminToken?: string };
   readonly isService?: boolean;
-  /** Writes this many values of this length in one command. Without it, the program only counts the values. */
+  /**
+   * Writes this many values of this length in one command. Without it, the program only counts the values.
+   */
   readonly fill?: readonly [count: number, length: number];
 }
 

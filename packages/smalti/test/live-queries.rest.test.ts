@@ -4,7 +4,9 @@ import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
 
-/** The text of a ticket is the pattern of the queries that it allows. All expire `lifeMs` after the first use. */
+/**
+ * The text of a ticket is the pattern of the queries that it allows. All expire `lifeMs` after the first use.
+ */
 function createValidator(lifeMs: number): TicketValidator {
   let expiresAt: number | undefined;
   return {

@@ -4,7 +4,10 @@ import { openSmalti } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
 import { names } from './hand-written-machine.ts';
 
-/** Returns a machine that adds the first byte of each command to a sum, which it keeps in the buffer of the first command. */
+/**
+ * Returns a machine that adds the first byte of each command to a sum, which it keeps in the buffer of the
+ * first command.
+ */
 function adder() {
   const { descriptor, signature } = names();
   const scratch = Buffer.alloc(1);

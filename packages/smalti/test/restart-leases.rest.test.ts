@@ -17,7 +17,9 @@ const { now } = Date;
 
 type Port = 'http' | 'redis' | 'listen' | null;
 
-/** Opens one directory several times. At each start, the wall clock is an hour later than at the one before. */
+/**
+ * Opens one directory several times. At each start, the wall clock is an hour later than at the one before.
+ */
 function directory(): (port: Port) => Promise<Smalti> {
   const data = mkdtempSync(join(home, 'data-'));
   let aheadMs = 0;
@@ -37,7 +39,9 @@ function directory(): (port: Port) => Promise<Smalti> {
   };
 }
 
-/** Takes the lock and a job without the typed API, so that `close` leaves both leases behind, as a crash does. */
+/**
+ * Takes the lock and a job without the typed API, so that `close` leaves both leases behind, as a crash does.
+ */
 async function leaveLeases(smalti: Smalti): Promise<void> {
   const [{ group }, ttl] = [smalti, LEASE_MS];
   await smalti.queue('mail').put('hello');

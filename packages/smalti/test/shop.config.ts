@@ -1,4 +1,7 @@
-/** Two releases of one state machine. This file is also the config module for the CLI commands in `machine.rest.test.ts`. */
+/**
+ * Two releases of one state machine. This file is also the config module for the CLI commands in
+ * `machine.rest.test.ts`.
+ */
 import { type CommandContext, defineMachine, type MachineMap, mapOf } from '@smalti/machine';
 
 interface Shop {

@@ -14,7 +14,10 @@ const logger = { error: () => {} };
 /** With this timing, a node that waits for an election timeout does not open within the test. */
 const NEVER = { electionMinMs: 600_000 };
 
-/** Returns whether the node opens without waiting for an election timeout. It assumes that such an open takes well under `waitMs`. */
+/**
+ * Returns whether the node opens without waiting for an election timeout. It assumes that such an open takes
+ * well under `waitMs`.
+ */
 async function opensAtOnce(options: Parameters<typeof openSmalti>[0], waitMs: number): Promise<boolean> {
   const smalti = await openSmalti({ ...options, timing: NEVER, signal: AbortSignal.timeout(waitMs) }).catch(
     (error) => {
@@ -76,7 +79,8 @@ describe('with only a directory', () => {
     cpSync(data, `${data}-copy`, { recursive: true });
     expect(await opensAtOnce({ data, listen, key }, 10_000)).toBe(true);
     expect(await opensAtOnce({ data: `${data}-copy`, listen, key }, 700)).toBe(false);
-    // The previous start was aborted before any member could have reached the node, so the copied directory is still not trusted.
+    // The previous start was aborted before any member could have reached the node, so the copied directory
+    // is still not trusted.
     expect(await opensAtOnce({ data: `${data}-copy`, listen, key }, 700)).toBe(false);
   });
 

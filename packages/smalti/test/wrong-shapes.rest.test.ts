@@ -1,4 +1,7 @@
-/* Passes wrong shapes for every list and object that a method of the typed API takes. The type check demands a valid call of each method. */
+/*
+ * Passes wrong shapes for every list and object that a method of the typed API takes. The type check demands
+ * a valid call of each method.
+ */
 import { jsonCodec } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SmaltiRateLimitStore } from '../src/adapters/express-rate-limit.ts';
@@ -25,7 +28,10 @@ import { explore, type TestCluster, testCluster } from '../src/testing.ts';
 // biome-ignore lint/suspicious/noExplicitAny: the calls ignore the types on purpose
 type Untyped = any;
 
-/** Strings stand for all values and keys, so that every list and object in a call has a shape that the API prescribes. */
+/**
+ * Strings stand for all values and keys, so that every list and object in a call has a shape that the API
+ * prescribes.
+ */
 function createObjects(smalti: Collections) {
   const queue = smalti.queue<string>('queue');
   return {
@@ -296,7 +302,9 @@ function* wrongCopies(valid: Untyped, path: string): Iterable<readonly [what: st
   }
 }
 
-/** Returns the code of the error that a call throws, also if that happens at the first step of its iterator. */
+/**
+ * Returns the code of the error that a call throws, also if that happens at the first step of its iterator.
+ */
 async function errorCode(call: () => Untyped): Promise<unknown> {
   try {
     const result = await call();

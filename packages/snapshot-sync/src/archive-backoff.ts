@@ -6,8 +6,8 @@ const MAX_BACKOFF_MS = 300_000;
 const MAX_FAILURES = 3;
 
 /**
- * Suspends the use of a failing archive, for longer each time. All sync sessions of a node share one instance, so a new session does not
- * reset the backoff.
+ * Suspends the use of a failing archive, for longer each time. All sync sessions of a node share one
+ * instance, so a new session does not reset the backoff.
  */
 export class ArchiveBackoff {
   #failures = 0;

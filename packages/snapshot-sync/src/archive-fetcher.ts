@@ -14,18 +14,21 @@ import type { MissingChunks } from './missing-chunks.ts';
 const MAX_READS = 8;
 const MAX_READ_BYTES = 1024 * 1024;
 /**
- * If the archive does not respond for this long, its chunks are requested from peers instead. The timeout is at least two election
- * timeouts.
+ * If the archive does not respond for this long, its chunks are requested from peers instead. The timeout is
+ * at least two election timeouts.
  */
 const MIN_TIMEOUT_MS = 2_000;
-/** Requests to peers are held back for at most this long while the archive's index loads, even if the loading makes progress. */
+/**
+ * Requests to peers are held back for at most this long while the archive's index loads, even if the loading
+ * makes progress.
+ */
 const MAX_HOLD_MS = 10_000;
 /** An archive that delivers less than this during `RATE_PERIOD_MS` of reading is suspended. */
 const MIN_BYTES_PER_SECOND = 1024 * 1024;
 const RATE_PERIOD_MS = 5_000;
 /**
- * The archive's index grows with the state. So a node that already has a checkpoint loads the index for a state of at least this size
- * only after it has fetched `DEFERRED_SHARE` of the state from peers.
+ * The archive's index grows with the state. So a node that already has a checkpoint loads the index for a
+ * state of at least this size only after it has fetched `DEFERRED_SHARE` of the state from peers.
  */
 const MIN_DEFERRED_BYTES = 64 * 1024 * 1024;
 const DEFERRED_SHARE = 1 / 32;
@@ -38,8 +41,9 @@ interface Task<T> {
 }
 
 /**
- * Fetches chunks from the checkpoint archive. It is polled before the `ChunkFetcher` and takes every wanted chunk that the archive has,
- * so peers are asked only for the rest. A chunk that the archive fails to deliver in time is requested from the peers instead.
+ * Fetches chunks from the checkpoint archive. It is polled before the `ChunkFetcher` and takes every wanted
+ * chunk that the archive has, so peers are asked only for the rest. A chunk that the archive fails to deliver
+ * in time is requested from the peers instead.
  */
 export class ArchiveFetcher {
   readonly #archive: ChunkArchive;
@@ -48,7 +52,10 @@ export class ArchiveFetcher {
   /** The checkpoint for which the archive's index was requested. */
   #root: ChunkName | null = null;
   #indexTask: Task<ArchivedChunks> | null = null;
-  /** When the loading of the archive's index last made progress, or null if it has made progress since the last poll. */
+  /**
+   * When the loading of the archive's index last made progress, or null if it has made progress since the
+   * last poll.
+   */
   #indexProgressAt: number | null = null;
   /** True if the session began with the peers. They are then never held back for the index. */
   #wasIndexDeferred = false;
@@ -64,8 +71,8 @@ export class ArchiveFetcher {
   #ratePeriod = { ms: 0, bytes: 0 };
 
   /**
-   * @param windowBytes the session's memory limit. The responses in flight, including the unneeded bytes between chunks, use at most a
-   * quarter of it.
+   * @param windowBytes the session's memory limit. The responses in flight, including the unneeded bytes
+   * between chunks, use at most a quarter of it.
    */
   constructor(archive: ChunkArchive, backoff: ArchiveBackoff, windowBytes: number) {
     this.#archive = archive;
@@ -105,7 +112,10 @@ export class ArchiveFetcher {
     this.#queue.clear();
   }
 
-  /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers, unless the load was deferred. */
+  /**
+   * Loads the archive's index. While the loading makes progress, no chunk is requested from peers, unless the
+   * load was deferred.
+   */
   #loadIndex(cluster: ClusterId, missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#indexTask === null) {
@@ -218,8 +228,8 @@ export class ArchiveFetcher {
 }
 
 /**
- * Starts a task. The task ends as soon as it is aborted, even if `work` ignores the signal, because the runtime limits a session's
- * pending tasks.
+ * Starts a task. The task ends as soon as it is aborted, even if `work` ignores the signal, because the
+ * runtime limits a session's pending tasks.
  */
 function startTask<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
   const task: Task<T> = { startedAt: cx.clock.now(), abort: new AbortController(), outcome: null };

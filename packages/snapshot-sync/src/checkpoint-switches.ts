@@ -1,6 +1,9 @@
 import { SmaltiError } from '@smalti/core';
 
-/** The session fails after this many consecutive switches to a newer checkpoint that did not reduce the missing bytes. */
+/**
+ * The session fails after this many consecutive switches to a newer checkpoint that did not reduce the
+ * missing bytes.
+ */
 const MAX_FUTILE_SWITCHES = 3;
 
 /** Detects when switching to newer checkpoints does not converge. */

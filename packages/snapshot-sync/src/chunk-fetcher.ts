@@ -12,23 +12,29 @@ import type { MissingChunks } from './missing-chunks.ts';
 import { entrySettings, type Settings } from './options.ts';
 
 /**
- * The log range that every chunk request uses. A peer has either the whole checkpoint or none of it, so all chunks are modelled as one
- * log position.
+ * The log range that every chunk request uses. A peer has either the whole checkpoint or none of it, so all
+ * chunks are modelled as one log position.
  */
 const PLACEHOLDER_SPAN = { first: 0, last: 0 };
-/** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
+/**
+ * The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch
+ * size.
+ */
 const MIN_BATCH_SHARE = 1 / 32;
 const FIRST_BATCH_SHARE = 1 / 8;
 /**
- * Requests stop growing at `WARM_UP_BATCH_BYTES` until `WARM_UP_BYTES` have arrived. The runtime needs that much to notice a slow link,
- * and all that is requested before is sent uncompressed.
+ * Requests stop growing at `WARM_UP_BATCH_BYTES` until `WARM_UP_BYTES` have arrived. The runtime needs that
+ * much to notice a slow link, and all that is requested before is sent uncompressed.
  */
 const WARM_UP_BATCH_BYTES = 128 * 1024;
 const WARM_UP_BYTES = 6 * 1024 * 1024;
 /** The remaining chunks are divided among all peers, but not into batches smaller than this. */
 const MIN_BATCH_CHUNKS = 16;
 
-/** Requests chunks while some are missing, a peer can serve them, and the memory window has space for the responses. */
+/**
+ * Requests chunks while some are missing, a peer can serve them, and the memory window has space for the
+ * responses.
+ */
 export class ChunkFetcher {
   readonly #settings: Settings;
   readonly #nonce: number;
@@ -39,7 +45,10 @@ export class ChunkFetcher {
   readonly #namesByRequest = new Map<number, readonly ChunkName[]>();
   /** The number of live requests that include each chunk. */
   readonly #requestCounts = new Map<ChunkName, number>();
-  /** The chunks that each peer reported missing, with the time until which they are not requested from it again. */
+  /**
+   * The chunks that each peer reported missing, with the time until which they are not requested from it
+   * again.
+   */
   readonly #missingByPeer = new Map<PeerId, Map<ChunkName, number>>();
   readonly #offers = new Map<PeerId, readonly Offered[]>();
   /** The number of chunks received from each peer. */
@@ -167,22 +176,27 @@ export class ChunkFetcher {
     if (inTime) for (const name of names) this.#decrementRequests(name);
     const wrong = this.#acceptChunks(names, message.parts, request, missingChunks, cx);
     for (const name of names) if (!this.#requestCounts.has(name)) missingChunks.requeue(name);
-    // Double the batch size only if the response time would stay well within the silence timeout. A small response says nothing about
-    // speed.
+    // Double the batch size only if the response time would stay well within the silence timeout. A small
+    // response says nothing about speed.
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
     const mayGrow = request.bytes < WARM_UP_BATCH_BYTES || missingChunks.fetchedBytes >= WARM_UP_BYTES;
     if (wrong === null) this.#peers.good(sender, quick && mayGrow);
     else this.penalizePeer(sender, wrong, missingChunks, cx);
   }
 
-  /** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
+  /**
+   * Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's
+   * requests are reassigned.
+   */
   penalizePeer(peer: PeerId, reason: string, missingChunks: MissingChunks, cx: SessionContext): void {
     cx.logger.warn('a peer gave a wrong answer', { peer, reason });
     if (!this.#peers.wrong(peer, cx.clock.now())) return;
     for (const request of this.#requests.giveUp(peer)) this.#requeue(request, missingChunks);
   }
 
-  /** Reassigns all of a peer's requests after an undecodable message, which could have answered any of them. */
+  /**
+   * Reassigns all of a peer's requests after an undecodable message, which could have answered any of them.
+   */
   unreadable(peer: PeerId, missingChunks: MissingChunks, cx: SessionContext): void {
     this.penalizePeer(peer, 'an undecodable message', missingChunks, cx);
     for (const request of this.#requests.giveUp(peer)) this.#requeue(request, missingChunks);
@@ -259,7 +273,8 @@ export class ChunkFetcher {
   #choosePeer(except: ReadonlySet<PeerId>, cx: SessionContext): PeerId | null {
     const now = cx.clock.now();
     const leader = cx.leader();
-    // While offers are still arriving, do not give all the work to the first peer that responded, or any to the leader.
+    // While offers are still arriving, do not give all the work to the first peer that responded, or any to
+    // the leader.
     const early = this.#peers.awaits(now, cx.timing.heartbeatMs);
     const limit = early ? 1 : this.#throttle.requestsPerPeer(now);
     return choosePeer({
@@ -287,7 +302,10 @@ export class ChunkFetcher {
     return true;
   }
 
-  /** Asks peers which checkpoints they have. While no peer can serve chunks, repeats this with exponential backoff. */
+  /**
+   * Asks peers which checkpoints they have. While no peer can serve chunks, repeats this with exponential
+   * backoff.
+   */
   #askForOffers(cx: SessionContext): void {
     const now = cx.clock.now();
     const { heartbeatMs, electionMs } = cx.timing;

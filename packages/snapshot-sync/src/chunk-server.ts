@@ -62,7 +62,10 @@ interface ReplyJob {
   bytes: number;
 }
 
-/** Serves chunks by name, whichever checkpoint they belong to. Memory and rate are bounded, and peers are served round-robin. */
+/**
+ * Serves chunks by name, whichever checkpoint they belong to. Memory and rate are bounded, and peers are
+ * served round-robin.
+ */
 export class ChunkServer {
   readonly #settings: Settings;
   /** The peers, in round-robin order. */
@@ -138,7 +141,8 @@ export class ChunkServer {
 
   #send(peer: PeerId, state: PeerState, cx: Context): void {
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
-      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
+      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other
+      // peers need the memory.
       if (!this.#trySend(peer, reply.message, cx) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs)
         return;
       state.kept.shift();
@@ -162,8 +166,8 @@ export class ChunkServer {
     for (let began = true; began; ) {
       began = false;
       for (const [peer, state] of [...this.#peers]) {
-        // A requester discards a response that comes after its timeout, and asks again. Serving old requests first could therefore use up
-        // the whole rate limit on discarded responses.
+        // A requester discards a response that comes after its timeout, and asks again. Serving old requests
+        // first could therefore use up the whole rate limit on discarded responses.
         const oldest = cx.clock.now() - this.#settings.fetchTimeoutMs / 2;
         state.queue = state.queue.filter(({ since }) => since >= oldest);
         const fetch = state.queue[0]?.fetch;
@@ -232,7 +236,10 @@ function copyAll(chunks: readonly Uint8Array[]): Uint8Array[] {
   return chunks.map((chunk) => new Uint8Array(chunk));
 }
 
-/** Reads at least one chunk, in one call if the view allows that. `done` receives a result for each name, also after an error. */
+/**
+ * Reads at least one chunk, in one call if the view allows that. `done` receives a result for each name, also
+ * after an error.
+ */
 function readChunks(
   snapshots: SnapshotView,
   names: readonly ChunkName[],
@@ -258,7 +265,10 @@ function readChunks(
   }
 }
 
-/** Returns the leading chunks that fit in both the request's byte limit and one message, and always the first chunk. */
+/**
+ * Returns the leading chunks that fit in both the request's byte limit and one message, and always the first
+ * chunk.
+ */
 function chunksThatFit(
   { chunks, bound }: ReplyJob,
   mostOfMessage: number,

@@ -2,11 +2,17 @@ import type { Anchor, PeerId, SyncCloseContext } from '@smalti/core';
 import type { SessionContext } from './context.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
 
-/** Leases are renewed every `RENEW_EVERY_MS` milliseconds, or `RENEWALS_PER_LEASE` times per lease period if that is more often. */
+/**
+ * Leases are renewed every `RENEW_EVERY_MS` milliseconds, or `RENEWALS_PER_LEASE` times per lease period if
+ * that is more often.
+ */
 const RENEW_EVERY_MS = 5_000;
 const RENEWALS_PER_LEASE = 4;
 
-/** Renews the leases that make peers keep a checkpoint and the log after it, for as long as the sync session makes progress. */
+/**
+ * Renews the leases that make peers keep a checkpoint and the log after it, for as long as the sync session
+ * makes progress.
+ */
 export class LeaseKeeper {
   readonly #nonce: number;
   readonly #everyMs: number;

@@ -30,7 +30,10 @@ export const MAX_NAMES = 4096;
 /** The maximum number of checkpoints per offer. */
 export const MAX_OFFERED = 16;
 
-/** Asks which checkpoints a peer has. The nonce identifies the session, and is a random number from 1 to 2^53 - 1. */
+/**
+ * Asks which checkpoints a peer has. The nonce identifies the session, and is a random number from 1 to
+ * 2^53 - 1.
+ */
 export interface Ask {
   readonly type: 'ask';
   readonly nonce: number;
@@ -52,7 +55,10 @@ export interface Offer {
   readonly checkpoints: readonly Offered[];
 }
 
-/** Requests chunks. The response holds as many as fit in `maxBytes`, starting with the first, and at least one. */
+/**
+ * Requests chunks. The response holds as many as fit in `maxBytes`, starting with the first, and at least
+ * one.
+ */
 export interface Fetch {
   readonly type: 'fetch';
   readonly nonce: number;
@@ -62,8 +68,8 @@ export interface Fetch {
 }
 
 /**
- * A response with some or all of the requested chunks, from the first one on, in request order. An empty byte array in place of a chunk means
- * that the peer lacks that chunk.
+ * A response with some or all of the requested chunks, from the first one on, in request order. An empty byte
+ * array in place of a chunk means that the peer lacks that chunk.
  */
 export interface ChunksMessage {
   readonly type: 'parts';
@@ -152,7 +158,8 @@ function toProto(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
     case 'ask':
       return { ask: message };
     case 'offer': {
-      // List the cursor's fields explicitly: spreading it into a larger object makes V8 deoptimize the code that handles cursors.
+      // List the cursor's fields explicitly: spreading it into a larger object makes V8 deoptimize the code
+      // that handles cursors.
       const checkpoints = message.checkpoints.map(({ at, root, bytes, tailBytes }) => ({
         index: at.index,
         term: at.term,
@@ -225,7 +232,10 @@ function parseBody(message: Decoded): SnapshotSyncMessage {
   }
 }
 
-/** Pass the decoded message itself: fields that were not sent are zero on the message, but would be missing from a copy. */
+/**
+ * Pass the decoded message itself: fields that were not sent are zero on the message, but would be missing
+ * from a copy.
+ */
 function parseIds({ nonce, id }: { readonly nonce: number; readonly id: number }): {
   nonce: number;
   id: number;

@@ -19,7 +19,10 @@ import type { SessionContext } from './context.ts';
 import type { Settings } from './options.ts';
 import { WantedChunks } from './wanted-chunks.ts';
 
-/** The memory budget reserved for a Merkle tree chunk that may have children, as a multiple of the format's `maxBytes`. */
+/**
+ * The memory budget reserved for a Merkle tree chunk that may have children, as a multiple of the format's
+ * `maxBytes`.
+ */
 const COST_OF_NODE = SEGMENT_BOUNDS;
 /** The bookkeeping overhead of a chunk in flight, in bytes. */
 const COST_OF_NAME = 512;
@@ -29,7 +32,10 @@ const MAX_LOCAL_READS = 32;
 const PUT_BYTES = 256 * 1024;
 /** The maximum bytes of puts in flight. The runtime rejects more, unless they belong to a single put. */
 const MAX_PUT_BYTES = 16 * 1024 * 1024;
-/** The share of the memory limit (`windowBytes`) that may hold data which is received but not yet durable. A crash loses this data. */
+/**
+ * The share of the memory limit (`windowBytes`) that may hold data which is received but not yet durable. A
+ * crash loses this data.
+ */
 const UNSYNCED_SHARE = 1 / 4;
 /** After this many installs have reported missing chunks, the whole checkpoint is checked again. */
 const MAX_REPAIRS = 16;
@@ -42,9 +48,9 @@ const MAX_ROOTS = 8;
 export type ArrivalResult = 'good' | 'unneeded' | 'damaged';
 
 /**
- * Tracks the chunks of one checkpoint that this node lacks. It walks the inner nodes of the Merkle tree, from the local store where
- * possible, and stores new chunks as they arrive. Stored leaves, and subtrees that the store knows to be whole, are not read: the install
- * or a later read verifies them.
+ * Tracks the chunks of one checkpoint that this node lacks. It walks the inner nodes of the Merkle tree, from
+ * the local store where possible, and stores new chunks as they arrive. Stored leaves, and subtrees that the
+ * store knows to be whole, are not read: the install or a later read verifies them.
  */
 export class MissingChunks {
   readonly #settings: Settings;
@@ -55,8 +61,8 @@ export class MissingChunks {
   /** The lease that protects every chunk that this session stores from garbage collection. */
   readonly #lease: SnapshotLease;
   /**
-   * The leases that protect the chunks of earlier sessions from garbage collection, one per checkpoint. The current checkpoint's lease
-   * is last.
+   * The leases that protect the chunks of earlier sessions from garbage collection, one per checkpoint. The
+   * current checkpoint's lease is last.
    */
   readonly #rootLeases: SnapshotLease[] = [];
   #anchor: Anchor;
@@ -186,7 +192,10 @@ export class MissingChunks {
     while (this.#localReads < MAX_LOCAL_READS && this.#readNextLocal());
   }
 
-  /** True if the memory window has space for any one chunk. An empty window always admits one, whatever its size. */
+  /**
+   * True if the memory window has space for any one chunk. An empty window always admits one, whatever its
+   * size.
+   */
   get #hasCapacity(): boolean {
     const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
     return held === 0 || held + this.#maxCost <= this.#settings.windowBytes;
@@ -202,8 +211,8 @@ export class MissingChunks {
   }
 
   /**
-   * Takes up to `max` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at least one such chunk if
-   * there is any, but none while `full` is true.
+   * Takes up to `max` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at
+   * least one such chunk if there is any, but none while `full` is true.
    */
   pick(max: number, bytes: number, may: (name: ChunkName) => boolean): readonly ChunkName[] {
     const names: ChunkName[] = [];
@@ -319,8 +328,8 @@ export class MissingChunks {
       this.#plan.add(name, bytes);
     } catch (error) {
       if (!(error instanceof DamagedChunk)) throw error;
-      // If the hash matches, no peer can send better bytes. The parent chunk then describes this chunk wrongly, although a majority
-      // agreed on the checkpoint.
+      // If the hash matches, no peer can send better bytes. The parent chunk then describes this chunk
+      // wrongly, although a majority agreed on the checkpoint.
       if (isNameOf(name, bytes, this.#hasher))
         this.#fail(`the checkpoint is invalid: ${error.message}`, error);
       return false;

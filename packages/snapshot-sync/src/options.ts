@@ -1,46 +1,61 @@
 import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
 
-/** Limits and timeouts for fetching and serving. They do not affect the group id, so they may differ between the nodes of a group. */
+/**
+ * Limits and timeouts for fetching and serving. They do not affect the group id, so they may differ between
+ * the nodes of a group.
+ */
 export interface SnapshotSyncOptions {
   /**
-   * The memory limit in bytes for chunks and their names on their way to the store, and later for entries on their way to the log.
-   * Requests pause while the bytes that are received but not yet durable reach a quarter of this limit. After a crash, a node therefore
-   * refetches at most that quarter, plus what was in flight. Default: 32 MiB. Range: 64 KiB to 1 GiB.
+   * The memory limit in bytes for chunks and their names on their way to the store, and later for entries on
+   * their way to the log. Requests pause while the bytes that are received but not yet durable reach a
+   * quarter of this limit. After a crash, a node therefore refetches at most that quarter, plus what was in
+   * flight. Default: 32 MiB. Range: 64 KiB to 1 GiB.
    */
   readonly windowBytes?: number;
   /**
-   * The maximum bytes of chunks or entries per response, both in the responses that this node requests and in those that it sends. A larger
-   * chunk is sent alone, and the transport's message limit may lower the value. Requests to a peer start smaller, and grow while it responds
-   * quickly. Default: 1 MiB. Range: 4 KiB to 16 MiB.
+   * The maximum bytes of chunks or entries per response, both in the responses that this node requests and in
+   * those that it sends. A larger chunk is sent alone, and the transport's message limit may lower the value.
+   * Requests to a peer start smaller, and grow while it responds quickly. Default: 1 MiB. Range: 4 KiB to 16
+   * MiB.
    */
   readonly batchBytes?: number;
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election timeout, the requests that were
-   * sent to it go to other peers sooner. Default: 25,000. Range: 100 to 600,000.
+   * The maximum wait for a response to start arriving, in milliseconds. If a peer is silent for an election
+   * timeout, the requests that were sent to it go to other peers sooner. Default: 25,000. Range: 100 to
+   * 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * A cap on the fetch rate while the group is committing, in bytes per second, so that catch-up does not saturate the network. For the
-   * entries after the checkpoint, the cap rises to four times the group's commit rate if that is higher. Default: 0, which means no cap.
-   * Range: up to 1 GiB.
+   * A cap on the fetch rate while the group is committing, in bytes per second, so that catch-up does not
+   * saturate the network. For the entries after the checkpoint, the cap rises to four times the group's
+   * commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
    */
   readonly busyBytesPerSecond?: number;
-  /** The maximum bytes of chunks served per second, to all peers together. Default: 1 GiB. Range: 4 KiB to 1 GiB. */
+  /**
+   * The maximum bytes of chunks served per second, to all peers together. Default: 1 GiB. Range: 4 KiB to 1
+   * GiB.
+   */
   readonly servedBytesPerSecond?: number;
-  /** The memory limit in bytes for chunks read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
+  /**
+   * The memory limit in bytes for chunks read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1
+   * GiB.
+   */
   readonly servedBytes?: number;
   /**
-   * How long a checkpoint, and the log after it, is kept for a sync session that shows no progress, in milliseconds. Default: 60,000.
-   * From 1,000 to 120,000.
+   * How long a checkpoint, and the log after it, is kept for a sync session that shows no progress, in
+   * milliseconds. Default: 60,000. From 1,000 to 120,000.
    */
   readonly leaseMs?: number;
-  /** The maximum total time that a checkpoint is kept for one sync session, in milliseconds. Default: six hours. Range: 1,000 to a week. */
+  /**
+   * The maximum total time that a checkpoint is kept for one sync session, in milliseconds. Default: six
+   * hours. Range: 1,000 to a week.
+   */
   readonly maxLeaseMs?: number;
   /**
-   * The maximum bytes of checkpoints, other than the newest, that are kept for sync sessions. Default: 4 GiB, or twice the size of the
-   * newest checkpoint if that is more. Range: up to 1 PiB, or 0 to keep none.
+   * The maximum bytes of checkpoints, other than the newest, that are kept for sync sessions. Default: 4 GiB,
+   * or twice the size of the newest checkpoint if that is more. Range: up to 1 PiB, or 0 to keep none.
    */
   readonly leasedBytes?: number;
 }

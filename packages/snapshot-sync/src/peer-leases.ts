@@ -24,13 +24,17 @@ interface HeldLease {
 }
 
 /**
- * The leases that peers' sessions hold on a checkpoint and the log after it. A session renews its lease while it makes progress. Leases are
- * limited in number, in duration, and in the bytes of checkpoints that would otherwise be dropped.
+ * The leases that peers' sessions hold on a checkpoint and the log after it. A session renews its lease while
+ * it makes progress. Leases are limited in number, in duration, and in the bytes of checkpoints that would
+ * otherwise be dropped.
  */
 export class PeerLeases {
   readonly #settings: Settings;
   readonly #leaseByPeer = new Map<PeerId, HeldLease>();
-  /** When each peer's session took its first lease. This outlives the lease, so that `maxLeaseMs` cannot be reset. */
+  /**
+   * When each peer's session took its first lease. This outlives the lease, so that `maxLeaseMs` cannot be
+   * reset.
+   */
   readonly #firstLeases = new Map<PeerId, { readonly nonce: number; readonly at: number }>();
 
   constructor(settings: Settings) {
@@ -50,8 +54,8 @@ export class PeerLeases {
     const manifests = cx.snapshots?.manifests() ?? [];
     const newest = manifests.at(-1)?.root ?? null;
     if (held !== undefined && same) {
-      // The checkpoint may have been superseded since it was leased, and then counts against the limit on leased bytes. Earlier leases
-      // have priority.
+      // The checkpoint may have been superseded since it was leased, and then counts against the limit on
+      // leased bytes. Earlier leases have priority.
       if (this.#leasedBytes(sender, newest) > this.#maxBytes(cx)) {
         this.#warnOfRefusal(sender, held.offered, cx);
         return;
@@ -96,8 +100,9 @@ export class PeerLeases {
   }
 
   /**
-   * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival, up to
-   * the lease of the peer `last`, or all leases if `last` is null. It also counts the checkpoint `besides`.
+   * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases
+   * in order of arrival, up to the lease of the peer `last`, or all leases if `last` is null. It also counts
+   * the checkpoint `besides`.
    */
   #leasedBytes(last: PeerId | null, newest: ChunkName | null, besides: Offered | null = null): number {
     const kept = new Map<ChunkName, number>();
@@ -111,8 +116,8 @@ export class PeerLeases {
   }
 
   /**
-   * Returns the limit on leased bytes. The default grows with the state: with a fixed default, no joining node would get a lease once
-   * the state was larger than the default.
+   * Returns the limit on leased bytes. The default grows with the state: with a fixed default, no joining
+   * node would get a lease once the state was larger than the default.
    */
   #maxBytes({ snapshots }: Context): number {
     const { leasedBytes, scalesLeasedBytes } = this.#settings;

@@ -15,7 +15,10 @@ import { PeerLeases } from './peer-leases.ts';
 type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
 type EntryContext = SyncProviderContext<AnyStateMachine, EntryMessage>;
 
-/** Serves this node's checkpoint chunks and the entries after them, and retains both for sessions that hold a lease. */
+/**
+ * Serves this node's checkpoint chunks and the entries after them, and retains both for sessions that hold a
+ * lease.
+ */
 export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, SnapshotSyncMessage> {
   readonly #chunkServer: ChunkServer;
   readonly #entryServer: EntryServer;
@@ -58,7 +61,10 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
     return this.#entryServer.poll(entryContext(cx));
   }
 
-  /** Allows compaction up to the newest agreed checkpoint, or up to an older one that a peer's sync session has leased. */
+  /**
+   * Allows compaction up to the newest agreed checkpoint, or up to an older one that a peer's sync session
+   * has leased.
+   */
   safeToPrunePrefix(cx: Context): Index | null {
     const agreed = cx.snapshots?.manifests().findLast((manifest) => manifest.agreed);
     const lowest = this.#leases.lowest(cx.clock.now());

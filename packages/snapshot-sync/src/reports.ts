@@ -28,7 +28,8 @@ export class Reports {
     cx: SessionContext,
   ): void {
     const { total, added, reused } = missingChunks.bytes;
-    // The first requests each fetch one level of the tree. Their rate does not predict the rate of the whole transfer.
+    // The first requests each fetch one level of the tree. Their rate does not predict the rate of the whole
+    // transfer.
     if (total > 0 && missingChunks.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
       this.#rateMeter.record(missingChunks.fetchedBytes, cx.clock.now());
     this.#chunksReused = missingChunks.reused;

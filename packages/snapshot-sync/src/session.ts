@@ -25,8 +25,8 @@ const BYTES_OF_CHANGE = 8 * 1024;
 const MAX_REFUSALS = 3;
 
 /**
- * Fetches the missing chunks of the checkpoint that the leader announced, installs it, and fetches the entries after it. If entries can
- * fill the gap and no newer checkpoint is known, it fetches only entries.
+ * Fetches the missing chunks of the checkpoint that the leader announced, installs it, and fetches the
+ * entries after it. If entries can fill the gap and no newer checkpoint is known, it fetches only entries.
  */
 export class SnapshotSyncSession implements SyncSession<AnyStateMachine, SnapshotSyncMessage> {
   readonly #settings: Settings;
@@ -69,8 +69,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   /**
-   * Estimates the cost from two things: the sizes that peers offered for the checkpoint and the entries after it, and how much can have
-   * changed since the newest local checkpoint.
+   * Estimates the cost from two things: the sizes that peers offered for the checkpoint and the entries after
+   * it, and how much can have changed since the newest local checkpoint.
    */
   estimate(cx: SessionContext): SyncCost | null {
     const { anchor, snapshots } = cx;
@@ -89,7 +89,10 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return { bytes: Math.min(offered.bytes, changed) + (offered.tailBytes ?? 0), impossible: null };
   }
 
-  /** Releases the leases on peers however the session ends. Usually the engine ends the session right after the install. */
+  /**
+   * Releases the leases on peers however the session ends. Usually the engine ends the session right after
+   * the install.
+   */
   close(closeContext: SyncCloseContext<SnapshotSyncMessage>): void {
     this.#archiveFetcher?.close();
     this.#leaseKeeper.release(closeContext);

@@ -7,11 +7,12 @@ import { SnapshotSyncProvider } from './provider.ts';
 import { SnapshotSyncSession } from './session.ts';
 
 /**
- * Creates a sync strategy that fetches the missing chunks of a checkpoint, installs it, and fetches the entries after it. It fetches from
- * all peers in parallel, and prefers followers to the leader.
+ * Creates a sync strategy that fetches the missing chunks of a checkpoint, installs it, and fetches the
+ * entries after it. It fetches from all peers in parallel, and prefers followers to the leader.
  *
- * It requires a `SnapshotStateMachine` and a group with checkpoints. It allows log compaction up to the newest agreed checkpoint, but for a
- * limited time it retains the older checkpoints and entries that peers' sessions are using.
+ * It requires a `SnapshotStateMachine` and a group with checkpoints. It allows log compaction up to the
+ * newest agreed checkpoint, but for a limited time it retains the older checkpoints and entries that peers'
+ * sessions are using.
  *
  * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
  *

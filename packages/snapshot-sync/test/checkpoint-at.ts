@@ -14,7 +14,8 @@ export interface Checkpoint {
 }
 
 /**
- * Builds the checkpoint at an index from items of 100 bytes and one long item. The items that `changed` selects are unique to that index.
+ * Builds the checkpoint at an index from items of 100 bytes and one long item. The items that `changed`
+ * selects are unique to that index.
  */
 export function checkpointAt(
   entry: Entry | undefined,

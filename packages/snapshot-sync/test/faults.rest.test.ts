@@ -23,7 +23,10 @@ function damaged(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The faults to inject into a sync provider. Only a provider that sends false data keeps causing harm afterwards. */
+/**
+ * The faults to inject into a sync provider. Only a provider that sends false data keeps causing harm
+ * afterwards.
+ */
 const FAULTS: Readonly<Record<string, (provider: Provider) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -243,8 +246,8 @@ describe('a session', () => {
     }
     harness.runTo(0.4);
     expect([a.lie, b.lie]).toEqual([null, null]);
-    // The received chunks are slow to become durable, so requests pause. The pause is much longer than the timeout for an unavailable
-    // chunk.
+    // The received chunks are slow to become durable, so requests pause. The pause is much longer than the
+    // timeout for an unavailable chunk.
     harness.joiner.putMs = 20 * TIMING.electionMs;
     harness.pass(15 * TIMING.electionMs);
     expect(harness.joiner.end).toBe(null);

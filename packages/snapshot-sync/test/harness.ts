@@ -39,7 +39,10 @@ export class Harness extends SyncHarness<SnapshotSyncMessage, Provider, Provider
     return snapshotSync(this.options);
   }
 
-  /** By default, a sync provider has all checkpoints and the source log. Its log is pruned up to the last checkpoint. */
+  /**
+   * By default, a sync provider has all checkpoints and the source log. Its log is pruned up to the last
+   * checkpoint.
+   */
   protected make(name: string, options: ProviderOptions = {}): Provider {
     return new Provider(this, name, options);
   }

@@ -140,7 +140,8 @@ describe('a checkpoint', () => {
     const third = checkpointAt(SOURCE[799], 2_000, (i) => i < 500);
     lease(NEW, 'j2');
     harness.keep(provider.store, third.chunks, third.manifest);
-    // Each checkpoint was the newest when it was leased. Now both count against the limit, and the earlier lease has priority.
+    // Each checkpoint was the newest when it was leased. Now both count against the limit, and the earlier
+    // lease has priority.
     harness.pass(6_000);
     lease(OLD, 'j1');
     lease(NEW, 'j2');

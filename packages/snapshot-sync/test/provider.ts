@@ -4,7 +4,10 @@ import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 import type { Harness } from './harness.ts';
 
-/** A provider's checkpoints and entries. Default: all checkpoints of the harness, and the entries after the last one. */
+/**
+ * A provider's checkpoints and entries. Default: all checkpoints of the harness, and the entries after the
+ * last one.
+ */
 export interface ProviderOptions extends Entries {
   readonly checkpoints?: readonly Checkpoint[];
 }

@@ -29,7 +29,10 @@ const COLUMN_COUNT = 7;
 /** A chunk whose CRC really has this value always gets the full check. */
 const UNKNOWN_CRC = 0;
 
-/** A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an I/O error. */
+/**
+ * A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an
+ * I/O error.
+ */
 const CopyState = { intact: 0, unread: 1, unreadable: 2 } as const;
 
 /** The pack number of unused rows. */
@@ -51,8 +54,9 @@ export class ChunkIndex {
   /** Incremented when a chunk is lost or becomes unreadable, or a collection round starts. */
   generation = 1;
   /**
-   * A subtree that was found complete in this generation or a later one is still complete: each chunk in it is indexed, is not known to be
-   * unreadable, and has a generation at least as high as its parent's. It is at most `generation`, and is raised before any chunk leaves the index.
+   * A subtree that was found complete in this generation or a later one is still complete: each chunk in it
+   * is indexed, is not known to be unreadable, and has a generation at least as high as its parent's. It is
+   * at most `generation`, and is raised before any chunk leaves the index.
    */
   wholeSince = 1;
 
@@ -89,7 +93,10 @@ export class ChunkIndex {
     this.#place(found ?? this.#table.add(name), pack, at, length, CopyState.intact, crc);
   }
 
-  /** Records the chunks of a batch that only an index file shows. A start enters millions, so no string or object is made for one. */
+  /**
+   * Records the chunks of a batch that only an index file shows. A start enters millions, so no string or
+   * object is made for one.
+   */
   setListed(batch: ListedBatch, pack: Pack): void {
     forEachListed(batch.chunks, (name, at, length) => {
       const found = this.#table.findWords(name);
@@ -116,7 +123,10 @@ export class ChunkIndex {
     this.#table.set(row, CRC_COLUMN, crc);
   }
 
-  /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
+  /**
+   * Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone
+   * unnoticed.
+   */
   isUnread(name: ChunkName): boolean {
     const row = this.find(name);
     return row !== null && this.#table.get(row, COPY_STATE_COLUMN) !== CopyState.intact;
@@ -142,8 +152,9 @@ export class ChunkIndex {
   }
 
   /**
-   * Records that a chunk was put again. Returns false if it must be written, because it is missing or unreadable. While the device fails
-   * every read, a chunk is replaced only once, because further copies would only fill the disk.
+   * Records that a chunk was put again. Returns false if it must be written, because it is missing or
+   * unreadable. While the device fails every read, a chunk is replaced only once, because further copies
+   * would only fill the disk.
    */
   touch(name: ChunkName): boolean {
     const row = this.find(name);
@@ -173,7 +184,10 @@ export class ChunkIndex {
     this.onDamage();
   }
 
-  /** Records an I/O error, and keeps the chunk. Returns false if the chunk was already unreadable, or has moved meanwhile. */
+  /**
+   * Records an I/O error, and keeps the chunk. Returns false if the chunk was already unreadable, or has
+   * moved meanwhile.
+   */
   setUnreadable(name: ChunkName, place: ChunkLocation): boolean {
     const row = this.#rowAt(name, place);
     if (row === null || this.isUnreadable(row)) return false;
@@ -235,7 +249,10 @@ export class ChunkIndex {
     this.#table.set(row, COMPLETE_IN_COLUMN, Math.max(this.completeIn(row), generation));
   }
 
-  /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */
+  /**
+   * Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk
+   * references.
+   */
   forget(row: Row): void {
     this.#detachFromPack(row);
     this.#table.set(row, PACK_COLUMN, NO_PACK);

@@ -67,11 +67,13 @@ export class ChunkStore implements SnapshotStore {
   readonly #rescanner: Rescanner;
   #manifests: readonly Manifest[];
   /**
-   * The indices of unreadable manifests. Any such manifest suspends garbage collection, because the chunks that it references are
-   * unknown.
+   * The indices of unreadable manifests. Any such manifest suspends garbage collection, because the chunks
+   * that it references are unknown.
    */
   #unreadableManifests: readonly Index[];
-  /** A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection. */
+  /**
+   * A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection.
+   */
   #unsyncedManifest: Manifest | null = null;
   #isClosed = false;
 
@@ -216,7 +218,10 @@ export class ChunkStore implements SnapshotStore {
     yield* this.#syncManifest();
   }
 
-  /** Makes the last written manifest durable and visible. If the disk is full, this is retried before the next change. */
+  /**
+   * Makes the last written manifest durable and visible. If the disk is full, this is retried before the next
+   * change.
+   */
   *#syncManifest(): Steps<void> {
     const manifest = this.#unsyncedManifest;
     if (manifest === null) return;
@@ -233,8 +238,8 @@ export class ChunkStore implements SnapshotStore {
     yield* this.#syncManifest();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
     const kept = this.#manifests.filter((manifest) => !sameCursor(manifest.anchor, anchor));
-    // Callers cannot drop unreadable manifests. Such manifests become obsolete once a newer checkpoint is dropped, provided that an
-    // agreed checkpoint remains.
+    // Callers cannot drop unreadable manifests. Such manifests become obsolete once a newer checkpoint is
+    // dropped, provided that an agreed checkpoint remains.
     const outlived = kept.some(({ agreed }) => agreed)
       ? this.#unreadableManifests.filter((index) => index < anchor.index)
       : [];

@@ -47,12 +47,12 @@ export class RowList {
 }
 
 /**
- * A compact hash table from chunk names to a few unsigned 32-bit integers. A large state has millions of chunks, and an object and
- * a string for each would take four times the memory. Here a chunk takes one row in a slab of integers, plus about eight bytes for
- * lookup.
+ * A compact hash table from chunk names to a few unsigned 32-bit integers. A large state has millions of
+ * chunks, and an object and a string for each would take four times the memory. Here a chunk takes one row in
+ * a slab of integers, plus about eight bytes for lookup.
  *
- * Rows never move, so growing the table copies no rows. Lookup uses open addressing in many small shards, because a shard that grows is
- * rehashed all at once. Memory use is determined by the peak number of chunks.
+ * Rows never move, so growing the table copies no rows. Lookup uses open addressing in many small shards,
+ * because a shard that grows is rehashed all at once. Memory use is determined by the peak number of chunks.
  */
 export class ChunkTable {
   readonly #wordsPerRow: number;
@@ -119,7 +119,10 @@ export class ChunkTable {
     return row;
   }
 
-  /** Sizes the shards for `count` names in all. That saves rehashing and collisions, which cost a CPU cache miss for each row. */
+  /**
+   * Sizes the shards for `count` names in all. That saves rehashing and collisions, which cost a CPU cache
+   * miss for each row.
+   */
   reserve(count: number): void {
     for (const shard of this.#shards.keys()) this.#growShard(shard, count >>> SHARD_BITS);
   }

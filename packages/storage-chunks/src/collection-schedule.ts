@@ -5,14 +5,20 @@ import type { CheckedOptions } from './options.ts';
 const SMALL_STORE_BYTES = 16 * 1024 * 1024;
 /** A round is worth its cost once this share of the store may be garbage. */
 const MIN_GARBAGE_SHARE = 1 / 8;
-/** Any other round is postponed this long, or for one millisecond for each `STORED_BYTES_PER_MS` if that is longer. */
+/**
+ * Any other round is postponed this long, or for one millisecond for each `STORED_BYTES_PER_MS` if that is
+ * longer.
+ */
 const MIN_POSTPONED_MS = 600_000;
 const STORED_BYTES_PER_MS = 4096;
 /** No round is postponed for this long after the disk was full. */
 const RECENTLY_FULL_MS = 60_000;
 /** The delay before retrying a collection round that ran out of disk space. */
 const FULL_MS = 10_000;
-/** A round that meets unreadable chunks is repeated after a pause that doubles from `FULL_MS` up to this many milliseconds. */
+/**
+ * A round that meets unreadable chunks is repeated after a pause that doubles from `FULL_MS` up to this many
+ * milliseconds.
+ */
 const MAX_RETRY_MS = 300_000;
 
 export interface RoundResult {
@@ -33,8 +39,8 @@ export interface ScheduleDeps {
 }
 
 /**
- * Decides when garbage is collected. A round walks all live trees, so a large store runs rounds in proportion to the bytes written. Only
- * disk space depends on this schedule, and never the safety of a chunk.
+ * Decides when garbage is collected. A round walks all live trees, so a large store runs rounds in proportion
+ * to the bytes written. Only disk space depends on this schedule, and never the safety of a chunk.
  */
 export class CollectionSchedule {
   readonly #deps: ScheduleDeps;
@@ -44,7 +50,10 @@ export class CollectionSchedule {
   #wantedAt: number | null = null;
   /** True if a put has written a chunk since the last round began. */
   #hasPut = false;
-  /** The signs of garbage since the last round began. Deleting data writes little, so it shows only against the peak. */
+  /**
+   * The signs of garbage since the last round began. Deleting data writes little, so it shows only against
+   * the peak.
+   */
   #signs = { isUrgent: false, putBytes: 0, peakCheckpointBytes: 0 };
   #fullAt = Number.NEGATIVE_INFINITY;
   #retries = 0;
@@ -77,7 +86,10 @@ export class CollectionSchedule {
     this.#signs.putBytes += bytes;
   }
 
-  /** Brings the next round forward. If nothing has changed since the last round, another one could free nothing. */
+  /**
+   * Brings the next round forward. If nothing has changed since the last round, another one could free
+   * nothing.
+   */
   recordDiskFull(): void {
     this.#fullAt = this.#deps.clock.now();
     if (this.#hasPut || this.#wantedAt !== null) this.wake();

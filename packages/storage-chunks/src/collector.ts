@@ -47,27 +47,35 @@ interface PackUsage {
 }
 
 /**
- * A mark-and-sweep garbage collector for chunks. It removes packs that are less than half live, after copying their live chunks. It is
- * background work, which the scheduler's pacer limits.
+ * A mark-and-sweep garbage collector for chunks. It removes packs that are less than half live, after copying
+ * their live chunks. It is background work, which the scheduler's pacer limits.
  *
- * Commits and leases do not interrupt a round, so it finishes however frequent they are. The invariant is that every chunk of a manifest
- * or a leased tree is marked or touched in this round before any chunk is removed from the index. Chunks are removed only in journal
- * jobs, which exclude commits. Each such job first marks the trees of new leases.
+ * Commits and leases do not interrupt a round, so it finishes however frequent they are. The invariant is
+ * that every chunk of a manifest or a leased tree is marked or touched in this round before any chunk is
+ * removed from the index. Chunks are removed only in journal jobs, which exclude commits. Each such job first
+ * marks the trees of new leases.
  *
- * A commit during the mark phase relies on earlier rounds, so that it stays cheap, and marks nothing. The phase therefore ends with a
- * journal job that marks the manifests of that moment and raises `ChunkIndex.wholeSince`. From then on, a commit marks its own tree.
+ * A commit during the mark phase relies on earlier rounds, so that it stays cheap, and marks nothing. The
+ * phase therefore ends with a journal job that marks the manifests of that moment and raises
+ * `ChunkIndex.wholeSince`. From then on, a commit marks its own tree.
  */
 export class Collector {
   readonly #deps: CollectorDeps;
   /** The leased roots that the current round has not marked yet. */
   #unmarkedRoots = new Set<ChunkName>();
-  /** The roots of which the current round has visited every stored chunk. An incomplete tree gets no marks that would show this. */
+  /**
+   * The roots of which the current round has visited every stored chunk. An incomplete tree gets no marks
+   * that would show this.
+   */
   readonly #walkedRoots = new Set<ChunkName>();
   /** True if a job of this collection round ran out of disk space. */
   #isDiskFull = false;
   /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
   readonly #lostParents = new Map<ChunkName, Uint8Array | null>();
-  /** The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
+  /**
+   * The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an
+   * I/O error.
+   */
   #problems = { incomplete: false, unknown: false, unreadable: false };
   #isRunning = false;
   #isStopped = false;
@@ -81,7 +89,10 @@ export class Collector {
     if (this.#isRunning) this.#unmarkedRoots.add(root);
   }
 
-  /** Takes the inner nodes that collection waits for from a put. On a full disk, that put cannot succeed until garbage is collected. */
+  /**
+   * Takes the inner nodes that collection waits for from a put. On a full disk, that put cannot succeed until
+   * garbage is collected.
+   */
   supply(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
     for (const [name, known] of this.#lostParents) {
       const bytes = chunks.get(name);
@@ -125,7 +136,8 @@ export class Collector {
         .filter((pack) => pack.hasUnscanned || isHalfEmpty(pack, contents.get(pack) as PackUsage))
         .filter((pack) => !this.#mayHoldLostChunk(pack, markStart)),
     );
-    // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
+    // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to
+    // be emptied.
     for (const pack of emptied) files.seal(pack);
     // The emptiest packs come first, because a full disk needs their space for the copies.
     for (const [pack, content] of [...contents].sort(([, a], [, b]) => a.neededBytes - b.neededBytes)) {
@@ -140,7 +152,8 @@ export class Collector {
   *#mark(): Steps<MarkStart | null> {
     const { index, journal, roots, leases } = this.#deps;
     index.clock += 1;
-    // A lease without a root protects its chunks for the whole round, because a leased root may come to reference them meanwhile.
+    // A lease without a root protects its chunks for the whole round, because a leased root may come to
+    // reference them meanwhile.
     const clock = Math.min(index.clock, leases.since);
     // Start in a journal job, because the roots are unknown while a commit is half done.
     let generation = 0;
@@ -157,7 +170,8 @@ export class Collector {
     if (kept === null || this.#isStopped) return null;
     const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
     yield* this.#markRoots(kept, pause);
-    // Catch up with the commits and leases since, so that little is left for the journal job, which is not paced.
+    // Catch up with the commits and leases since, so that little is left for the journal job, which is not
+    // paced.
     if (!this.#problems.unknown) yield* this.#markRoots(/* mark: late-commits-paced */ roots() ?? [], pause);
     if (this.#problems.unknown || !(yield* this.#runInJournal(() => this.#endMarking(generation))))
       return null;
@@ -174,7 +188,9 @@ export class Collector {
     index.wholeSince = Math.max(index.wholeSince, /* mark: sweep-ends-whole */ generation);
   }
 
-  /** Marks the trees of the manifests with the roots `kept`, and those of the leases that are not marked yet. */
+  /**
+   * Marks the trees of the manifests with the roots `kept`, and those of the leases that are not marked yet.
+   */
   *#markRoots(kept: readonly ChunkName[], pause?: Pause): Steps<void> {
     const { logger } = this.#deps.env;
     for (const root of kept) {
@@ -187,7 +203,10 @@ export class Collector {
     for (const root of [...this.#unmarkedRoots]) yield* this.#markLeased(root, pause);
   }
 
-  /** Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses collection. */
+  /**
+   * Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses
+   * collection.
+   */
   *#markLeased(root: ChunkName, pause?: Pause): Steps<void> {
     this.#unmarkedRoots.delete(root);
     const incomplete = yield* this.#markTree(root, pause);
@@ -216,7 +235,10 @@ export class Collector {
     for (const name of lostParents) if (!this.#lostParents.has(name)) this.#lostParents.set(name, null);
   }
 
-  /** A later scan may be able to read a lost chunk. If it was lost during this round, the next one finds out whether a tree needs it. */
+  /**
+   * A later scan may be able to read a lost chunk. If it was lost during this round, the next one finds out
+   * whether a tree needs it.
+   */
   #mayHoldLostChunk({ damagedIn = 0, hasUnscanned = false }: Pack, markStart: MarkStart): boolean {
     return damagedIn > markStart.generation || (this.#problems.incomplete && (damagedIn > 0 || hasUnscanned));
   }
@@ -264,8 +286,8 @@ export class Collector {
       if (!(yield* this.#runInJournal(() => this.#copyChunks(pack, some)))) return;
       yield* this.#pause(0, COPY_BYTES);
     }
-    // The live chunks have been copied, unless they were damaged or unreadable. A chunk that was put, committed or leased meanwhile is live, and
-    // prevents the pack's removal.
+    // The live chunks have been copied, unless they were damaged or unreadable. A chunk that was put,
+    // committed or leased meanwhile is live, and prevents the pack's removal.
     yield* this.#unindexDead(pack, [...needed, ...content.unneeded], markStart);
     yield* this.#runInJournal(() => this.#removePack(pack, markStart));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
@@ -274,7 +296,8 @@ export class Collector {
 
   *#unindexDeadNow(pack: Pack, rows: readonly Row[], markStart: MarkStart): Steps<void> {
     const { index } = this.#deps;
-    // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one walk per root is enough.
+    // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one
+    // walk per root is enough.
     const walked = new Set<ChunkName>();
     for (const root of this.#unmarkedRoots) {
       if (walked.has(root)) this.#unmarkedRoots.delete(root);
@@ -286,13 +309,16 @@ export class Collector {
       /* mark: swept-is-not-whole */ index.wholeSince >= markStart.generation,
       'no unmarked subtree counts as complete during a sweep',
     );
-    // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
+    // An index row may have been reused for another chunk meanwhile. The check then applies to that new
+    // chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, markStart)) index.forget(row);
     }
   }
 
-  /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
+  /**
+   * Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing.
+   */
   *#unindexDead(pack: Pack, rows: readonly Row[], markStart: MarkStart): Steps<void> {
     for (let at = 0; at < rows.length; at += ROWS_PER_REMOVAL) {
       const some = rows.slice(at, at + ROWS_PER_REMOVAL);
@@ -314,8 +340,9 @@ export class Collector {
 
   *#removePack(pack: Pack, markStart: MarkStart): Steps<void> {
     if (this.#mayHoldLostChunk(pack, markStart)) return;
-    // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
-    // So does a pack that is still being read: waiting for a read that hangs would stop all collection.
+    // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until
+    // the next collection round. So does a pack that is still being read: waiting for a read that hangs would
+    // stop all collection.
     if (pack.chunks === 0 && /* mark: unlink-waits-for-reads */ pack.reading === 0)
       yield* this.#deps.files.remove(pack);
   }
@@ -333,7 +360,8 @@ export class Collector {
   }
 
   /**
-   * Waits as long as the pacer and `collectBytesPerSecond` require. Reads and copies report their own duration to the pacer.
+   * Waits as long as the pacer and `collectBytesPerSecond` require. Reads and copies report their own
+   * duration to the pacer.
    *
    * @throws SmaltiError `STORAGE_CLOSED` if the store was closed meanwhile, which ends the round.
    */

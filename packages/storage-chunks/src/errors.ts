@@ -5,7 +5,10 @@ export function isDiskFull(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'full';
 }
 
-/** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. Nothing was done, and the call can be retried. */
+/**
+ * Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. Nothing was done, and the
+ * call can be retried.
+ */
 export function fullError(location: string, cause: DiskError): SmaltiError {
   const message = `no space is left at ${location} (${cause.message}): nothing was stored, and writes resume once space is free. Check free bytes, inodes and quotas`;
   return new SmaltiError('STORAGE_FULL', message, { retryable: true, cause, details: { location } });
@@ -24,7 +27,10 @@ export function closedError(location: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `the checkpoints at ${location} are closed`);
 }
 
-/** Creates the error `STORAGE_CORRUPT` for a chunk whose name is not the hash of its bytes. Nothing was stored. */
+/**
+ * Creates the error `STORAGE_CORRUPT` for a chunk whose name is not the hash of its bytes. Nothing was
+ * stored.
+ */
 export function hashMismatch(name: ChunkName, actual: ChunkName): SmaltiError {
   const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });

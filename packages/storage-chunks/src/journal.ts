@@ -26,8 +26,9 @@ interface Job extends Callbacks {
 const TURN_BYTES = 256 * 1024;
 
 /**
- * Serializes all changes to the directory, and batches puts that are queued together. After a disk failure it writes nothing more. A job
- * may run out of space at any step, and must then leave a state from which the same job or another job can continue.
+ * Serializes all changes to the directory, and batches puts that are queued together. After a disk failure it
+ * writes nothing more. A job may run out of space at any step, and must then leave a state from which the
+ * same job or another job can continue.
  */
 export class Journal {
   readonly #env: Environment;
@@ -56,7 +57,10 @@ export class Journal {
     return this.#fault;
   }
 
-  /** Sets the listener for a fatal error. The listener is called once, after the callbacks of all pending operations. */
+  /**
+   * Sets the listener for a fatal error. The listener is called once, after the callbacks of all pending
+   * operations.
+   */
   onFault(listener: (error: SmaltiError) => void): void {
     this.#onFault = listener;
     if (this.#fault !== null) this.#env.scheduler.endOfTurn(() => this.#reportFault());
@@ -100,7 +104,8 @@ export class Journal {
       for (const idle of this.#idleCallbacks.splice(0)) idle();
       return;
     }
-    // Queued jobs wait for the running ones, and so advance with them. Reads outside the journal do not count: they would hide a hung write.
+    // Queued jobs wait for the running ones, and so advance with them. Reads outside the journal do not
+    // count: they would hide a hung write.
     const reportProgress = (): void => {
       for (const job of [...jobs, ...this.#queue]) job.onProgress?.();
     };
@@ -111,7 +116,8 @@ export class Journal {
         this.#fault = storeError;
         jobs.push(...this.#queue.splice(0));
       }
-      // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the submitter's call.
+      // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the
+      // submitter's call.
       this.#env.scheduler.endOfTurn(() => {
         for (const job of jobs) job.done(storeError ?? ('chunks' in job ? job.refusal : null));
         this.#reportFault();
@@ -155,7 +161,8 @@ export class Journal {
     for (const job of jobs) {
       if ('work' in job) yield* job.work();
       else if (yield* this.#verify(job)) {
-        // Do not discard good bytes in favour of an unverified copy. The read removes a damaged copy from the index.
+        // Do not discard good bytes in favour of an unverified copy. The read removes a damaged copy from the
+        // index.
         const unread = [...job.chunks.keys()].filter((name) => this.#index.isUnread(name));
         if (unread.length > 0) yield* this.#files.read(unread);
         for (const [name, bytes] of job.chunks) if (!this.#index.touch(name)) fresh.set(name, bytes);
@@ -170,8 +177,8 @@ export class Journal {
   }
 
   /**
-   * Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread over several event loop
-   * turns.
+   * Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread
+   * over several event loop turns.
    */
   *#verify(put: Put): Steps<boolean> {
     const { clock, scheduler, hasher } = this.#env;

@@ -52,7 +52,10 @@ export class Leases {
     return [...this.#held].flatMap(({ root }) => root ?? []);
   }
 
-  /** Chunks put at or after this logical time are protected by a lease that names no root. It is Infinity if there is no such lease. */
+  /**
+   * Chunks put at or after this logical time are protected by a lease that names no root. It is Infinity if
+   * there is no such lease.
+   */
   get since(): number {
     this.#dropEnded();
     let min = Number.POSITIVE_INFINITY;

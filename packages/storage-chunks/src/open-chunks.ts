@@ -51,13 +51,14 @@ export interface OpenChunks {
 }
 
 /**
- * Opens the checkpoint store of one group on a node, or creates the store if the directory is empty. Call it once each time the node
- * starts. The directory stays locked until the store is closed or the process exits.
+ * Opens the checkpoint store of one group on a node, or creates the store if the directory is empty. Call it
+ * once each time the node starts. The directory stays locked until the store is closed or the process exits.
  *
- * Damaged chunks do not prevent opening. A chunk counts as missing once its damage is found. A checkpoint counts as missing if its
- * manifest is damaged or unreadable.
+ * Damaged chunks do not prevent opening. A chunk counts as missing once its damage is found. A checkpoint
+ * counts as missing if its manifest is damaged or unreadable.
  *
- * This store is the default checkpoint store of `openSmalti`. To use it in `composeNode`, pass `plugins: { checkpointStore: openChunks }`.
+ * This store is the default checkpoint store of `openSmalti`. To use it in `composeNode`, pass
+ * `plugins: { checkpointStore: openChunks }`.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.
@@ -70,7 +71,10 @@ export interface OpenChunks {
  * - `BAD_OPTION`: an option is invalid.
  */
 export function openChunks(given: OpenChunks): Promise<SnapshotStore>;
-/** Opens the store with a callback. Simulations use this form because they run synchronously and cannot await promises. */
+/**
+ * Opens the store with a callback. Simulations use this form because they run synchronously and cannot await
+ * promises.
+ */
 export function openChunks(given: OpenChunks, done: StoreCallback<SnapshotStore | null>): void;
 export function openChunks(
   given: OpenChunks,
@@ -83,11 +87,11 @@ export function openChunks(
 Object.defineProperty(openChunks, Symbol.for('@smalti/built-in'), { value: openChunks });
 
 /**
- * Returns the owner of the checkpoints in a directory, or null if it has none. It takes no lock and changes nothing, so tools can
- * use it on the directory of any node.
+ * Returns the owner of the checkpoints in a directory, or null if it has none. It takes no lock and changes
+ * nothing, so tools can use it on the directory of any node.
  *
- * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is damaged, `STORAGE_ACCESS`
- * or `STORAGE_FAILED`.
+ * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is
+ * damaged, `STORAGE_ACCESS` or `STORAGE_FAILED`.
  */
 export function findChunksOwner(
   given: Pick<OpenChunks, 'disk' | 'scheduler' | 'hasher'>,
@@ -104,8 +108,8 @@ function* openSteps(given: OpenChunks): Steps<SnapshotStore> {
   const options = checkOptions(given.options ?? {});
   const { logger = silentLogger, meter = silentMeter, disk, hasher, owner } = given;
   const env: Environment = { ...given, logger, meter, options };
-  // A new store has no pack yet, so the identity file, which every start reads or creates, shows what the disk's files can do.
-  // Watching that access costs no further disk call.
+  // A new store has no pack yet, so the identity file, which every start reads or creates, shows what the
+  // disk's files can do. Watching that access costs no further disk call.
   let canReadNow = false;
   const watched = watchOpens(disk, (file) => {
     canReadNow = typeof file.readNow === 'function';

@@ -2,26 +2,35 @@ import { SmaltiError } from '@smalti/core';
 
 /** Tuning options for the checkpoint store. */
 export interface ChunksOptions {
-  /** The size of a pack (a file of chunks) at which the store starts a new one: 64 KiB to 256 MiB. The default is 16 MiB. */
+  /**
+   * The size of a pack (a file of chunks) at which the store starts a new one: 64 KiB to 256 MiB. The default
+   * is 16 MiB.
+   */
   readonly packBytes?: number;
-  /** The approximate maximum number of bytes written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
+  /**
+   * The approximate maximum number of bytes written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB.
+   */
   readonly batchBytes?: number;
   /**
-   * How long garbage collection waits after some chunks may have become garbage. By default it waits 1,000 ms. A store of more than 16 MiB
-   * then waits further, until a collection is worth its cost (for example because an eighth of the store may be garbage) or the disk is full.
-   * If you set this option, there is no such further wait.
+   * How long garbage collection waits after some chunks may have become garbage. By default it waits 1,000
+   * ms. A store of more than 16 MiB then waits further, until a collection is worth its cost (for example
+   * because an eighth of the store may be garbage) or the disk is full. If you set this option, there is no
+   * such further wait.
    */
   readonly collectAfterMs?: number;
   /**
-   * The time after opening during which no garbage is collected, so that a checkpoint download interrupted by a restart can
-   * resume. The range is 0 to one day, and the default is 60,000 ms.
+   * The time after opening during which no garbage is collected, so that a checkpoint download interrupted by
+   * a restart can resume. The range is 0 to one day, and the default is 60,000 ms.
    */
   readonly graceMs?: number;
-  /** A cap on the rate at which garbage collection reads and copies chunks. By default only the scheduler's pacer limits it. */
+  /**
+   * A cap on the rate at which garbage collection reads and copies chunks. By default only the scheduler's
+   * pacer limits it.
+   */
   readonly collectBytesPerSecond?: number;
   /**
-   * If true, opening reads and verifies every pack (a file of chunks), and rebuilds the packs' index files. The default is false: damage in a
-   * pack that has an index file is found when the chunk is read.
+   * If true, opening reads and verifies every pack (a file of chunks), and rebuilds the packs' index files.
+   * The default is false: damage in a pack that has an index file is found when the chunk is read.
    */
   readonly verifyAtOpen?: boolean;
 }

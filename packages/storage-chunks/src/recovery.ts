@@ -26,7 +26,10 @@ import {
 /** The number of bytes read at a time when scanning for a batch header. */
 const SCAN_WINDOW_BYTES = 64 * 1024;
 
-/** After an I/O error, a range is read in blocks of this size, so that a bad sector costs at most its own batch. */
+/**
+ * After an I/O error, a range is read in blocks of this size, so that a bad sector costs at most its own
+ * batch.
+ */
 const BLOCK_BYTES = 4096;
 
 /** The maximum number of batch headers that are read at once. */
@@ -35,10 +38,16 @@ const MAX_HEAD_READS = 64;
 /** The number of chunks in the store is estimated from this share of its packs. */
 const SAMPLED_PACKS_SHARE = 1 / 8;
 
-/** The pauses before a manifest is read again after an I/O error, in milliseconds. Only a start reads manifests. */
+/**
+ * The pauses before a manifest is read again after an I/O error, in milliseconds. Only a start reads
+ * manifests.
+ */
 const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 
-/** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
+/**
+ * The batch with the highest number. Only this batch can be readable from the page cache without being
+ * durable.
+ */
 interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
@@ -53,13 +62,17 @@ interface FoundHead {
 /** The manifests of a directory. */
 export interface FoundManifests {
   readonly manifests: readonly Manifest[];
-  /** The log indices of unreadable manifests. Their files are kept, because a later start may be able to read them. */
+  /**
+   * The log indices of unreadable manifests. Their files are kept, because a later start may be able to read
+   * them.
+   */
   readonly unreadable: readonly Index[];
 }
 
 /**
- * Finds the chunks and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are treated as missing. The newest
- * batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
+ * Finds the chunks and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are
+ * treated as missing. The newest batch and the manifests are rewritten, because after a kill or a failed
+ * fsync they may exist only in the page cache.
  */
 export function* recover(env: Environment, index: ChunkIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
@@ -90,7 +103,10 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
   return found;
 }
 
-/** Scans a sealed pack again, and adds the chunks that the index lacks. As at a start, those of its newest batch are rewritten. */
+/**
+ * Scans a sealed pack again, and adds the chunks that the index lacks. As at a start, those of its newest
+ * batch are rewritten.
+ */
 export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFiles, pack: Pack): Steps<void> {
   const scanned: Pack = { ...pack, end: 0, hasUnscanned: false };
   const newest: NewestBatch = { sequence: 0, chunks: [] };
@@ -114,8 +130,9 @@ function* openPack({ disk }: Environment, number: number): Steps<Pack> {
 }
 
 /**
- * Enters a pack's chunks into `index`. The body of a batch is read unless `listed` has a batch with the same header at the same offset.
- * Every header is compared, because a release that knows no index files may have changed the pack, or reused its number.
+ * Enters a pack's chunks into `index`. The body of a batch is read unless `listed` has a batch with the same
+ * header at the same offset. Every header is compared, because a release that knows no index files may have
+ * changed the pack, or reused its number.
  */
 function* readPack(
   env: Environment,
@@ -198,7 +215,10 @@ function isSameHead(a: BatchHead, b: BatchHead): boolean {
   return a.sequence === b.sequence && a.bodyBytes === b.bodyBytes && a.bodyCrc === b.bodyCrc;
 }
 
-/** Reads the batch headers at `offsets` concurrently. An invalid or unreadable header is left out, so that the scan handles it. */
+/**
+ * Reads the batch headers at `offsets` concurrently. An invalid or unreadable header is left out, so that the
+ * scan handles it.
+ */
 function* readHeads(env: Environment, pack: Pack, offsets: readonly number[]): Steps<Map<number, FoundHead>> {
   const heads = new Map<number, FoundHead>();
   for (let from = 0; from < offsets.length; from += MAX_HEAD_READS) {
@@ -228,7 +248,10 @@ function* findHead(env: Environment, pack: Pack, from: number, length: number): 
   return null;
 }
 
-/** Returns a batch's good chunks: all if its CRC matches, and otherwise only those whose hash matches their name. */
+/**
+ * Returns a batch's good chunks: all if its CRC matches, and otherwise only those whose hash matches their
+ * name.
+ */
 function goodChunks({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
   const chunks = readBody(body);
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc)

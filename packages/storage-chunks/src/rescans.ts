@@ -17,7 +17,10 @@ interface RescanDeps {
   readonly files: PackFiles;
 }
 
-/** Scans the packs again that had I/O errors at the start, or whose files went missing, until they can be read or are removed. */
+/**
+ * Scans the packs again that had I/O errors at the start, or whose files went missing, until they can be read
+ * or are removed.
+ */
 export class Rescanner {
   readonly #deps: RescanDeps;
   readonly #journal: Journal;

@@ -9,7 +9,9 @@ import type { PackFiles } from './files/pack-files.ts';
 /** The maximum number of chunks checked in one turn of the event loop. */
 const MAX_CHUNKS_PER_TURN = 5000;
 
-/** The first chunk that makes a tree incomplete, and the index rows of the stored chunks that were visited. */
+/**
+ * The first chunk that makes a tree incomplete, and the index rows of the stored chunks that were visited.
+ */
 export interface IncompleteTree {
   readonly chunk: ChunkName;
   readonly why: string;
@@ -18,7 +20,10 @@ export interface IncompleteTree {
   readonly lostParents: readonly ChunkName[];
 }
 
-/** Waits between two time slices. `workedMs` is the duration of the last slice, and `readBytes` is the size of the chunks read after it. */
+/**
+ * Waits between two time slices. `workedMs` is the duration of the last slice, and `readBytes` is the size of
+ * the chunks read after it.
+ */
 export type Pause = (workedMs: number, readBytes: number) => Steps<void>;
 
 interface MarkOptions {
@@ -26,13 +31,16 @@ interface MarkOptions {
   readonly generation: number;
   /** Without it, the walk is not paced. */
   readonly pause?: Pause | undefined;
-  /** The bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete. */
+  /**
+   * The bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete.
+   */
   readonly spares?: ReadonlyMap<ChunkName, Uint8Array | null>;
 }
 
 /**
- * Checks that every chunk reachable from `root` is stored, and reads the unreadable ones again. If all are there, flags each as complete
- * in `generation` and returns null. A flag with the generation of a collection round is also that round's mark.
+ * Checks that every chunk reachable from `root` is stored, and reads the unreadable ones again. If all are
+ * there, flags each as complete in `generation` and returns null. A flag with the generation of a collection
+ * round is also that round's mark.
  */
 export function* markTree(
   { env, index, files }: { readonly env: Environment; readonly index: ChunkIndex; readonly files: PackFiles },
@@ -44,8 +52,9 @@ export function* markTree(
     yield* pause?.(workedMs, readBytes) ?? timeSlice.rest();
     timeSlice.begin();
   }
-  // Keep index rows rather than names, because there can be millions of chunks. A row is reused meanwhile only after its
-  // chunk was lost. That starts a new generation, in which the flags set here count for nothing.
+  // Keep index rows rather than names, because there can be millions of chunks. A row is reused meanwhile
+  // only after its chunk was lost. That starts a new generation, in which the flags set here count for
+  // nothing.
   const rows = new RowList();
   const lostParents: ChunkName[] = [];
   let incomplete: IncompleteTree | null = null;
@@ -57,7 +66,10 @@ export function* markTree(
       incomplete ??= { chunk, why: index.has(chunk) ? 'cannot be read' : 'is damaged', rows, lostParents };
     return answers;
   }
-  /** Most chunks are readable leaves. They are checked within their parent's bytes, so that no string or object is made for one. */
+  /**
+   * Most chunks are readable leaves. They are checked within their parent's bytes, so that no string or
+   * object is made for one.
+   */
   function checkInPlace(bytes: Uint8Array, offset: number, isChildless: boolean): boolean {
     const row = index.findAt(bytes, offset);
     if (row === null) return false;

@@ -5,7 +5,10 @@ import { describe, expect, it } from 'vitest';
 import { type Checkpoint, checkpoint, SMALL, World, withOneChange } from './world.ts';
 
 const FOREVER = Number.POSITIVE_INFINITY;
-/** If only a small tree is live, a round copies it, and other events can fall between its marking and its sweep. */
+/**
+ * If only a small tree is live, a round copies it, and other events can fall between its marking and its
+ * sweep.
+ */
 const TREES = [checkpoint(1, 8), withOneChange(2, 50), checkpoint(3, 8), withOneChange(4, 50)] as const;
 const ALL_CHUNKS = new Map(TREES.flatMap(({ chunks }) => [...chunks]));
 const isLeaf = (name: ChunkName): boolean => ALL_CHUNKS.get(name)?.[0] === 1;
@@ -27,7 +30,8 @@ class FaultyStore {
 
   /** The live chunks that the store has lost, although they were never damaged. */
   get lost(): ChunkName[] {
-    // A lease does not keep the children of a damaged inner node, because its tree looks like an unfinished download.
+    // A lease does not keep the children of a damaged inner node, because its tree looks like an unfinished
+    // download.
     const leased = this.#leases.flatMap(({ names }) =>
       names.some((name) => this.#damaged.has(name) && !isLeaf(name)) ? [] : names,
     );
@@ -71,7 +75,10 @@ class FaultyStore {
     }
   }
 
-  /** Ends the faults, and puts the damaged chunks again. The store must then have exactly the chunks of its checkpoints. */
+  /**
+   * Ends the faults, and puts the damaged chunks again. The store must then have exactly the chunks of its
+   * checkpoints.
+   */
   expectRecovery(where: string): void {
     const { world, store } = this;
     world.collect(1_000);

@@ -30,7 +30,10 @@ function drop(world: World, store: SnapshotStore, { manifest }: Checkpoint): voi
 describe('a collection round that is slower than checkpoints', () => {
   const [kept, garbage] = [checkpoint(1, 200), checkpoint(2, 200)];
 
-  /** Returns a store whose collector is still marking `kept`. The chunks of `garbage`, except for `without`, are stored. */
+  /**
+   * Returns a store whose collector is still marking `kept`. The chunks of `garbage`, except for `without`,
+   * are stored.
+   */
   function duringRound(without?: ChunkName) {
     const world = new World();
     const store = world.open(SLOW);

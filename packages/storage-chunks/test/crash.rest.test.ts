@@ -48,7 +48,10 @@ function runWorkload(world: World, story: Completed, ended: () => void): void {
   });
 }
 
-/** Runs the workload and crashes at the given stage of a disk operation. Returns false if there is no such operation. */
+/**
+ * Runs the workload and crashes at the given stage of a disk operation. Returns false if there is no such
+ * operation.
+ */
 function runUntilCrash(
   world: World,
   story: Completed,
@@ -110,7 +113,8 @@ describe('a crash at any operation of the disk', () => {
           crashes += 1;
           world.node.restart();
           expectSound(world, story);
-          // Check again after a power loss: the data read after the first crash must not have been only in the page cache.
+          // Check again after a power loss: the data read after the first crash must not have been only in
+          // the page cache.
           world.node.crash({ keep: 'nothing' });
           world.node.restart();
           const store = world.open();
@@ -122,7 +126,8 @@ describe('a crash at any operation of the disk', () => {
   }
 
   it('keeps the checkpoints that a killed process had reported, even after a crash during reopening', () => {
-    // A process may rely on any checkpoint that it has seen as committed, so that checkpoint must survive a later power loss.
+    // A process may rely on any checkpoint that it has seen as committed, so that checkpoint must survive a
+    // later power loss.
     for (let operation = 1; ; operation++) {
       const world = new World();
       const story: Completed = { committed: new Set(), dropped: new Set() };

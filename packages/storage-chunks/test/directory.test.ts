@@ -280,7 +280,8 @@ describe('corruption', () => {
     const { manifest, chunks } = checkpoint(1);
     const [name, bytes] = [...chunks].at(-3) as [ChunkName, Uint8Array];
     const output: string[] = [];
-    // Damage the chunk a little later each time, until the damage is detected after the commit has looked the chunk up.
+    // Damage the chunk a little later each time, until the damage is detected after the commit has looked the
+    // chunk up.
     while (output.length < 20 && !output.at(-1)?.includes('is damaged')) {
       const steps = output.length;
       world.call((done) => store.put(chunks, done));

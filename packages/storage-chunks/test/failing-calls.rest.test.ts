@@ -1,4 +1,7 @@
-/* Fails each disk call of one long history once. The caller behaves like a node: it goes on after a refusal, and restarts after a fault. */
+/*
+ * Fails each disk call of one long history once. The caller behaves like a node: it goes on after a refusal,
+ * and restarts after a fault.
+ */
 import { often, THOROUGH } from '@smalti/config/thorough';
 import {
   type ChunkName,
@@ -26,7 +29,10 @@ const CHECKPOINTS = [1, 2, 3, 4, 5].map((index) =>
 );
 const [C1, C2, C3, C4, C5] = CHECKPOINTS as [Checkpoint, Checkpoint, Checkpoint, Checkpoint, Checkpoint];
 
-/** Chunks that no checkpoint references. Each fills a pack, so the next round of collection compacts that pack. */
+/**
+ * Chunks that no checkpoint references. Each fills a pack, so the next round of collection compacts that
+ * pack.
+ */
 const GARBAGE = [1, 2, 3, 4].map((number) => {
   const bytes = new Uint8Array(64 * 1024).fill(number);
   return new Map([[nameOfChunk(bytes, nodeHasher), bytes]]);
@@ -242,8 +248,9 @@ function isRead({ kind }: DiskOperation): boolean {
 }
 
 /**
- * Runs the history with one failing call, and returns the caller. It checks a crash after the step with that call, after each later collection,
- * and at the end. Unless the call is a read, the default run skips from the next step to the epilogue.
+ * Runs the history with one failing call, and returns the caller. It checks a crash after the step with that
+ * call, after each later collection, and at the end. Unless the call is a read, the default run skips from
+ * the next step to the epilogue.
  */
 function runWithFault(call: DiskOperation, code: DiskErrorCode, retries: boolean): Caller {
   const caller = new Caller(retries);

@@ -324,13 +324,17 @@ describe('a history that writes, rebuilds, distrusts and removes indexes', () =>
     () => ({ keep: 'nothing' }),
     () => ({ keep: 'everything' }),
   ];
-  // The second pack has no index, one index has no pack, and the first pack has damage that no read has found.
+  // The second pack has no index, one index has no pack, and the first pack has damage that no read has
+  // found.
   const before = Node.with(CHUNKS);
   before.replace('index-0000000004', before.disk.contents('index-0000000002'));
   before.disk.remove('index-0000000002');
   before.damage(SECOND);
 
-  /** Runs the history until it ends or fails. `hasPut` shows whether the put that follows the damaged read was acknowledged. */
+  /**
+   * Runs the history until it ends or fails. `hasPut` shows whether the put that follows the damaged read was
+   * acknowledged.
+   */
   function live(prepare: (node: Node, hasPut: () => boolean) => void): void {
     const node = new Node();
     node.disk.putBack(before.disk);
@@ -347,7 +351,10 @@ describe('a history that writes, rebuilds, distrusts and removes indexes', () =>
     }
   }
 
-  /** Opens a copy of the disk after a crash, or after a kill if `crash` is null, and checks it before and after a power loss. */
+  /**
+   * Opens a copy of the disk after a crash, or after a kill if `crash` is null, and checks it before and
+   * after a power loss.
+   */
   function expectSound({ disk }: Node, hasPut: boolean, crash: CrashChoice | null, when: string): void {
     const node = new Node();
     node.disk.putBack(disk);

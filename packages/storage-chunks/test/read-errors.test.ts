@@ -6,7 +6,9 @@ const PACK = 'pack-0000000001';
 const KEPT = checkpoint(1, 100);
 const LEAF = [...KEPT.chunks.keys()][1] as ChunkName;
 
-/** Opens a store whose reads fail during an outage, and wherever they include a bad byte of the first pack. */
+/**
+ * Opens a store whose reads fail during an outage, and wherever they include a bad byte of the first pack.
+ */
 function setup() {
   const world = new World();
   const faults = { isOutage: false, badBytes: [] as number[] };

@@ -46,7 +46,9 @@ export function checkpoint(index: number, count = 30): Checkpoint {
   return buildCheckpoint(index, items);
 }
 
-/** Builds the checkpoint at `index` with `count` items, of which only the middle one is unique to that index. */
+/**
+ * Builds the checkpoint at `index` with `count` items, of which only the middle one is unique to that index.
+ */
 export function withOneChange(index: number, count: number, version = 1): Checkpoint {
   const items = Array.from({ length: count }, (_, i) => ({
     key: textCodec.encode(`item ${String(i).padStart(6, '0')}`),

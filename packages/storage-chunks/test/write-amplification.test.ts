@@ -5,8 +5,9 @@ import { buildCheckpoint, type Checkpoint, SMALL, World } from './world.ts';
 
 const [KEYS, VALUE_BYTES, CHECKPOINTS] = [1_500, 60, 8];
 
-// A leader takes a checkpoint when the log has grown by half the state's size. The documented bound on the bytes written to disk is five
-// times the command bytes: four times for the checkpoints, and once for the log itself.
+// A leader takes a checkpoint when the log has grown by half the state's size. The documented bound on the
+// bytes written to disk is five times the command bytes: four times for the checkpoints, and once for the log
+// itself.
 it.each([
   ['all keys', KEYS, 1],
   ['every other chunk, which makes the collector copy the rest', KEYS / 20, 20],

@@ -2,8 +2,8 @@ import type { GroupId, StoreIdentity } from '@smalti/core';
 import type { LogState } from '@smalti/core/storage';
 
 /**
- * The contents of an in-memory log store. This object takes the place of a data directory. To test a restart, pass it to the node's next store.
- * A store created without it behaves like a node that has lost its disk.
+ * The contents of an in-memory log store. This object takes the place of a data directory. To test a restart,
+ * pass it to the node's next store. A store created without it behaves like a node that has lost its disk.
  */
 export interface MemoryData {
   /** The node and the incarnation that own the stored data. */

@@ -116,7 +116,8 @@ export class MemoryLog implements GroupLog {
       this.#host.closed(this);
       return null;
     };
-    // Submit under a separate owner object, so that closing still succeeds when a full store refuses this log's writes.
+    // Submit under a separate owner object, so that closing still succeeds when a full store refuses this
+    // log's writes.
     this.#host.submit({}, keep, done);
   }
 

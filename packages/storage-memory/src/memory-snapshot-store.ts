@@ -36,7 +36,10 @@ export interface MemorySnapshotStoreOptions {
   readonly data?: MemorySnapshots;
   /** The maximum total size of all chunks, in bytes. The default is unlimited. */
   readonly capacity?: number;
-  /** Set this if the next store always receives this store's `data`, even after a crash, as in a simulation. The default is false. */
+  /**
+   * Set this if the next store always receives this store's `data`, even after a crash, as in a simulation.
+   * The default is false.
+   */
   readonly durable?: boolean;
 }
 
@@ -60,14 +63,18 @@ interface Lease {
 }
 
 /**
- * A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. To use it in `openSmalti` or
- * `composeNode`, pass `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
+ * A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. To use
+ * it in `openSmalti` or `composeNode`, pass
+ * `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
  */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly checkpointVersion: number = 2;
   readonly durable: boolean;
-  /** The store's contents after all completed changes. Pass this object to the next store after `close` or `crash`. */
+  /**
+   * The store's contents after all completed changes. Pass this object to the next store after `close` or
+   * `crash`.
+   */
   readonly data: MemorySnapshots;
   /** The maximum total size of all chunks, in bytes. A test may change it at any time. */
   capacity: number;
@@ -247,7 +254,10 @@ export class MemorySnapshotStore implements SnapshotStore {
     return null;
   }
 
-  /** Returns the chunks reachable from `root`, the first missing one, and whether the loss of an inner node hides others. */
+  /**
+   * Returns the chunks reachable from `root`, the first missing one, and whether the loss of an inner node
+   * hides others.
+   */
   #findReachable(root: ChunkName) {
     const { parts: chunks } = this.data;
     const names = new Set<ChunkName>();
@@ -268,7 +278,8 @@ export class MemorySnapshotStore implements SnapshotStore {
       }
     } catch (error) {
       if (!(error instanceof DamagedChunk)) throw error;
-      // The read removes a corrupt chunk. Otherwise no `put` would replace it, and every later commit would fail too.
+      // The read removes a corrupt chunk. Otherwise no `put` would replace it, and every later commit would
+      // fail too.
       this.#read(error.part);
       return { names, missing: missing ?? error.part, lacksParent: true };
     }

@@ -26,7 +26,9 @@ export interface MemoryStoreOptions {
   readonly random: Random;
   /** Defers the store's callbacks, which must never run synchronously. */
   readonly scheduler: Scheduler;
-  /** The contents of an earlier store of this node. By default the store starts empty, with a new incarnation. */
+  /**
+   * The contents of an earlier store of this node. By default the store starts empty, with a new incarnation.
+   */
   readonly data?: MemoryData;
   /** The maximum total size of the encoded entries of all groups, in bytes. The default is unlimited. */
   readonly capacity?: number;
@@ -40,12 +42,15 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
 });
 
 /**
- * Creates an in-memory log store, for tests and for groups that need not outlive their processes. It meets the whole contract
- * except durability, and declares `durable: false`. Its contents, {@link MemoryStore.data}, last as long as that object is referenced.
+ * Creates an in-memory log store, for tests and for groups that need not outlive their processes. It meets
+ * the whole contract except durability, and declares `durable: false`. Its contents,
+ * {@link MemoryStore.data}, last as long as that object is referenced.
  *
- * To use it in `openSmalti` or `composeNode`, pass `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
+ * To use it in `openSmalti` or `composeNode`, pass
+ * `plugins: { logStore: memoryStore, checkpointStore: MemorySnapshotStore }`.
  *
- * @throws SmaltiError `STORAGE_FOREIGN` if `options.data` belongs to another node, `STORAGE_LOCKED` if another store is using that data.
+ * @throws SmaltiError `STORAGE_FOREIGN` if `options.data` belongs to another node, `STORAGE_LOCKED` if
+ * another store is using that data.
  */
 export function memoryStore(options: MemoryStoreOptions): MemoryStore {
   return new MemoryStore(options);
@@ -56,7 +61,10 @@ export class MemoryStore implements LogStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = false;
   readonly record: NodeRecord;
-  /** The store's contents after all completed changes. Pass this object to this node's next store after `close` or `crash`. */
+  /**
+   * The store's contents after all completed changes. Pass this object to this node's next store after
+   * `close` or `crash`.
+   */
   readonly data: MemoryData;
   /** The maximum total size of all encoded entries, in bytes. A test may change it at any time. */
   capacity: number;
@@ -132,8 +140,8 @@ export class MemoryStore implements LogStore {
   }
 
   /**
-   * Simulates a process crash, for tests. No more callbacks run. The first `kept` pending changes survive (none by default), and
-   * the rest are lost.
+   * Simulates a process crash, for tests. No more callbacks run. The first `kept` pending changes survive
+   * (none by default), and the rest are lost.
    */
   crash(kept = 0): void {
     this.#hasCrashed = true;

@@ -4,14 +4,17 @@ import type { Scheduler, SmaltiError, StoreCallback } from '@smalti/core';
 export interface PendingChange {
   /** The log that the change belongs to. */
   readonly owner: object;
-  /** Applies the change and returns null. Returning `STORAGE_FULL` refuses this change and all later changes of the same owner. */
+  /**
+   * Applies the change and returns null. Returning `STORAGE_FULL` refuses this change and all later changes
+   * of the same owner.
+   */
   readonly keep: () => SmaltiError | null;
   readonly done: StoreCallback;
 }
 
 /**
- * Completes changes in submission order, in a later event loop turn than the one that submitted them. A completed change survives a
- * simulated crash.
+ * Completes changes in submission order, in a later event loop turn than the one that submitted them. A
+ * completed change survives a simulated crash.
  */
 export class WriteQueue {
   readonly #scheduler: Scheduler;
@@ -45,7 +48,10 @@ export class WriteQueue {
     });
   }
 
-  /** Completes the first `count` changes. Changes that their callbacks submit wait for the next event loop turn. */
+  /**
+   * Completes the first `count` changes. Changes that their callbacks submit wait for the next event loop
+   * turn.
+   */
   #complete(count: number): void {
     for (let left = count; left > 0 && this.#queue.length > 0; left--) {
       const change = this.#queue[0] as PendingChange;

@@ -24,7 +24,10 @@ export interface CredentialSource {
 
 const AWS_PROVIDER_PACKAGE = '@aws-sdk/credential-provider-node';
 
-/** Returns the credentials that the default provider chain of the AWS SDK finds. The SDK caches them, and renews them before they expire. */
+/**
+ * Returns the credentials that the default provider chain of the AWS SDK finds. The SDK caches them, and
+ * renews them before they expire.
+ */
 export function roleCredentials(location: string, region: string): CredentialSource {
   let provider: (() => Promise<S3Credentials>) | undefined;
   const load = async () => {
@@ -50,7 +53,10 @@ export function roleCredentials(location: string, region: string): CredentialSou
   };
 }
 
-/** Removes the line breaks, blanks and byte order marks that surround a key that was read from a file or written with `echo`. */
+/**
+ * Removes the line breaks, blanks and byte order marks that surround a key that was read from a file or
+ * written with `echo`.
+ */
 export function trimCredentials(given: Partial<Record<keyof S3Credentials, unknown>>): S3Credentials {
   const trim = (value: unknown): string => String(value ?? '').trim();
   return {
@@ -60,7 +66,9 @@ export function trimCredentials(given: Partial<Record<keyof S3Credentials, unkno
   };
 }
 
-/** Describes a part of the credentials that is probably damaged, without showing it; null if there is none. */
+/**
+ * Describes a part of the credentials that is probably damaged, without showing it; null if there is none.
+ */
 export function findCredentialFlaw({
   accessKeyId,
   secretAccessKey,

@@ -4,7 +4,10 @@ import type { S3Client } from './s3-client.ts';
 import { parseErrorCode, type S3Response } from './s3-response.ts';
 import { findElements, findText } from './xml.ts';
 
-/** The storage classes whose objects must be restored before they can be read. `GLACIER_IR` is readable at once. */
+/**
+ * The storage classes whose objects must be restored before they can be read. `GLACIER_IR` is readable at
+ * once.
+ */
 const COLD_CLASSES = new Set(['GLACIER', 'DEEP_ARCHIVE']);
 const RESTORE_STATUS_HEADER = { 'x-amz-optional-object-attributes': 'RestoreStatus' };
 /** The errors with which a server without ListObjectsV2 may reject its parameters. */
@@ -25,9 +28,10 @@ const V2_CURSOR: Cursor = { 'list-type': '2' };
 /**
  * Yields each object under `prefix` once, with its full key.
  *
- * A page normally starts after the last key of the previous page, because the continuation tokens of SeaweedFS 4.09 skip objects. A token
- * is used after a page without new keys: AWS sends empty pages while it passes delete markers, and some servers ignore `start-after`. A
- * server that sends no token either is listed with `marker`.
+ * A page normally starts after the last key of the previous page, because the continuation tokens of
+ * SeaweedFS 4.09 skip objects. A token is used after a page without new keys: AWS sends empty pages while it
+ * passes delete markers, and some servers ignore `start-after`. A server that sends no token either is listed
+ * with `marker`.
  */
 export async function* listObjects(
   client: S3Client,
@@ -83,7 +87,8 @@ async function readPage(
   if (response.status !== 200) throw client.refusal(response);
   const page = parsePage(client, response, prefix);
   if (!page.objects.some(({ isCold }) => isCold)) return page;
-  // AWS shows restored copies only on request. Other servers may reject that header, so it is sent only when it matters.
+  // AWS shows restored copies only on request. Other servers may reject that header, so it is sent only when
+  // it matters.
   const detailed = await client.send({ ...request, headers: RESTORE_STATUS_HEADER }, signal);
   if (detailed.status === 200) return parsePage(client, detailed, prefix);
   const refusal = client.refusal(detailed);

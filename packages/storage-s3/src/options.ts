@@ -10,30 +10,38 @@ import {
 /** The options of `s3Archive`. */
 export interface S3ArchiveOptions {
   /**
-   * `s3://bucket` or `s3://bucket/prefix`. The bucket must exist. The query may set `endpoint`, `region`, `addressing`, `auth`, `sse` and
-   * `sseKmsKeyId`; an option overrides the query parameter of the same name.
+   * `s3://bucket` or `s3://bucket/prefix`. The bucket must exist. The query may set `endpoint`, `region`,
+   * `addressing`, `auth`, `sse` and `sseKmsKeyId`; an option overrides the query parameter of the same name.
    */
   readonly url: string;
-  /** The URL of a server other than AWS, without the bucket. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or else AWS. */
+  /**
+   * The URL of a server other than AWS, without the bucket. Default: `AWS_ENDPOINT_URL_S3`,
+   * `AWS_ENDPOINT_URL`, or else AWS.
+   */
   readonly endpoint?: string | undefined;
   /** The region of the bucket. Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or else `us-east-1`. */
   readonly region?: string | undefined;
   /**
-   * Whether the bucket's name goes into the host name (`virtual`) or into the path. Default: `path` if an endpoint is set, or if the TLS
-   * certificate of AWS does not cover the bucket's name, as when it has a dot; otherwise `virtual`.
+   * Whether the bucket's name goes into the host name (`virtual`) or into the path. Default: `path` if an
+   * endpoint is set, or if the TLS certificate of AWS does not cover the bucket's name, as when it has a dot;
+   * otherwise `virtual`.
    */
   readonly addressing?: 'path' | 'virtual' | undefined;
   /**
-   * With `role`, the AWS SDK finds and renews the credentials, for example those of an IAM role on EC2, ECS or EKS. It needs the package
-   * `@aws-sdk/credential-provider-node`, reads `process.env`, and may ask a metadata service. Default: `key`, which uses `credentials`.
+   * With `role`, the AWS SDK finds and renews the credentials, for example those of an IAM role on EC2, ECS
+   * or EKS. It needs the package `@aws-sdk/credential-provider-node`, reads `process.env`, and may ask a
+   * metadata service. Default: `key`, which uses `credentials`.
    */
   readonly auth?: 'key' | 'role' | undefined;
   /**
-   * An access key, or a function that is called before each request and so can renew temporary keys. Default: `AWS_ACCESS_KEY_ID`,
-   * `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`.
+   * An access key, or a function that is called before each request and so can renew temporary keys. Default:
+   * `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`.
    */
   readonly credentials?: S3Credentials | (() => Promise<S3Credentials>) | undefined;
-  /** The server-side encryption that each upload requests. Default: `aws:kms` if `sseKmsKeyId` is set, or else the bucket's default. */
+  /**
+   * The server-side encryption that each upload requests. Default: `aws:kms` if `sseKmsKeyId` is set, or else
+   * the bucket's default.
+   */
   readonly sse?: 'AES256' | 'aws:kms' | 'aws:kms:dsse' | undefined;
   /** The id, ARN or alias of the KMS key. Default: the key that AWS manages for S3. */
   readonly sseKmsKeyId?: string | undefined;

@@ -23,8 +23,8 @@ export function s3Archive(options: S3ArchiveOptions): CheckpointArchive {
 }
 
 /**
- * Works like `s3Archive`, and also loads the package that `auth: 'role'` needs, so that a missing package causes an error when the program
- * starts, not at its first backup.
+ * Works like `s3Archive`, and also loads the package that `auth: 'role'` needs, so that a missing package
+ * causes an error when the program starts, not at its first backup.
  *
  * @throws SmaltiError `BAD_OPTION`.
  */
@@ -43,7 +43,10 @@ class S3Archive implements CheckpointArchive {
   } as const;
   readonly location: string;
   readonly #client: S3Client;
-  /** For each top-level folder, whether a lifecycle rule will delete its last upload. A rule may cover only some folders. */
+  /**
+   * For each top-level folder, whether a lifecycle rule will delete its last upload. A rule may cover only
+   * some folders.
+   */
   readonly #expiresByFolder = new Map<string, boolean>();
 
   constructor(settings: S3Settings) {
@@ -79,7 +82,8 @@ class S3Archive implements CheckpointArchive {
     const { status, body } = response;
     if (status === 416) return new Uint8Array(0);
     if (isObjectAbsent(response)) return null;
-    // AWS denies a missing key unless s3:ListBucket covers the whole bucket, but policies often limit that permission to a prefix.
+    // AWS denies a missing key unless s3:ListBucket covers the whole bucket, but policies often limit that
+    // permission to a prefix.
     if (
       status === 403 &&
       parseErrorCode(response) === 'AccessDenied' &&
@@ -88,7 +92,8 @@ class S3Archive implements CheckpointArchive {
       return null;
     if (status !== 206 && (status !== 200 || isNonS3Response(response))) throw this.#client.refusal(response);
     const contentRange = response.headers.get('content-range');
-    // A server or proxy may ignore the range and send the whole object. rclone sends the range, but with status 200.
+    // A server or proxy may ignore the range and send the whole object. rclone sends the range, but with
+    // status 200.
     if (status === 200 && contentRange === null) return body.subarray(offset, offset + length);
     const [, first, size] = /^bytes (\d+)-\d+\/(\d+)$/.exec(contentRange ?? '') ?? [];
     if (Number(first) === offset && body.length === Math.min(length, Number(size) - offset)) return body;

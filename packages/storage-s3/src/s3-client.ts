@@ -123,8 +123,9 @@ export class S3Client {
 }
 
 /**
- * Returns the checksum without which a bucket with Object Lock refuses an upload. Every server accepts `Content-MD5`, whereas some refuse
- * the newer headers, so those are used only where OpenSSL's FIPS mode forbids MD5.
+ * Returns the checksum without which a bucket with Object Lock refuses an upload. Every server accepts
+ * `Content-MD5`, whereas some refuse the newer headers, so those are used only where OpenSSL's FIPS mode
+ * forbids MD5.
  */
 async function checksumHeader(body: Uint8Array, sha256: Uint8Array): Promise<Record<string, string>> {
   if (getFips())

@@ -25,7 +25,10 @@ const RETRYABLE_CODES = new Set([
   'BadDigest',
   'XAmzContentSHA256Mismatch',
 ]);
-/** A write-once bucket can refuse with status 409, which otherwise asks for a retry. R2 then sends `ObjectLockedByBucketPolicy`. */
+/**
+ * A write-once bucket can refuse with status 409, which otherwise asks for a retry. R2 then sends
+ * `ObjectLockedByBucketPolicy`.
+ */
 const LOCKED_CODE_PATTERN = /ObjectLocked|Immutable/;
 /** AWS sends these codes with status 400, for example `ThrottlingException` and `KMS.ThrottlingException`. */
 const THROTTLING_PATTERN = /Throttl(ing|ed)/;
@@ -64,8 +67,9 @@ export function isObjectAbsent(response: S3Response): boolean {
 }
 
 /**
- * Returns true if a successful response evidently comes from another kind of server, such as a web console, a login page or a proxy's
- * default route. S3 sends an ETag with each object, and answers a write with an ETag or without a body.
+ * Returns true if a successful response evidently comes from another kind of server, such as a web console, a
+ * login page or a proxy's default route. S3 sends an ETag with each object, and answers a write with an ETag
+ * or without a body.
  */
 export function isNonS3Response(response: S3Response): boolean {
   const { action, headers, body } = response;

@@ -17,7 +17,10 @@ export interface Request {
 export const { signal } = new AbortController();
 export const CREDENTIALS = { accessKeyId: 'AKIATEST', secretAccessKey: 'hidden' };
 
-/** Starts a server on loopback for the current test. Returns an archive that uses it, and the requests that it has received. */
+/**
+ * Starts a server on loopback for the current test. Returns an archive that uses it, and the requests that it
+ * has received.
+ */
 export async function mockServer(
   respond: (request: Request) => Response,
   options: Partial<S3ArchiveOptions> = {},

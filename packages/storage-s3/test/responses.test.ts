@@ -1,4 +1,7 @@
-/** Responses that a healthy server does not send. The integration tests run the compliance suite against a real server. */
+/**
+ * Responses that a healthy server does not send. The integration tests run the compliance suite against a
+ * real server.
+ */
 import type { CheckpointArchive } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { entry, errorBody, listing, mockServer, type Response, signal } from './mock-server.ts';

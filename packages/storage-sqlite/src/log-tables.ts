@@ -7,7 +7,10 @@ import { checkWal } from './wal-check.ts';
 const APPLICATION_ID = 0x534d4c54;
 const SCHEMA_VERSION = 1;
 
-/** `sum` is a checksum of the whole row, because SQLite detects damage to a page's structure but not to its contents. */
+/**
+ * `sum` is a checksum of the whole row, because SQLite detects damage to a page's structure but not to its
+ * contents.
+ */
 const TABLES_SQL = `
   CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL, sum INTEGER NOT NULL) WITHOUT ROWID;
   CREATE TABLE entries (
@@ -18,7 +21,10 @@ const TABLES_SQL = `
 const SCHEMA = `BEGIN; ${TABLES_SQL} PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT;`;
 const TEMPORARY_SCHEMA = TABLES_SQL.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
-/** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that an SQLite checkpoint needs little space. */
+/**
+ * The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that an SQLite
+ * checkpoint needs little space.
+ */
 const WAL_CHECKPOINT_PAGES = 256;
 
 /** The largest blob that is written, which stays within SQLite's limit on the length of a value. */
@@ -28,21 +34,23 @@ const MAX_BLOB_BYTES = 500_000_000;
 export type MetadataValue = string | Uint8Array;
 
 /**
- * The tables of a database. This process has exclusive access to the database until it closes it. Entries are keyed by log number and
- * index.
+ * The tables of a database. This process has exclusive access to the database until it closes it. Entries are
+ * keyed by log number and index.
  */
 export class LogTables {
   readonly #database: DatabaseSync;
   readonly #statements: ReturnType<typeof prepareStatements>;
 
   /**
-   * Verifies a database that was just opened, and closes it if that fails. If `purpose` is `write`, it also locks the database, and
-   * creates the tables if the database is empty. If `purpose` is `inspect`, the connection must be read-only.
+   * Verifies a database that was just opened, and closes it if that fails. If `purpose` is `write`, it also
+   * locks the database, and creates the tables if the database is empty. If `purpose` is `inspect`, the
+   * connection must be read-only.
    */
   constructor(database: DatabaseSync, file: string, purpose: 'write' | 'inspect') {
     this.#database = database;
     try {
-      // The first transaction takes the lock and reads the write-ahead log. On macOS only fullfsync flushes the drive's cache.
+      // The first transaction takes the lock and reads the write-ahead log. On macOS only fullfsync flushes
+      // the drive's cache.
       this.#database.exec(
         purpose === 'write'
           ? 'PRAGMA locking_mode = EXCLUSIVE; PRAGMA fullfsync = ON; BEGIN IMMEDIATE; COMMIT'

@@ -8,8 +8,9 @@ import { ThreadedMedium } from './threaded-medium.ts';
 /** The arguments of {@link openSqlite}. */
 export interface OpenSqlite {
   /**
-   * The path of the database. The file and its parent directories are created if needed. Auxiliary files, named with suffixes such as
-   * `-wal`, are created next to it. The name `:memory:` is refused with `BAD_OPTION`: use {@link memoryStore} for a log in memory.
+   * The path of the database. The file and its parent directories are created if needed. Auxiliary files,
+   * named with suffixes such as `-wal`, are created next to it. The name `:memory:` is refused with
+   * `BAD_OPTION`: use {@link memoryStore} for a log in memory.
    */
   readonly file: string;
   /** The node that owns the database, or will own it if it is new. */
@@ -23,9 +24,9 @@ export interface OpenSqlite {
 const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.8.0-dev' } as const;
 
 /**
- * Opens a node's log store in an SQLite database and verifies all of it, or creates the database if it does not exist. Call it
- * once each time the node starts. The file stays locked until the store is closed or the process exits. A refused database is
- * left unchanged.
+ * Opens a node's log store in an SQLite database and verifies all of it, or creates the database if it does
+ * not exist. Call it once each time the node starts. The file stays locked until the store is closed or the
+ * process exits. A refused database is left unchanged.
  *
  * To use it in `openSmalti` or `composeNode`, pass `plugins: { logStore: openSqlite }`.
  *

@@ -10,8 +10,8 @@ const PRIVATE_FILE_MODE = 0o600;
 const PRIVATE_FOLDER_MODE = 0o700;
 
 /**
- * Creates an empty file and its parent directories, unless the file exists. An existing file is not opened, because closing it
- * would release the POSIX lock that another store in this process may hold.
+ * Creates an empty file and its parent directories, unless the file exists. An existing file is not opened,
+ * because closing it would release the POSIX lock that another store in this process may hold.
  *
  * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
  */
@@ -29,7 +29,10 @@ export async function makePrivateFile(file: string): Promise<void> {
   }
 }
 
-/** Removes a file if it exists. With `recursive`, Node.js retries for some seconds while a virus scanner has the file open. */
+/**
+ * Removes a file if it exists. With `recursive`, Node.js retries for some seconds while a virus scanner has
+ * the file open.
+ */
 export function removeFile(file: string): void {
   rmSync(file, { force: true, recursive: true, maxRetries: 10 });
 }

@@ -1,12 +1,16 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { removeFile } from './private-file.ts';
 
-/** The size of the reserved disk space. It is enough for a few hundred votes, and for merging the write-ahead log into the database. */
+/**
+ * The size of the reserved disk space. It is enough for a few hundred votes, and for merging the write-ahead
+ * log into the database.
+ */
 const RESERVE_BYTES = 2 * 1024 * 1024;
 
 /**
- * Disk space reserved in a file next to the database, for two kinds of write that must succeed on a full disk. Votes must be stored so
- * that a leader can be elected. Entries must be removable so that space can be freed.
+ * Disk space reserved in a file next to the database, for two kinds of write that must succeed on a full
+ * disk. Votes must be stored so that a leader can be elected. Entries must be removable so that space can be
+ * freed.
  */
 export class DiskReserve {
   readonly #path: string;

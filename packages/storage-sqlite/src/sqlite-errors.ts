@@ -9,12 +9,14 @@ function codeOf(error: unknown): number {
 }
 
 /**
- * Extended result codes of a read-only connection that cannot create, grow, lock or map the `-shm` file: `SQLITE_CANTOPEN`, and
- * `SQLITE_IOERR_SHMOPEN`, `_SHMSIZE`, `_SHMLOCK` and `_SHMMAP`.
+ * Extended result codes of a read-only connection that cannot create, grow, lock or map the `-shm` file:
+ * `SQLITE_CANTOPEN`, and `SQLITE_IOERR_SHMOPEN`, `_SHMSIZE`, `_SHMLOCK` and `_SHMMAP`.
  */
 const WAL_INDEX_CODES: ReadonlySet<number | undefined> = new Set([Code.cannotOpen, 4618, 4874, 5130, 5386]);
 
-/** True if SQLite failed because it cannot keep its index of the write-ahead log in a file, as on a full disk. */
+/**
+ * True if SQLite failed because it cannot keep its index of the write-ahead log in a file, as on a full disk.
+ */
 export function lacksWalIndex(error: unknown): boolean {
   return WAL_INDEX_CODES.has((error as { readonly errcode?: number }).errcode);
 }

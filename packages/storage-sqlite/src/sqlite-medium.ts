@@ -67,7 +67,8 @@ export class SqliteMedium implements LogMedium {
       this.#openTables = new LogTables(this.#connect(this.location), this.location, 'write');
       const kept = this.#verify(this.#openTables);
       if (this.#isForeign(kept)) return kept;
-      // After a failed sync, a process can read data that is not on the disk. The SQLite checkpoint writes that data to the disk again.
+      // After a failed sync, a process can read data that is not on the disk. The SQLite checkpoint writes
+      // that data to the disk again.
       this.#ignoreDiskFull(() => this.#tables.checkpoint());
       this.#ignoreDiskFull(() => this.#diskReserve.acquire());
       return kept;
@@ -80,7 +81,8 @@ export class SqliteMedium implements LogMedium {
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       if (changes.every(({ kind }) => kind !== 'append')) this.#diskReserve.release();
-      // An SQLite checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
+      // An SQLite checkpoint may fit into the database's free pages, which makes the write-ahead log's space
+      // reusable.
       this.#ignoreDiskFull(() => this.#tables.checkpoint());
       this.#translateErrors(() => this.#writeChanges(changes));
     }
@@ -107,8 +109,9 @@ export class SqliteMedium implements LogMedium {
   }
 
   /**
-   * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable connection would merge the log into
-   * the database and delete it, together with the evidence of any damage. Without a write-ahead log, closing changes nothing.
+   * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable
+   * connection would merge the log into the database and delete it, together with the evidence of any damage.
+   * Without a write-ahead log, closing changes nothing.
    */
   #verifyReadOnly(): KeptLogs | null {
     const file = this.location;
@@ -123,11 +126,13 @@ export class SqliteMedium implements LogMedium {
       }
     } catch (error) {
       if (!lacksWalIndex(error)) throw error;
-      // The database must open even on a full disk. The writable connection needs no `-shm` index file, and verifies the rest.
+      // The database must open even on a full disk. The writable connection needs no `-shm` index file, and
+      // verifies the rest.
       checkWal(`${file}-wal`);
       return null;
     } finally {
-      // A read-only connection leaves its `-shm` file (the index of the write-ahead log) behind, so remove it.
+      // A read-only connection leaves its `-shm` file (the index of the write-ahead log) behind, so remove
+      // it.
       if (!hadIndex) removeFile(`${file}-shm`);
     }
   }

@@ -4,7 +4,10 @@ import { storageErrorOf } from '@smalti/core/storage';
 import { SqliteMedium } from './sqlite-medium.ts';
 import type { WorkerReply, WorkerRequest } from './thread-protocol.ts';
 
-/** The worker thread that owns the database. `ThreadedMedium` starts it with the file's path and the node's id. */
+/**
+ * The worker thread that owns the database. `ThreadedMedium` starts it with the file's path and the node's
+ * id.
+ */
 const { file, node } = workerData as { readonly file: string; readonly node: PeerId };
 const medium = new SqliteMedium(file, node);
 

@@ -2,18 +2,19 @@ import { readFileSync } from 'node:fs';
 import { DecodeError } from '@smalti/core';
 
 /*
- * SQLite's write-ahead log (https://sqlite.org/walformat.html) is big-endian. Its 32-byte header has the page size at offset 8,
- * two salts at 16 and a checksum at 24. Frames follow, each a 24-byte header and a page. At offset 4, a frame has the database
- * size if it ends a transaction, and otherwise 0. At 8 it repeats the header's salts, and at 16 it has a cumulative checksum that
- * includes its page. Frames left from an earlier use of the file have different salts.
+ * SQLite's write-ahead log (https://sqlite.org/walformat.html) is big-endian. Its 32-byte header has the page
+ * size at offset 8, two salts at 16 and a checksum at 24. Frames follow, each a 24-byte header and a page. At
+ * offset 4, a frame has the database size if it ends a transaction, and otherwise 0. At 8 it repeats the
+ * header's salts, and at 16 it has a cumulative checksum that includes its page. Frames left from an earlier
+ * use of the file have different salts.
  */
 const HEADER_BYTES = 32;
 const FRAME_HEADER_BYTES = 24;
 
 /**
- * Checks that a write-ahead log has lost no synced transaction. SQLite treats the first invalid frame as a torn write from a
- * crash, and silently drops everything after it. But each transaction is synced before the next begins, so any trace of a later
- * transaction proves that the invalid frame was once durable.
+ * Checks that a write-ahead log has lost no synced transaction. SQLite treats the first invalid frame as a
+ * torn write from a crash, and silently drops everything after it. But each transaction is synced before the
+ * next begins, so any trace of a later transaction proves that the invalid frame was once durable.
  *
  * @throws DecodeError if a synced transaction is damaged.
  */

@@ -19,8 +19,8 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 /**
- * Writes entries one at a time, and leaves two databases: `closed.db`, and `killed.db` as a killed process would leave it, with
- * most data in the write-ahead log. Returns the contents of that log after each write.
+ * Writes entries one at a time, and leaves two databases: `closed.db`, and `killed.db` as a killed process
+ * would leave it, with most data in the write-ahead log. Returns the contents of that log after each write.
  */
 async function writeAll(): Promise<readonly Uint8Array[]> {
   const file = join(folder, 'closed.db');

@@ -9,13 +9,19 @@ import { storeOver } from '@smalti/core/storage';
 import { nodePlatform } from '@smalti/platform-node';
 import { SqliteMedium } from '../src/sqlite-medium.ts';
 
-/** Creates stores that run their database in the test's thread, where it can be filled, broken, or copied to imitate a crash. */
+/**
+ * Creates stores that run their database in the test's thread, where it can be filled, broken, or copied to
+ * imitate a crash.
+ */
 export const inlineStore: LogStoreFactory = {
   abilities: ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign'],
   create: async () => new InlineHarness(),
 };
 
-/** A crash is imitated by copying the files, whether or not they were synced. So a RAM disk is sufficient, and it makes syncs free. */
+/**
+ * A crash is imitated by copying the files, whether or not they were synced. So a RAM disk is sufficient, and
+ * it makes syncs free.
+ */
 const TEMP_ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 class InlineHarness implements LogStoreHarness {

@@ -7,7 +7,8 @@ const killed = childProcessLogStore({
   program: new URL('./sqlite-process.ts', import.meta.url),
   abilities: ['reopen', 'crash', 'lock', 'foreign', 'files'],
 });
-// Run only the cases that need a real process: killing the worker's database during writes, closing it, and locking it.
+// Run only the cases that need a real process: killing the worker's database during writes, closing it, and
+// locking it.
 const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock', 'refusal'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => ids.includes(id));
 

@@ -1,6 +1,6 @@
 /**
- * Measures appends per second on a real disk: node bench/append.ts [folder]. Like a leader, each writer submits a batch, waits
- * until it is durable, and submits the next.
+ * Measures appends per second on a real disk: node bench/append.ts [folder]. Like a leader, each writer
+ * submits a batch, waits until it is durable, and submits the next.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

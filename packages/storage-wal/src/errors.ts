@@ -27,7 +27,10 @@ export function isDiskFull(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'full';
 }
 
-/** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied and can be retried. */
+/**
+ * Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied
+ * and can be retried.
+ */
 export function fullError(location: string, cause: DiskError): SmaltiError {
   const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes resume once space is free. Check free bytes, inodes and quotas`;
   const facts = { retryable: true, details: { location }, cause };

@@ -45,8 +45,8 @@ export interface OpenWal {
   /** Overrides the store's default settings. */
   readonly options?: WalOptions;
   /**
-   * Called with the ids of the groups that have a log in the directory, after the directory is verified and before anything in it is changed.
-   * Throw to refuse the directory. Not called for an empty directory.
+   * Called with the ids of the groups that have a log in the directory, after the directory is verified and
+   * before anything in it is changed. Throw to refuse the directory. Not called for an empty directory.
    */
   readonly accept?: (groups: readonly GroupId[]) => void;
   /** Called while the log is being read, with the bytes read so far and the total. */
@@ -54,25 +54,31 @@ export interface OpenWal {
 }
 
 /**
- * Opens a node's log store and verifies all of it, or creates the store if the directory is empty. Call it once each time the
- * node starts. The directory stays locked until the store is closed or the process exits.
+ * Opens a node's log store and verifies all of it, or creates the store if the directory is empty. Call it
+ * once each time the node starts. The directory stays locked until the store is closed or the process exits.
  *
- * This store is the default log store of `openSmalti`. To use it in `composeNode`, pass `plugins: { logStore: openWal }`.
+ * This store is the default log store of `openSmalti`. To use it in `composeNode`, pass
+ * `plugins: { logStore: openWal }`.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another node or another program.
  * - `STORAGE_LOCKED`: another process is using the directory.
  * - `STORAGE_VERSION`: the format version is not supported.
  * - `STORAGE_ACCESS`: the directory cannot be read or written.
- * - `STORAGE_CORRUPT`: there is damage that cannot safely be truncated. The error names the file and byte offset.
+ * - `STORAGE_CORRUPT`: there is damage that cannot safely be truncated. The error names the file and byte
+ *   offset.
  * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
  * - `STORAGE_FAILED`: the device failed.
  * - `BAD_OPTION`: an option is invalid.
  *
- * With any code other than `STORAGE_FULL` and `STORAGE_FAILED`, the call has changed nothing in the directory.
+ * With any code other than `STORAGE_FULL` and `STORAGE_FAILED`, the call has changed nothing in the
+ * directory.
  */
 export function openWal(given: OpenWal): Promise<LogStore>;
-/** Opens the store with a callback. Simulations use this form because they run synchronously and cannot await promises. */
+/**
+ * Opens the store with a callback. Simulations use this form because they run synchronously and cannot await
+ * promises.
+ */
 export function openWal(given: OpenWal, done: StoreCallback<LogStore | null>): void;
 export function openWal(
   given: OpenWal,
@@ -91,11 +97,11 @@ export function openWal(
 Object.defineProperty(openWal, Symbol.for('@smalti/built-in'), { value: openWal });
 
 /**
- * Returns the owner of the log in a directory, or null if there is no log. It takes no lock and changes nothing, so tools can use
- * it on the directory of any node.
+ * Returns the owner of the log in a directory, or null if there is no log. It takes no lock and changes
+ * nothing, so tools can use it on the directory of any node.
  *
- * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is missing or damaged,
- * `STORAGE_ACCESS` or `STORAGE_FAILED`.
+ * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is
+ * missing or damaged, `STORAGE_ACCESS` or `STORAGE_FAILED`.
  */
 export function findWalOwner(
   given: Pick<OpenWal, 'disk' | 'scheduler' | 'hasher'>,

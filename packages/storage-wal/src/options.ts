@@ -3,18 +3,19 @@ import { SmaltiError } from '@smalti/core';
 /** Tuning options for the write-ahead log. */
 export interface WalOptions {
   /**
-   * The size of a segment, which is one preallocated file of the log: 8 KiB to 256 MiB, 16 MiB by default. At least two segments exist
-   * at any time. A write that is larger than a segment gets a segment of its own.
+   * The size of a segment, which is one preallocated file of the log: 8 KiB to 256 MiB, 16 MiB by default. At
+   * least two segments exist at any time. A write that is larger than a segment gets a segment of its own.
    */
   readonly segmentBytes?: number;
   /**
-   * The size of a new directory's first segment: 8 KiB to `segmentBytes`. The default is `segmentBytes`. Each further segment is twice as
-   * large as the one before, up to `segmentBytes`, so a small log takes little space.
+   * The size of a new directory's first segment: 8 KiB to `segmentBytes`. The default is `segmentBytes`. Each
+   * further segment is twice as large as the one before, up to `segmentBytes`, so a small log takes little
+   * space.
    */
   readonly firstSegmentBytes?: number;
   /**
-   * The maximum bytes of a batch, which is the writes that share one fsync. A batch exceeds this size only if it consists of one larger
-   * write. The default is 8 MiB.
+   * The maximum bytes of a batch, which is the writes that share one fsync. A batch exceeds this size only if
+   * it consists of one larger write. The default is 8 MiB.
    */
   readonly maxBatchBytes?: number;
 }

@@ -20,8 +20,9 @@ const SECTOR = 512;
 const HEAD = 24;
 
 /**
- * Returns the distance to the next byte to corrupt. Trying every byte takes minutes, and most are equivalent: damage before the last
- * batch is always refused in the same way, bytes well after that batch are ignored, and payload bytes within a sector are alike.
+ * Returns the distance to the next byte to corrupt. Trying every byte takes minutes, and most are equivalent:
+ * damage before the last batch is always refused in the same way, bytes well after that batch are ignored,
+ * and payload bytes within a sector are alike.
  */
 function strideAt(path: string, offset: number, last: { path: string; from: number; to: number }): number {
   const near = path === last.path && offset >= last.from - SECTOR && offset < last.to + 2 * SECTOR;
@@ -34,7 +35,10 @@ function strideWithin(offset: number): number {
   return THOROUGH || at < HEAD || at + stride > SECTOR ? 1 : stride;
 }
 
-/** Creates a directory with a few batches. The last batch is several sectors long and lies in the last segment. */
+/**
+ * Creates a directory with a few batches. The last batch is several sectors long and lies in the last
+ * segment.
+ */
 function createDirectory(): { world: World; before: string[]; all: string[] } {
   const world = new World();
   const store = world.open();
@@ -172,8 +176,8 @@ describe('a damaged directory', () => {
       if (isError(found)) throw found;
       const whole = bytes.subarray(cut, last.to).every((byte) => byte === 0);
       expect(found.entries).toEqual(whole ? all : before);
-      // If the cut is in the batch's last sector, a torn write cannot be distinguished from damage. If the cut is in the first sector,
-      // the batch's length and groups are unknown.
+      // If the cut is in the batch's last sector, a torn write cannot be distinguished from damage. If the
+      // cut is in the first sector, the batch's length and groups are unknown.
       const inFirst = cut > last.from && cut < last.from + SECTOR;
       expect(found.hardState.doubt).toBe(!whole && (inFirst || cut > last.to - SECTOR));
       expect(found.other.doubt).toBe(inFirst);

@@ -170,8 +170,8 @@ describe('a full disk', () => {
     world.sim.runSync(world.sim.now + 100);
     const { disk } = world.node;
     disk.copyOnWrite = true;
-    // Allow one more disk block in each round: first none, then enough for the batch, then enough for the hard-state file too but not
-    // for the next segment, and so on.
+    // Allow one more disk block in each round: first none, then enough for the batch, then enough for the
+    // hard-state file too but not for the next segment, and so on.
     for (let blocks = 0; blocks < 5; blocks++) {
       disk.capacity = disk.used + blocks * 4096;
       for (let term = 10 * blocks + 2; term < 10 * blocks + 8; term++) {
@@ -261,7 +261,8 @@ describe('a full disk', () => {
       const world = new World(seed);
       const { node, sim } = world;
       const log = world.openLog(world.open());
-      // Use enough configuration entries that the next segment's header spans several sectors and can be torn.
+      // Use enough configuration entries that the next segment's header spans several sectors and can be
+      // torn.
       const kept = Array.from({ length: 20 }, (_, i) => configuration(i + 1));
       world.write(log, { entries: kept });
       const first = 'wal-0000000001.log';

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { CallbackResult, entries, hard, OTHER_VOTE, show, VOTE, World } from './world.ts';
 
-/** Returns a simulated node in which the sync of a batch failed. The batch is in the page cache, and no later sync will write it. */
+/**
+ * Returns a simulated node in which the sync of a batch failed. The batch is in the page cache, and no later
+ * sync will write it.
+ */
 function afterFailedSync(): World {
   const world = new World();
   const log = world.openLog(world.open());

@@ -23,8 +23,8 @@ export function openCopy(
 }
 
 /**
- * Returns a copy of a directory that lost power while it was being opened, just before disk operation `stop` (counted from 1).
- * Returns null if opening finished earlier.
+ * Returns a copy of a directory that lost power while it was being opened, just before disk operation `stop`
+ * (counted from 1). Returns null if opening finished earlier.
  */
 export function interruptOpening(original: SimDisk, stop: number, choice: CrashChoice): SimDisk | null {
   const { sim, copy } = cloneDisk(original);

@@ -52,8 +52,8 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
 }
 
 /**
- * Renders contents as text. Two texts are equal exactly when the contents are equal. The entries' stamps distinguish entries with the
- * same index and term.
+ * Renders contents as text. Two texts are equal exactly when the contents are equal. The entries' stamps
+ * distinguish entries with the same index and term.
  */
 export function formatContent({ base, entries, hardState }: Content): string {
   const { term, vote, commit, doubt } = hardState;

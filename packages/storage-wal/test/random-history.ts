@@ -38,8 +38,9 @@ interface InFlight {
 }
 
 /**
- * Runs a store with a few groups through writes, full disks, kills, power losses and interrupted starts, and compares it with a
- * model of the permitted contents. Throws at the first difference. The same seed produces the same history.
+ * Runs a store with a few groups through writes, full disks, kills, power losses and interrupted starts, and
+ * compares it with a model of the permitted contents. Throws at the first difference. The same seed produces
+ * the same history.
  */
 export class RandomHistory {
   readonly #random: SimRandom;
@@ -51,7 +52,10 @@ export class RandomHistory {
   #durable: Contents;
   /** The changes submitted on top of the durable contents, in order. */
   #inFlight: InFlight[] = [];
-  /** Contents that a partly failed write may have left on disk. A restart may find any of them, until a later write succeeds. */
+  /**
+   * Contents that a partly failed write may have left on disk. A restart may find any of them, until a later
+   * write succeeds.
+   */
   #possibleContents = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
@@ -156,12 +160,16 @@ export class RandomHistory {
     if (!isEmpty && change.kind !== 'prune') this.#possibleContents.clear();
   }
 
-  /** Handles a refused operation. The first refusal also refuses every later operation, and their callbacks must run in order. */
+  /**
+   * Handles a refused operation. The first refusal also refuses every later operation, and their callbacks
+   * must run in order.
+   */
   #onRefused(operation: InFlight): void {
     this.#countEvent('refused');
     if (!this.#refusedChanges.includes(operation)) {
       if (this.#inFlight[0] !== operation) this.#fail('refused out of order');
-      // A partly failed write may have left its whole batch on disk, and that batch is some prefix of the refused operations.
+      // A partly failed write may have left its whole batch on disk, and that batch is some prefix of the
+      // refused operations.
       for (const { after } of this.#inFlight) this.#possibleContents.set(formatContents(after), after);
       this.#refusedChanges = this.#inFlight;
       this.#inFlight = [];
@@ -307,8 +315,8 @@ export class RandomHistory {
   }
 
   /**
-   * The doubt flag (possible log loss) is stored twice, and counts as cleared only when both copies are cleared. It may therefore still
-   * be set if the write that clears it was in flight.
+   * The doubt flag (possible log loss) is stored twice, and counts as cleared only when both copies are
+   * cleared. It may therefore still be set if the write that clears it was in flight.
    */
   #stillDoubtful(contents: Contents): Contents {
     return contents.map((content, group) => {

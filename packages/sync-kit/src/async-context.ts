@@ -23,9 +23,9 @@ type InheritedContext<Machine extends AnyStateMachine, Message> = Omit<
 >;
 
 /**
- * The context of a sync session that is written as an async function. It follows the rules of `SyncSessionContext`, with promises
- * instead of callbacks. When the session ends, pending promises reject with `CONTEXT_REVOKED`, and every later use throws or rejects
- * with that error.
+ * The context of a sync session that is written as an async function. It follows the rules of
+ * `SyncSessionContext`, with promises instead of callbacks. When the session ends, pending promises reject
+ * with `CONTEXT_REVOKED`, and every later use throws or rejects with that error.
  */
 export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   extends Readonly<InheritedContext<Machine, Message>> {
@@ -36,8 +36,8 @@ export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   /** The promise form of `log.read`. */
   read(first: Index, last: Index, maxBytes: number): Promise<readonly Entry[]>;
   /**
-   * Resolves to the next message in arrival order, or to null after `withinMs` milliseconds (default: no timeout). While no call is
-   * pending, up to `maxQueued` messages are buffered and further ones are dropped.
+   * Resolves to the next message in arrival order, or to null after `withinMs` milliseconds (default: no
+   * timeout). While no call is pending, up to `maxQueued` messages are buffered and further ones are dropped.
    */
   receive(withinMs?: number): Promise<Received<Message> | null>;
   /** Resolves after `ms` milliseconds on the session's clock. */
@@ -107,7 +107,10 @@ export class Inbox<Message> {
     else if (this.#queued.length < this.#limit) this.#queued.push(received);
   }
 
-  /** Calls `taker` with the next message, immediately if one is queued. Returns a function that cancels the wait by passing null. */
+  /**
+   * Calls `taker` with the next message, immediately if one is queued. Returns a function that cancels the
+   * wait by passing null.
+   */
   take(taker: (received: Received<Message> | null) => void): () => void {
     const kept = this.#queued.shift();
     if (kept !== undefined) {

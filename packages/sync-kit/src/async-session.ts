@@ -12,7 +12,10 @@ import { type AsyncSessionContext, createAsyncContext, Inbox, PendingPromises } 
 import { Sleepers } from './sleepers.ts';
 
 export interface AsyncSessionOptions {
-  /** The number of messages buffered while no `receive` is pending. Further messages are dropped. Default: 256. */
+  /**
+   * The number of messages buffered while no `receive` is pending. Further messages are dropped.
+   * Default: 256.
+   */
   readonly maxQueued?: number;
 }
 
@@ -20,9 +23,9 @@ const MAX_QUEUED = 256;
 const TASK_TAG = 'session';
 
 /**
- * Creates a sync session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
- * local log. If the function throws, the session fails with `CANNOT_SYNC`. A thrown error that does not itself have that code becomes the
- * `cause` of the failure.
+ * Creates a sync session from one async function, for use in `StateSync.createSession`. The function must
+ * resolve to the durable end of the local log. If the function throws, the session fails with `CANNOT_SYNC`.
+ * A thrown error that does not itself have that code becomes the `cause` of the failure.
  *
  * If the runtime ends the session, the signal is aborted and the context's pending promises reject.
  *

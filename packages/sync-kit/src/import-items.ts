@@ -18,7 +18,10 @@ import {
 } from '@smalti/core/checkpoint';
 import { type AsyncSessionContext, lastReports, PendingPromises } from './async-context.ts';
 
-/** A section's name and its items, in ascending order of their keys' bytes. An item's bytes may be reused for the next item. */
+/**
+ * A section's name and its items, in ascending order of their keys' bytes. An item's bytes may be reused for
+ * the next item.
+ */
 export type ImportedSection = readonly [
   name: string,
   items: AsyncIterable<SnapshotItem> | Iterable<SnapshotItem>,
@@ -30,29 +33,33 @@ type ImportContext = Pick<
   'anchor' | 'clock' | 'hasher' | 'install' | 'report' | 'sleep' | 'snapshots' | 'timing'
 >;
 
-/** The bytes of chunks per put. One batch is built while the previous one is written, and waiting for a put yields to the event loop. */
+/**
+ * The bytes of chunks per put. One batch is built while the previous one is written, and waiting for a put
+ * yields to the event loop.
+ */
 const PUT_BYTES = 256 * 1024;
 /** The duration of the checkpoint lease, in milliseconds from its last renewal. */
 const LEASE_MS = 60_000;
 
 /**
- * Rebuilds an agreed checkpoint from its items, and installs it. A strategy can therefore carry a checkpoint in any format that
- * preserves the root chunk and the items' bytes. Resolves when the checkpoint has replaced the state.
+ * Rebuilds an agreed checkpoint from its items, and installs it. A strategy can therefore carry a checkpoint
+ * in any format that preserves the root chunk and the items' bytes. Resolves when the checkpoint has replaced
+ * the state.
  *
- * It reads items only as fast as it stores their chunks, and leases the chunks until the install ends. It reports the phases `importing`
- * and `installing`, and adds the size of the chunks to the `bytesDone` that the session reported last. The package's README lists its
- * limits.
+ * It reads items only as fast as it stores their chunks, and leases the chunks until the install ends. It
+ * reports the phases `importing` and `installing`, and adds the size of the chunks to the `bytesDone` that
+ * the session reported last. The package's README lists its limits.
  *
  * @param context the context of an `asyncSession`.
  * @param anchor the value of `context.anchor` when the transfer began.
  * @param rootChunk the chunk named `anchor.root`, which lists the sections and their hashes.
- * @param sections every section of the root, even an empty one, in any order. A `Map` will do. Each section is read to its end before the next is
- *   requested, so all may come from one stream.
- * @throws SmaltiError `SYNC_REFUSED` if the anchor is not agreed, the root chunk does not match it, or a section is missing, unknown,
- *   repeated, out of order or has another hash. If a section is at fault, `details.section` names it. Nothing is installed, and the
- *   session may try again.
- * @throws SmaltiError `CONTEXT_REVOKED` as soon as the session ends, which a successful install may itself cause.
- *   Errors of the iterables, `put` and `install` are passed on.
+ * @param sections every section of the root, even an empty one, in any order. A `Map` will do. Each section
+ *   is read to its end before the next is requested, so all may come from one stream.
+ * @throws SmaltiError `SYNC_REFUSED` if the anchor is not agreed, the root chunk does not match it, or a
+ *   section is missing, unknown, repeated, out of order or has another hash. If a section is at fault,
+ *   `details.section` names it. Nothing is installed, and the session may try again.
+ * @throws SmaltiError `CONTEXT_REVOKED` as soon as the session ends, which a successful install may itself
+ *   cause. Errors of the iterables, `put` and `install` are passed on.
  */
 export async function importItems(
   context: ImportContext,
@@ -73,7 +80,10 @@ export async function importItems(
   await new CheckpointImport(context, snapshots, anchor, new Uint8Array(rootChunk)).run(sections);
 }
 
-/** Refuses, before any item is read, an anchor that no leader can have announced. The runtime's `install` checks the older ones. */
+/**
+ * Refuses, before any item is read, an anchor that no leader can have announced. The runtime's `install`
+ * checks the older ones.
+ */
 function checkAgreed(anchor: Anchor | null, newest: Anchor | null): asserts anchor is Anchor {
   if (newest === null)
     throw refusedError('there is no agreed root, because no leader has announced a checkpoint');
@@ -96,7 +106,9 @@ class CheckpointImport {
   #batch = new Map<ChunkName, Uint8Array>();
   #batchBytes = 0;
   #pendingPut: Promise<void> = Promise.resolve();
-  /** The bytes of the chunks that are still to be built, and of those that were built since the last report. */
+  /**
+   * The bytes of the chunks that are still to be built, and of those that were built since the last report.
+   */
   #remainingBytes: number;
   #unreportedBytes = 0;
 
@@ -112,7 +124,8 @@ class CheckpointImport {
   async run(sections: Sections): Promise<void> {
     const { clock, timing } = this.#context;
     const lease = this.#snapshots.lease(null, clock.now() + LEASE_MS);
-    // This loop also notices the end of the session while the import waits for an item, because `sleep` then rejects.
+    // This loop also notices the end of the session while the import waits for an item, because `sleep` then
+    // rejects.
     const keepAlive = async (): Promise<void> => {
       for (;;) {
         await this.#context.sleep(Math.min(timing.electionMs, LEASE_MS / 4));
@@ -176,7 +189,9 @@ class CheckpointImport {
     if (top !== section.top) throw differs(`its items hash to ${top} instead of ${section.top}`);
   }
 
-  /** Adds a chunk to the batch even if the store has it, because the lease protects only chunks that are put. */
+  /**
+   * Adds a chunk to the batch even if the store has it, because the lease protects only chunks that are put.
+   */
   #addChunk(name: ChunkName, bytes: Uint8Array): void {
     this.#batch.set(name, bytes);
     this.#batchBytes += bytes.length;
@@ -195,8 +210,9 @@ class CheckpointImport {
   }
 
   /**
-   * Continues from the session's last report, because the runtime sees progress only in a `bytesDone` above all earlier ones. Bytes count
-   * before their section is verified, because a large section takes longer than the runtime waits for progress.
+   * Continues from the session's last report, because the runtime sees progress only in a `bytesDone` above
+   * all earlier ones. Bytes count before their section is verified, because a large section takes longer than
+   * the runtime waits for progress.
    */
   #reportProgress(phase: string): void {
     const context = this.#context;

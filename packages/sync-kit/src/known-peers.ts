@@ -2,8 +2,8 @@ import { backoffMs, type PeerId, type PeerIdentity } from '@smalti/core';
 import { holds, type Span } from './span.ts';
 
 /**
- * The backoff policy for failing peers. Times are in milliseconds. A peer's backoff doubles with each failure, until the peer sends a valid
- * response.
+ * The backoff policy for failing peers. Times are in milliseconds. A peer's backoff doubles with each
+ * failure, until the peer sends a valid response.
  */
 export interface PeerPolicy {
   /** The initial backoff for a peer that was slow or overloaded. */
@@ -20,7 +20,10 @@ export interface PeerPolicy {
   readonly firstShare?: number;
 }
 
-/** A peer's status: `good`, `resting` during the backoff after a failure, or `barred` after too many invalid responses. */
+/**
+ * A peer's status: `good`, `resting` during the backoff after a failure, or `barred` after too many invalid
+ * responses.
+ */
 export type PeerStatus = 'good' | 'resting' | 'barred';
 
 interface PeerRecord {
@@ -41,8 +44,8 @@ interface PeerRecord {
 }
 
 /**
- * Tracks a session's peers: which are connected, which range each has, and how reliable each has been. Records survive a disconnection, so
- * a peer cannot clear its failures by reconnecting.
+ * Tracks a session's peers: which are connected, which range each has, and how reliable each has been.
+ * Records survive a disconnection, so a peer cannot clear its failures by reconnecting.
  */
 export class KnownPeers {
   readonly #policy: PeerPolicy;
@@ -57,7 +60,10 @@ export class KnownPeers {
     return [...this.#records].filter(([, { bonded }]) => bonded).map(([id]) => id);
   }
 
-  /** Updates the set of connected peers. A peer that restarted since the last call is reported as both left and joined. */
+  /**
+   * Updates the set of connected peers. A peer that restarted since the last call is reported as both left
+   * and joined.
+   */
   meet(bonds: readonly PeerIdentity[]): {
     readonly joined: readonly PeerId[];
     readonly left: readonly PeerId[];
@@ -95,7 +101,10 @@ export class KnownPeers {
     this.#update(id, { available, reportedAt: now });
   }
 
-  /** Records the range that the peer reported when it declined a request, and schedules the peer to be asked for its range again. */
+  /**
+   * Records the range that the peer reported when it declined a request, and schedules the peer to be asked
+   * for its range again.
+   */
   corrects(id: PeerId, available: Span | null): void {
     this.#update(id, { available, askAgain: true });
   }
@@ -117,7 +126,10 @@ export class KnownPeers {
     this.#backOff(record, now, this.#policy.slowRestMs, false);
   }
 
-  /** Records an invalid response. Returns true if the peer is now barred, which means that it is used only if no other peer is available. */
+  /**
+   * Records an invalid response. Returns true if the peer is now barred, which means that it is used only if
+   * no other peer is available.
+   */
   wrong(id: PeerId, now: number): boolean {
     const record = this.#records.get(id);
     if (record === undefined) return false;
@@ -126,7 +138,10 @@ export class KnownPeers {
     return record.wrong >= this.#policy.wrongLimit;
   }
 
-  /** Returns `barred` for a peer that is unknown or has sent wrong data too often, `resting` during its backoff, and otherwise `good`. */
+  /**
+   * Returns `barred` for a peer that is unknown or has sent wrong data too often, `resting` during its
+   * backoff, and otherwise `good`.
+   */
   standing(id: PeerId, now: number): PeerStatus {
     const record = this.#records.get(id);
     if (record === undefined || record.wrong >= this.#policy.wrongLimit) return 'barred';
@@ -157,9 +172,9 @@ export class KnownPeers {
   }
 
   /**
-   * Returns the connected peers to ask for `position`: those that have it and whose status is `good`. If there are none, it returns the slow
-   * peers that have reported their range since their backoff began. If there are none of those either, it returns the barred peers whose
-   * backoff has ended.
+   * Returns the connected peers to ask for `position`: those that have it and whose status is `good`. If
+   * there are none, it returns the slow peers that have reported their range since their backoff began. If
+   * there are none of those either, it returns the barred peers whose backoff has ended.
    */
   servers(position: number, now: number): readonly PeerId[] {
     const having = [...this.#records].filter(
@@ -179,8 +194,9 @@ export class KnownPeers {
   }
 
   /**
-   * Returns the peers that are due to be asked for their range. A new peer is due at once, and the others every `everyMs`. The interval is
-   * `minMs` for peers that have failed since they were last asked, and for all peers if `urgent` is set.
+   * Returns the peers that are due to be asked for their range. A new peer is due at once, and the others
+   * every `everyMs`. The interval is `minMs` for peers that have failed since they were last asked, and for
+   * all peers if `urgent` is set.
    */
   toAsk(now: number, everyMs: number, minMs: number, urgent: boolean): readonly PeerId[] {
     return this.bonded.filter((id) => {

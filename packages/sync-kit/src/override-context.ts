@@ -1,6 +1,6 @@
 /**
- * Returns a view of a context with some members overridden, for a strategy that delegates to components. All other members are
- * forwarded, so revoking the context also revokes the view.
+ * Returns a view of a context with some members overridden, for a strategy that delegates to components. All
+ * other members are forwarded, so revoking the context also revokes the view.
  */
 export function overrideContext<Altered extends object>(context: object, own: Partial<Altered>): Altered {
   return new Proxy(own, {

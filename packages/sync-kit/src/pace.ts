@@ -1,6 +1,9 @@
 import type { AnyStateMachine, SyncProviderContext } from '@smalti/core';
 
-/** A rate limiter. Spending creates a debt that is paid off at the given rate, and the caller waits until it is paid. */
+/**
+ * A rate limiter. Spending creates a debt that is paid off at the given rate, and the caller waits until it
+ * is paid.
+ */
 export class Pace {
   readonly #burstMs: number;
   #debtEndsAt = Number.NEGATIVE_INFINITY;
@@ -22,9 +25,9 @@ export class Pace {
 }
 
 /**
- * Makes a sync provider obey its node's pacer, which pauses background work. The provider waits out each pause once, and may then start
- * one response without asking the pacer again. A checkpoint in progress renews the pause with each time slice, so asking again would
- * starve the provider.
+ * Makes a sync provider obey its node's pacer, which pauses background work. The provider waits out each
+ * pause once, and may then start one response without asking the pacer again. A checkpoint in progress renews
+ * the pause with each time slice, so asking again would starve the provider.
  */
 export class ResponsePacing {
   /** The end of the pause that the sync provider is waiting out, or null. */

@@ -27,7 +27,10 @@ export class RateMeter {
     this.#total = total;
   }
 
-  /** Estimates the milliseconds until the total has grown by `left`. Returns null if no growth has been measured. */
+  /**
+   * Estimates the milliseconds until the total has grown by `left`. Returns null if no growth has been
+   * measured.
+   */
   remainingMs(left: number): number | null {
     if (left <= 0) return 0;
     // The average starts at zero, so correct its bias while the observed time is short.

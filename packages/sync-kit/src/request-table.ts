@@ -15,7 +15,10 @@ export interface Request {
 }
 
 export interface RequestTimeouts {
-  /** How long a peer may be silent, in milliseconds, before the requests that were sent to it time out and go to other peers. */
+  /**
+   * How long a peer may be silent, in milliseconds, before the requests that were sent to it time out and go
+   * to other peers.
+   */
   readonly silenceMs: number;
   /** The maximum wait for any request, in milliseconds. */
   readonly capMs: number;
@@ -31,9 +34,10 @@ const MIN_FAST_RESPONSE_BYTES = 64 * 1024;
 /**
  * Tracks unanswered requests. Ids are unique within the table and start at 1.
  *
- * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of the other requests to that peer. A
- * timed-out request becomes `late`. It stops counting as in flight, but its response is still accepted until `capMs` after the request was
- * sent, so that a slow link makes progress. While a slow message from a peer is arriving, none of its requests times out: see
+ * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of the
+ * other requests to that peer. A timed-out request becomes `late`. It stops counting as in flight, but its
+ * response is still accepted until `capMs` after the request was sent, so that a slow link makes progress.
+ * While a slow message from a peer is arriving, none of its requests times out: see
  * {@link RequestTable.arriving}.
  */
 export class RequestTable {
@@ -87,7 +91,10 @@ export class RequestTable {
     return false;
   }
 
-  /** Records a request, and returns it with a new id. `hedgeOf` is the id of a slow request that this one duplicates. */
+  /**
+   * Records a request, and returns it with a new id. `hedgeOf` is the id of a slow request that this one
+   * duplicates.
+   */
   add(request: Omit<Request, 'id' | 'hedgeOf'>, hedgeOf: number | null = null): Request {
     const added: Request = { ...request, id: ++this.#lastId, hedgeOf };
     this.#liveRequests.set(added.id, added);
@@ -96,14 +103,18 @@ export class RequestTable {
     return added;
   }
 
-  /** Returns the request with this id, whether in flight or timed out. Returns undefined if it was answered, dropped or never made. */
+  /**
+   * Returns the request with this id, whether in flight or timed out. Returns undefined if it was answered,
+   * dropped or never made.
+   */
   find(id: number): Request | undefined {
     return this.#liveRequests.get(id) ?? this.#lateRequests.get(id);
   }
 
   /**
-   * Records the value of `cx.arrivingAt(peer)`. Call it for each peer before `expire`. Returns true if one of the peer's requests would
-   * have timed out without the arriving bytes. New requests should then go to other peers.
+   * Records the value of `cx.arrivingAt(peer)`. Call it for each peer before `expire`. Returns true if one of
+   * the peer's requests would have timed out without the arriving bytes. New requests should then go to other
+   * peers.
    */
   arriving(peer: PeerId, at: number | undefined, now: number): boolean {
     if (at !== undefined) this.#arrivingAt.set(peer, at);
@@ -161,8 +172,9 @@ export class RequestTable {
   }
 
   /**
-   * A second copy of an arriving response only slows the first if the bottleneck is this node's own link. So the copy is requested if
-   * another link is known to be fast, or after `capMs` if no other link has been slow in that time.
+   * A second copy of an arriving response only slows the first if the bottleneck is this node's own link. So
+   * the copy is requested if another link is known to be fast, or after `capMs` if no other link has been
+   * slow in that time.
    */
   #mayHedge({ peer, sentAt }: Request, now: number): boolean {
     if (now >= this.#arrivingUntil(peer)) return true;
@@ -172,7 +184,10 @@ export class RequestTable {
     return now - sentAt >= this.#timeouts.capMs && !others.some((other) => wasSlow(other, sentAt));
   }
 
-  /** Returns the next time at which a request times out or becomes worth hedging, or null if no request is in flight. */
+  /**
+   * Returns the next time at which a request times out or becomes worth hedging, or null if no request is in
+   * flight.
+   */
   nextAt(now: number): number | null {
     const after = this.#hedgeDelayMs();
     let next: number | null = null;

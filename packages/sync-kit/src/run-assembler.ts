@@ -17,11 +17,12 @@ interface BufferedRun<Item> extends Run<Item> {
 }
 
 /**
- * A reorder buffer with a byte limit, for runs (sequences of consecutive items) that arrive in any order. Buffered runs start at or after
- * `next` and never overlap. Items at the same position are assumed to be equal, so the caller must verify them first.
+ * A reorder buffer with a byte limit, for runs (sequences of consecutive items) that arrive in any order.
+ * Buffered runs start at or after `next` and never overlap. Items at the same position are assumed to be
+ * equal, so the caller must verify them first.
  *
- * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at `next` may exceed the limit if
- * no other item counts towards the limit.
+ * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at
+ * `next` may exceed the limit if no other item counts towards the limit.
  */
 export class RunAssembler<Item> {
   readonly #budgetBytes: number;
@@ -72,8 +73,8 @@ export class RunAssembler<Item> {
   }
 
   /**
-   * Buffers the new items of a run, lowest position first, as far as they fit. Runs at higher positions are dropped to make space. Returns
-   * the number of items added.
+   * Buffers the new items of a run, lowest position first, as far as they fit. Runs at higher positions are
+   * dropped to make space. Returns the number of items added.
    */
   offer({ first, items, source }: Run<Item>): number {
     const whole = { first: Math.max(first, this.#nextIndex), last: first + items.length - 1 };
@@ -113,12 +114,17 @@ export class RunAssembler<Item> {
     this.#heldBytes -= run.bytes;
   }
 
-  /** Stops counting the bytes of a taken run towards the limit. Call it once the run is stored or abandoned. */
+  /**
+   * Stops counting the bytes of a taken run towards the limit. Call it once the run is stored or abandoned.
+   */
   release(bytes: number): void {
     this.#takenBytes -= bytes;
   }
 
-  /** Sets `next`. Moving forwards drops the items before it. Move backwards to refetch after a rejected append. */
+  /**
+   * Sets `next`. Moving forwards drops the items before it. Move backwards to refetch after a rejected
+   * append.
+   */
   moveTo(next: number): void {
     this.#nextIndex = next;
     const held = this.#bufferedRuns;

@@ -22,8 +22,8 @@ export function intersect(a: Span, b: Span): Span | null {
 }
 
 /**
- * Returns the disjoint ranges of `whole` that `covered` leaves out, in ascending order. The spans in `covered` may overlap each other and
- * extend beyond `whole`.
+ * Returns the disjoint ranges of `whole` that `covered` leaves out, in ascending order. The spans in
+ * `covered` may overlap each other and extend beyond `whole`.
  */
 export function holesOf(whole: Span, covered: Iterable<Span>): Span[] {
   const holes: Span[] = [];

@@ -71,7 +71,10 @@ function makeCheckpoint(machine: readonly SnapshotItem[], format = DEFAULT_CHECK
 
 type Cx = AsyncSessionContext<AnyStateMachine, never>;
 
-/** Hosts an async session, and records what it stores. The test moves the clock, and can hold back the callbacks. */
+/**
+ * Hosts an async session, and records what it stores. The test moves the clock, and can hold back the
+ * callbacks.
+ */
 class Host {
   now = 0;
   readonly stored = new Set<ChunkName>();

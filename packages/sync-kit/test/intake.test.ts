@@ -33,7 +33,8 @@ it('H17: responses to an older session are ignored without blame', () => {
   for (const peer of [a, b]) peers.says(peer, { first: 1, last: 100 }, 0);
   const request = requests.add({ peer: a, span: { first: 51, last: 60 }, bytes: 1_000, sentAt: 0 });
 
-  // Every session numbers its requests from 1, so the ids collide. The older session sent its first request to the other peer.
+  // Every session numbers its requests from 1, so the ids collide. The older session sent its first request
+  // to the other peer.
   const older = { nonce: episode.nonce + 1, id: request.id };
   const late: (EntryRange | EntryRefusal | EntryRun)[] = [
     { type: 'available', nonce: older.nonce, first: 1, last: 40 },

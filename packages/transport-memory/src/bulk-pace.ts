@@ -2,8 +2,8 @@
 const BULK_BYTES_PER_TURN = 256 * 1024;
 
 /**
- * Spreads bulk delivery over several event loop turns when the hub has no network model (`medium`), so that control frames can overtake
- * bulk frames, as they do on a network.
+ * Spreads bulk delivery over several event loop turns when the hub has no network model (`medium`), so that
+ * control frames can overtake bulk frames, as they do on a network.
  */
 export class BulkPacer {
   readonly #defer: (work: () => void) => void;

@@ -43,15 +43,16 @@ export interface MemoryHubOptions extends MemoryPorts {
 /** Connects the transports of several nodes in one process. */
 export interface Hub {
   /**
-   * Creates the transport for the node at `address`, which is any text without spaces (with a `medium`, it must be the node's name in that
-   * network model). `ports` and `limits` apply to this node only, for example the ports of a simulated process.
+   * Creates the transport for the node at `address`, which is any text without spaces (with a `medium`, it
+   * must be the node's name in that network model). `ports` and `limits` apply to this node only, for example
+   * the ports of a simulated process.
    *
    * @throws SmaltiError `ADDRESS_IN_USE` if another transport has that address.
    */
   transport(address: string, ports?: Partial<MemoryPorts>, limits?: Partial<BondLimits>): Transport;
   /**
-   * Stops the node at `address` as `kill -9` would: its peers lose their connections to it, and the node sends and receives nothing
-   * more. The address is free at once. Does nothing if there is no such node.
+   * Stops the node at `address` as `kill -9` would: its peers lose their connections to it, and the node
+   * sends and receives nothing more. The address is free at once. Does nothing if there is no such node.
    */
   kill(address: string): void;
   /** Closes every connection between two nodes at both ends, like a TCP reset. */
@@ -156,9 +157,11 @@ export class MemoryHub implements Hub {
 }
 
 /**
- * Creates a hub. Nodes that use its transports connect to each other with the same handshake and rules as over a real network.
+ * Creates a hub. Nodes that use its transports connect to each other with the same handshake and rules as
+ * over a real network.
  *
- * To use a hub in `openSmalti` or `composeNode`, pass the same one to each node as `plugins: { transport: hub }`.
+ * To use a hub in `openSmalti` or `composeNode`, pass the same one to each node as
+ * `plugins: { transport: hub }`.
  *
  * @example
  * ```ts

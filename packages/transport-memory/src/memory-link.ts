@@ -102,7 +102,10 @@ export class MemoryLink implements Link {
     return was;
   }
 
-  /** Called by the wire when the link has closed. It is never called synchronously from another method of this link. */
+  /**
+   * Called by the wire when the link has closed. It is never called synchronously from another method of this
+   * link.
+   */
   ended(code: Refusal['code'], detail: string): void {
     this.#events.closed(code, detail);
   }

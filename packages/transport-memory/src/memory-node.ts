@@ -11,7 +11,10 @@ import type {
 import { Switchboard } from '@smalti/core';
 import type { MemoryHub } from './memory-hub.ts';
 
-/** The time allowed for a handshake if the hub has a network model (`medium`), in milliseconds. The next constant applies without one. */
+/**
+ * The time allowed for a handshake if the hub has a network model (`medium`), in milliseconds. The next
+ * constant applies without one.
+ */
 const MEDIUM_HANDSHAKE_MS = 1_000;
 const DIRECT_HANDSHAKE_MS = 50;
 

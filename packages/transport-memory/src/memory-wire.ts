@@ -57,8 +57,8 @@ export class MemoryWire {
   }
 
   /**
-   * Closes one end. That end is notified in a later event loop turn, and the other end is notified once it has received the earlier
-   * control frames.
+   * Closes one end. That end is notified in a later event loop turn, and the other end is notified once it
+   * has received the earlier control frames.
    */
   close(end: MemoryLink, code: Refusal['code'], detail: string): void {
     if (!end.shut()) return;
@@ -67,7 +67,8 @@ export class MemoryWire {
       this.#forgetIfOver();
     });
     const other = end === this.near ? this.#targetAddress : this.#dialler.address;
-    // Send the close on the control lane, behind any message that explains it. Frames in the bulk lane may be lost.
+    // Send the close on the control lane, behind any message that explains it. Frames in the bulk lane may be
+    // lost.
     this.#hub.carry(end.owner, other, CLOSING_BYTES, 'control', () => {
       const far = this.#otherEnd(end);
       if (far) this.#closeEnd(far, code, detail);
@@ -82,7 +83,9 @@ export class MemoryWire {
     this.#hub.forget(this);
   }
 
-  /** Notifies the surviving end that the other node was killed, as the killed node's operating system would. */
+  /**
+   * Notifies the surviving end that the other node was killed, as the killed node's operating system would.
+   */
   killed(node: MemoryNode): void {
     const dead = this.#dialler === node ? this.near : this.#farEnd;
     const other = this.#dialler === node ? this.#farEnd : this.near;

@@ -17,14 +17,18 @@ export function formatRemote(socket: Socket): string {
   return `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
 }
 
-/** Returns a unique key for a connection. It includes both ends, because a peer may use one source port for two of our addresses. */
+/**
+ * Returns a unique key for a connection. It includes both ends, because a peer may use one source port for
+ * two of our addresses.
+ */
 function connectionKey(socket: Socket): string {
   return `${formatRemote(socket)} ${socket.localAddress}:${socket.localPort}`;
 }
 
 /**
- * Limits unauthenticated connections: their total number, their number per remote host, the bytes each may send, and their
- * lifetime. A TLS socket and its underlying TCP socket count as one connection, identified by the addresses of both ends.
+ * Limits unauthenticated connections: their total number, their number per remote host, the bytes each may
+ * send, and their lifetime. A TLS socket and its underlying TCP socket count as one connection, identified by
+ * the addresses of both ends.
  */
 export class Admission {
   readonly #clock: Clock;
@@ -44,7 +48,9 @@ export class Admission {
     return this.#unauthenticated.size;
   }
 
-  /** Admits an incoming connection. If that would exceed a limit, destroys the connection and returns false. */
+  /**
+   * Admits an incoming connection. If that would exceed a limit, destroys the connection and returns false.
+   */
   admit(socket: Socket): boolean {
     const host = socket.remoteAddress;
     if (host === undefined) {
@@ -91,8 +97,8 @@ export class Admission {
       this.#onRejected('BAD_HANDSHAKE', `${detail}: only Smalti nodes can connect here`, address);
     };
     const onData = (chunk: Buffer): void => count(chunk.length);
-    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof and more data, the limit
-    // is therefore lifted before that data is counted.
+    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof
+    // and more data, the limit is therefore lifted before that data is counted.
     socket.on('data', onData);
     count(head);
   }

@@ -14,8 +14,8 @@ export interface BulkDialDeps {
 }
 
 /**
- * Dials a link's bulk connection, and retries until it succeeds. A failing bulk connection must not disturb consensus on the
- * control lane, so the link stays up and bulk messages wait.
+ * Dials a link's bulk connection, and retries until it succeeds. A failing bulk connection must not disturb
+ * consensus on the control lane, so the link stays up and bulk messages wait.
  */
 export class BulkDial {
   readonly #deps: BulkDialDeps;

@@ -9,8 +9,9 @@ import type { WsLink } from './ws-link.ts';
 import { exportBinding } from './ws-settings.ts';
 
 /**
- * Associates bulk connections with their links. Both ends of a live bond (an authenticated peer channel) share a secret. A bulk
- * connection starts with a ticket message, which holds the id of that secret and a proof that the sender knows it.
+ * Associates bulk connections with their links. Both ends of a live bond (an authenticated peer channel)
+ * share a secret. A bulk connection starts with a ticket message, which holds the id of that secret and a
+ * proof that the sender knows it.
  */
 export class BulkLanes {
   readonly #hasher: Hasher;
@@ -18,7 +19,10 @@ export class BulkLanes {
   readonly #secrets = new Map<WsLink, Map<number, Uint8Array>>();
   /** The links accepted by this node that may receive a bulk connection, by the id of a secret. */
   readonly #linksByTicketId = new Map<string, { link: WsLink; secret: Uint8Array }>();
-  /** The outgoing links whose bulk connection should be dialled as soon as they have a bond (an authenticated peer channel). */
+  /**
+   * The outgoing links whose bulk connection should be dialled as soon as they have a bond (an authenticated
+   * peer channel).
+   */
   readonly #linksToDial = new Set<WsLink>();
   readonly #dials = new Map<WsLink, BulkDial>();
 
@@ -51,8 +55,8 @@ export class BulkLanes {
   }
 
   /**
-   * Dials the bulk connection for a link that this node dialled, as soon as the link has a bond (an authenticated peer channel). The
-   * bond's secret authenticates the bulk connection.
+   * Dials the bulk connection for a link that this node dialled, as soon as the link has a bond (an
+   * authenticated peer channel). The bond's secret authenticates the bulk connection.
    */
   open(link: WsLink): void {
     this.#linksToDial.add(link);

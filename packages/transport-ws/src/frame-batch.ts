@@ -15,10 +15,12 @@ function isFrame(frame: Frame | null): frame is Frame {
 }
 
 /**
- * Collects small frames into one message. Within an event loop turn, frames are held by reference. Frames that wait longer are copied into
- * one buffer, because even a tiny frame would keep its whole slab of the Node.js buffer pool alive.
+ * Collects small frames into one message. Within an event loop turn, frames are held by reference. Frames
+ * that wait longer are copied into one buffer, because even a tiny frame would keep its whole slab of the
+ * Node.js buffer pool alive.
  *
- * A frame with a topic replaces any waiting frame with the same topic, and is sent after the frames that have been copied.
+ * A frame with a topic replaces any waiting frame with the same topic, and is sent after the frames that have
+ * been copied.
  */
 export class FrameBatch {
   readonly #maxBytes: number;
@@ -120,7 +122,8 @@ export class FrameBatch {
     const need = this.#bufferOffset + maxBatchBytes(1, bytes);
     let memory = this.#buffer;
     if (memory === null || memory.length < need) {
-      // Allocate outside Node's buffer pool: the frames are copied precisely so that they keep no slab of the pool alive.
+      // Allocate outside Node's buffer pool: the frames are copied precisely so that they keep no slab of the
+      // pool alive.
       const twice = Math.min(this.#maxBytes, 2 * (memory?.length ?? 0));
       const grown = Buffer.allocUnsafeSlow(Math.max(need, INITIAL_BUFFER_BYTES, twice));
       if (memory === null) this.#bufferOffset = grown.writeUInt8(MessageKind.batch, 0);

@@ -4,7 +4,10 @@ import type { Clock } from '@smalti/core';
 
 /** How long a dial waits for a fresh DNS answer before it uses the cached one. */
 const MAX_REFRESH_WAIT_MS = 250;
-/** The maximum number of cached host names. Peers come and go, so the least recently resolved names are evicted. */
+/**
+ * The maximum number of cached host names. Peers come and go, so the least recently resolved names are
+ * evicted.
+ */
 const MAX_KNOWN_HOSTS = 1024;
 
 /** Resolves a host name to all of its addresses. */
@@ -17,8 +20,9 @@ const resolveBySystem: Resolve = (host, options) => promises.lookup(host, { ...o
 /**
  * Resolves the names of peers so that a slow name server delays only the first connection.
  *
- * A lookup cannot be cancelled, and occupies a thread of the pool that the application also uses. So each name has at most one lookup in
- * flight, and its answer is kept even if the dial that asked has timed out. Every dial resolves the name again, because the peer may have moved.
+ * A lookup cannot be cancelled, and occupies a thread of the pool that the application also uses. So each
+ * name has at most one lookup in flight, and its answer is kept even if the dial that asked has timed out.
+ * Every dial resolves the name again, because the peer may have moved.
  */
 export class HostResolver {
   readonly #clock: Clock;
@@ -65,7 +69,8 @@ export class HostResolver {
   }
 
   #updateCache(host: string, answer: Answer): void {
-    // Keep the cached addresses if the name server failed. Only `ENOTFOUND` shows that the name no longer exists.
+    // Keep the cached addresses if the name server failed. Only `ENOTFOUND` shows that the name no longer
+    // exists.
     if (!Array.isArray(answer) && answer.code !== 'ENOTFOUND') return;
     this.#cache.delete(host);
     if (Array.isArray(answer)) this.#cache.set(host, answer);

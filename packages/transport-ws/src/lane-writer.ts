@@ -4,12 +4,18 @@ import type { WebSocket } from 'ws';
 import { type Batch, FrameBatch } from './frame-batch.ts';
 import { encodeSingleHead } from './messages.ts';
 
-/** Frames of at least this many bytes get their own message and are not copied, because batching them costs more than it saves. */
+/**
+ * Frames of at least this many bytes get their own message and are not copied, because batching them costs
+ * more than it saves.
+ */
 const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
 /** The maximum size of a batch in bytes, unless `maxMessageBytes` is lower. */
 const MAX_BATCH_BYTES = 256 * 1024;
 
-/** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's queue limit. */
+/**
+ * A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the
+ * lane's queue limit.
+ */
 type ReadyMessage =
   | Batch
   | {
@@ -20,8 +26,9 @@ type ReadyMessage =
     };
 
 /**
- * The sending side of one lane. It batches the frames of one event loop turn and counts the unsent bytes. While earlier writes to the
- * socket are incomplete, it writes nothing more, and collects new frames in a few large buffers.
+ * The sending side of one lane. It batches the frames of one event loop turn and counts the unsent bytes.
+ * While earlier writes to the socket are incomplete, it writes nothing more, and collects new frames in a few
+ * large buffers.
  */
 export class LaneWriter {
   readonly #scheduler: Scheduler;
@@ -39,7 +46,8 @@ export class LaneWriter {
   #isClosed = false;
 
   /**
-   * @param bound the lane's queue limit in bytes. A full lane counts as drained once its queue has shrunk to half the limit.
+   * @param bound the lane's queue limit in bytes. A full lane counts as drained once its queue has shrunk to
+   * half the limit.
    * @param maxMessageBytes the peer's message size limit, which also applies to a batch.
    * @param dialled true if this side dialled the connection.
    */
@@ -74,12 +82,14 @@ export class LaneWriter {
 
   /**
    * @param topic if given, this frame supersedes any waiting frame with the same topic.
-   * @param release is given for a pooled body. It is called once the body is no longer needed, but not after a failure.
+   * @param release is given for a pooled body. It is called once the body is no longer needed, but not after
+   * a failure.
    */
   push(head: Uint8Array, body: Uint8Array, topic?: string, release: (() => void) | null = null): void {
     if (this.#isClosed) return;
     const bytes = head.length + body.length;
-    // A batch keeps its frames by reference, and another kind of stream may still use the bytes after its write has completed.
+    // A batch keeps its frames by reference, and another kind of stream may still use the bytes after its
+    // write has completed.
     if (
       release !== null &&
       (bytes < MIN_UNBATCHED_FRAME_BYTES || !(this.#socket?.socket instanceof Socket))
@@ -129,8 +139,8 @@ export class LaneWriter {
       if ('message' in one) {
         ws.send(one.message, { binary: true }, left);
       } else {
-        // Write directly, because `ws` accepts a message only as one buffer. Order is kept: without compression, `ws` queues
-        // nothing.
+        // Write directly, because `ws` accepts a message only as one buffer. Order is kept: without
+        // compression, `ws` queues nothing.
         socket.write(one.head);
         socket.write(one.body, (error) => {
           if (!error && !socket.destroyed) one.release?.();
@@ -159,8 +169,8 @@ export class LaneWriter {
   }
 
   /**
-   * Ends the current message. While writes are in flight, frames that a newer frame with the same topic may still supersede are held
-   * back.
+   * Ends the current message. While writes are in flight, frames that a newer frame with the same topic may
+   * still supersede are held back.
    */
   #endBatch(): void {
     this.#queueBatch(this.#writesInFlight === 0 ? this.#batch.take() : this.#batch.takeSettled());

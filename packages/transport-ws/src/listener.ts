@@ -18,8 +18,8 @@ import { checkKeyPair, commonSettings, LANE_PATHS } from './ws-settings.ts';
 /** The maximum size of an HTTP request's headers, in bytes. */
 const MAX_HTTP_HEAD_BYTES = 8 * 1024;
 /**
- * Error codes which mean that the listen address or host name is not assigned to this machine yet. DHCP, a VPN or a name server may
- * still assign it.
+ * Error codes which mean that the listen address or host name is not assigned to this machine yet. DHCP, a
+ * VPN or a name server may still assign it.
  */
 const UNASSIGNED_ADDRESS_CODES: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 const WRONG_PORT_ADVICE =
@@ -35,7 +35,9 @@ export interface ListenerDeps {
   onConnection(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
 }
 
-/** A node's listening port: WebSockets over HTTP over TCP or TLS. Any other request is answered and closed. */
+/**
+ * A node's listening port: WebSockets over HTTP over TCP or TLS. Any other request is answered and closed.
+ */
 export class Listener {
   readonly #deps: ListenerDeps;
   readonly #http: Server;
@@ -64,7 +66,8 @@ export class Listener {
         .end(WRONG_PORT_ADVICE);
     });
     this.#http.on('clientError', (error, socket) => {
-      // A peer that follows TLS tries it after any lost connection. A peer that insists on TLS reports the mismatch itself.
+      // A peer that follows TLS tries it after any lost connection. A peer that insists on TLS reports the
+      // mismatch itself.
       if ('remoteAddress' in socket && !isConnectionLoss(error) && !isTlsHello(error))
         this.#reportRejected(socket as Socket, `the request is not HTTP (${error.message})`);
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
@@ -80,9 +83,11 @@ export class Listener {
    */
   async listen(at: HostPort): Promise<number> {
     await new Promise<void>((resolve, reject) => {
-      // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials again.
+      // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials
+      // again.
       this.#net.on('error', (error: NodeJS.ErrnoException) => reject(listenError(error, at)));
-      // Without `exclusive`, workers of node:cluster would share the port, and each would bootstrap its own group at the same address.
+      // Without `exclusive`, workers of node:cluster would share the port, and each would bootstrap its own
+      // group at the same address.
       this.#net.listen({ host: at.host, port: at.port, exclusive: true }, resolve);
     });
     const bound = this.#net.address();

@@ -2,8 +2,9 @@ import { ByteReader, ByteWriter, DecodeError, type Refusal } from '@smalti/core'
 import { readRefusal, writeRefusal } from '@smalti/core/transport';
 
 /**
- * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format. The small frames of one
- * event loop turn share a message, so that both sides pay the per-message cost only once.
+ * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format.
+ * The small frames of one event loop turn share a message, so that both sides pay the per-message cost only
+ * once.
  */
 export const MessageKind = Object.freeze({
   /** One frame. */
@@ -12,7 +13,10 @@ export const MessageKind = Object.freeze({
   batch: 1,
   /** Sent on the control lane by the accepting side, to ask the dialling side to open the bulk lane. */
   wantBulk: 2,
-  /** The dialling side's first message on the bulk lane. It identifies the link and authenticates the connection. */
+  /**
+   * The dialling side's first message on the bulk lane. It identifies the link and authenticates the
+   * connection.
+   */
   ticket: 3,
   /** Sent on the control lane to close the link, with the reason. */
   bye: 4,
@@ -44,11 +48,12 @@ export function encodeSingle({ head, body }: Frame): Buffer {
 }
 
 /**
- * Encodes everything in a single-frame message that precedes the body, including the WebSocket frame header (RFC 6455, 5.2). The
- * body can then be written straight to the socket without being copied.
+ * Encodes everything in a single-frame message that precedes the body, including the WebSocket frame header
+ * (RFC 6455, 5.2). The body can then be written straight to the socket without being copied.
  *
  * @param bodyBytes at least 126, because shorter lengths have a different encoding.
- * @param masked true on the dialling side, which must set the mask bit. The mask is all zeros, as everywhere in this transport.
+ * @param masked true on the dialling side, which must set the mask bit. The mask is all zeros, as everywhere
+ * in this transport.
  */
 export function encodeSingleHead(head: Uint8Array, bodyBytes: number, masked: boolean): Buffer {
   const length = 1 + head.length + bodyBytes;

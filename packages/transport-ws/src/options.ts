@@ -34,13 +34,17 @@ export interface WsCertificate {
 export interface WsTlsOptions extends WsCertificate {
   /** The certificate authorities to trust instead of the system's. */
   readonly ca?: string | Uint8Array;
-  /** Requires a client certificate on incoming connections. The default is false, because the group key proves membership. */
+  /**
+   * Requires a client certificate on incoming connections. The default is false, because the group key proves
+   * membership.
+   */
   readonly requestCert?: boolean;
   /** The name to expect in peers' certificates, if it differs from the dialled host. */
   readonly servername?: string;
   /**
-   * Set to false to skip verifying the certificates of dialled peers, which may then be expired or name another host. A man in
-   * the middle is still detected, because the proof of the group key is bound to the TLS connection. The default is true.
+   * Set to false to skip verifying the certificates of dialled peers, which may then be expired or name
+   * another host. A man in the middle is still detected, because the proof of the group key is bound to the
+   * TLS connection. The default is true.
    */
   readonly verify?: boolean;
 }
@@ -48,23 +52,30 @@ export interface WsTlsOptions extends WsCertificate {
 /** The options of {@link wsTransport}. */
 export interface WsTransportOptions {
   /**
-   * The `host:port` to listen on. Port 0 picks a free port, and null makes a transport that only dials. `0.0.0.0` and `[::]` listen on
-   * all local addresses; the node then advertises the local address of its first connection with an authenticated peer.
+   * The `host:port` to listen on. Port 0 picks a free port, and null makes a transport that only dials.
+   * `0.0.0.0` and `[::]` listen on all local addresses; the node then advertises the local address of its
+   * first connection with an authenticated peer.
    */
   readonly listen: string | null;
-  /** The `host:port` at which peers reach this node. Set it if that address differs from `listen`, or if peers must use a host name. */
+  /**
+   * The `host:port` at which peers reach this node. Set it if that address differs from `listen`, or if peers
+   * must use a host name.
+   */
   readonly advertise?: string;
   /**
-   * This node's `host:port` in a preconfigured member list. It is advertised to peers, unless `advertise` gives an address. Since the list
-   * was written, the group may have recorded another address for this node. `namedAt` replaces that address only if the node listens at
-   * `namedAt` and not at the recorded address.
+   * This node's `host:port` in a preconfigured member list. It is advertised to peers, unless `advertise`
+   * gives an address. Since the list was written, the group may have recorded another address for this node.
+   * `namedAt` replaces that address only if the node listens at `namedAt` and not at the recorded address.
    */
   readonly namedAt?: string;
-  /** Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later traffic. */
+  /**
+   * Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later
+   * traffic.
+   */
   readonly tls?: WsTlsOptions;
   /**
-   * Lets a node without `tls` dial peers both with and without TLS, as needed while TLS is rolled out one node at a time.
-   * Certificates are not verified, as with `verify: false`. The default is false.
+   * Lets a node without `tls` dial peers both with and without TLS, as needed while TLS is rolled out one
+   * node at a time. Certificates are not verified, as with `verify: false`. The default is false.
    */
   readonly followTls?: boolean;
   /** Provides the time and the timers for timeouts. */
@@ -86,13 +97,13 @@ export interface WsTransport extends Transport {
   /**
    * Uses a new certificate for future connections. Existing connections are not affected.
    *
-   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport has no TLS. The previous
-   * certificate then stays in use.
+   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport has no TLS.
+   * The previous certificate then stays in use.
    */
   renewCertificate(certificate: WsCertificate): void;
   /**
-   * Simulates a pulled network cable, for fault injection. With true, all links are dropped without notice and no new ones are
-   * established. With false, the node can connect again.
+   * Simulates a pulled network cable, for fault injection. With true, all links are dropped without notice
+   * and no new ones are established. With false, the node can connect again.
    */
   cutOff(isCutOff: boolean): void;
 }

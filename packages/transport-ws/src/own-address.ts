@@ -22,15 +22,18 @@ type AddressSource =
   | 'named'
   /** The node listens on this address only. */
   | 'listens'
-  /** The node listens on all addresses, and this is the local address of a connection with an authenticated member. */
+  /**
+   * The node listens on all addresses, and this is the local address of a connection with an authenticated
+   * member.
+   */
   | 'proven'
   /** Like `proven`, but the peer has not authenticated. */
   | 'guessed';
 
 /**
- * Determines the address at which peers reach this node. A node that listens on all addresses and has none configured uses the local
- * address of its first connection with a member. A loopback address is replaced as soon as another address is known, because only the
- * same machine can reach it.
+ * Determines the address at which peers reach this node. A node that listens on all addresses and has none
+ * configured uses the local address of its first connection with a member. A loopback address is replaced as
+ * soon as another address is known, because only the same machine can reach it.
  */
 export class OwnAddress {
   readonly #listLocalHosts: () => readonly string[];
@@ -89,9 +92,10 @@ export class OwnAddress {
   }
 
   /**
-   * Returns true if the group's address for this node, `listed`, is out of date and should be replaced by `address`. If `address` was
-   * set with `advertise`, it always wins. Otherwise the node must listen on `address`. Even then, `listed` is kept if the node also
-   * listens there, or if `listed` is a host name, which may resolve to this node.
+   * Returns true if the group's address for this node, `listed`, is out of date and should be replaced by
+   * `address`. If `address` was set with `advertise`, it always wins. Otherwise the node must listen on
+   * `address`. Even then, `listed` is kept if the node also listens there, or if `listed` is a host name,
+   * which may resolve to this node.
    */
   hasMovedFrom(listed: string): boolean {
     const own = this.#address;

@@ -39,14 +39,20 @@ export function mayBeTlsMismatch(error: Error): boolean {
   return !UNREACHED_CODES.has((error as NodeJS.ErrnoException).code ?? '') && !isRedisReply(error);
 }
 
-/** Returns true if the error shows only that the connection has ended. A restarting proxy causes that, and so does a health check. */
+/**
+ * Returns true if the error shows only that the connection has ended. A restarting proxy causes that, and so
+ * does a health check.
+ */
 export function isConnectionLoss({ code }: NodeJS.ErrnoException): boolean {
   return (
     code === 'ECONNRESET' || code === 'EPIPE' || code === 'ETIMEDOUT' || code === 'HPE_INVALID_EOF_STATE'
   );
 }
 
-/** Returns true if a TLS connection was answered with something that is not TLS at all, so that no certificate is at fault. */
+/**
+ * Returns true if a TLS connection was answered with something that is not TLS at all, so that no certificate
+ * is at fault.
+ */
 export function isPlaintextReply(error: Error): boolean {
   return /wrong version number|packet length too long/.test(error.message);
 }

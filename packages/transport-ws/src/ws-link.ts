@@ -123,7 +123,10 @@ export class WsLink implements Link {
     this.#timer = this.#owner.clock.setTimer(delay, () => this.lost(code, detail));
   }
 
-  /** Attaches a lane's connection. For a dialled link, the transport attaches the control lane once the dial succeeds. */
+  /**
+   * Attaches a lane's connection. For a dialled link, the transport attaches the control lane once the dial
+   * succeeds.
+   */
   attach(lane: Lane, ws: WebSocket, socket: Socket): void {
     this.#sockets.push(ws);
     if (lane === 'control') {

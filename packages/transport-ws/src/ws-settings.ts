@@ -12,7 +12,10 @@ export const LANE_PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/
 const MESSAGE_OVERHEAD_BYTES = 64;
 const EXPORTER_LABEL = 'EXPORTER-smalti-bond';
 
-/** Returns the settings for both ends of every WebSocket. Compression is off: it can leak secrets, and costs more than it saves. */
+/**
+ * Returns the settings for both ends of every WebSocket. Compression is off: it can leak secrets, and costs
+ * more than it saves.
+ */
 export function commonSettings(maxMessageBytes: number): ServerOptions & ClientOptions {
   return {
     perMessageDeflate: false,
@@ -20,29 +23,33 @@ export function commonSettings(maxMessageBytes: number): ServerOptions & ClientO
     // This transport never fragments messages, but accepts a few fragments because proxies may create them.
     maxFragments: 64,
     skipUTF8Validation: true,
-    // Links have their own keepalive frames. Automatic pongs would let an unauthenticated client make this node send data.
+    // Links have their own keepalive frames. Automatic pongs would let an unauthenticated client make this
+    // node send data.
     autoPong: false,
   };
 }
 
 /**
- * Generates an all-zero mask for client frames. Masking protects proxies from browser scripts, and no browser is involved here. A zero
- * mask is accepted like any other, and neither side has to apply it.
+ * Generates an all-zero mask for client frames. Masking protects proxies from browser scripts, and no browser
+ * is involved here. A zero mask is accepted like any other, and neither side has to apply it.
  */
 export function writeZeroMask(mask: Buffer): void {
   mask.fill(0);
 }
 
 /**
- * Returns the channel binding: bytes known only to the two ends of a TLS connection, or none without TLS. Call it as soon as the
- * connection is established, because a destroyed socket has no binding, even while its data is still being read.
+ * Returns the channel binding: bytes known only to the two ends of a TLS connection, or none without TLS.
+ * Call it as soon as the connection is established, because a destroyed socket has no binding, even while its
+ * data is still being read.
  */
 export function exportBinding(socket: Socket): Uint8Array {
   if (!(socket instanceof TLSSocket) || socket.destroyed) return new Uint8Array(0);
   return new Uint8Array(socket.exportKeyingMaterial(32, EXPORTER_LABEL, Buffer.alloc(0)));
 }
 
-/** @throws SmaltiError `BAD_OPTION` unless the key matches the certificate and the whole chain can be parsed. */
+/**
+ * @throws SmaltiError `BAD_OPTION` unless the key matches the certificate and the whole chain can be parsed.
+ */
 export function checkKeyPair({ cert, key }: WsCertificate): void {
   try {
     const [chain, secret] = [Buffer.from(cert), Buffer.from(key)];

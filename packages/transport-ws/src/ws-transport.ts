@@ -28,14 +28,17 @@ import {
 import { OwnAddress } from './own-address.ts';
 import { type LinkOwner, WsLink } from './ws-link.ts';
 
-/** The time of the operating system's last SYN retry before a dial times out, in milliseconds from the start of the dial. */
+/**
+ * The time of the operating system's last SYN retry before a dial times out, in milliseconds from the start
+ * of the dial.
+ */
 const LAST_SYN_RETRY_MS = 3_000;
 /** The expected maximum duration of a handshake in milliseconds: about five round trips. */
 const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
 /**
- * The fraction of `handshakeMs` that a DNS lookup may take. The lookup thus times out before the dial does, and the error names the real
- * cause.
+ * The fraction of `handshakeMs` that a DNS lookup may take. The lookup thus times out before the dial does,
+ * and the error names the real cause.
  */
 const DNS_TIME_SHARE = 0.8;
 const CUT_OFF_MESSAGE = 'this node was cut off from its peers by an injected fault';
@@ -102,9 +105,9 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   /**
-   * The longest time from this node's start until a peer that keeps dialling reaches it. On loopback, a dial to a closed port is refused
-   * at once, so only the redial pause counts. A dial to a dead host hangs instead: the operating system retries after 1 and 3 seconds,
-   * and the dial times out after `handshakeMs`.
+   * The longest time from this node's start until a peer that keeps dialling reaches it. On loopback, a dial
+   * to a closed port is refused at once, so only the redial pause counts. A dial to a dead host hangs
+   * instead: the operating system retries after 1 and 3 seconds, and the dial times out after `handshakeMs`.
    */
   get reachedWithinMs(): number {
     const { handshakeMs, redialMaxMs } = this.limits;
@@ -210,7 +213,10 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     link.listen(this.#board.accept(link));
   }
 
-  /** Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that lifts the limit. */
+  /**
+   * Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that
+   * lifts the limit.
+   */
   #limitUnauthenticated(link: WsLink, socket: Socket): () => void {
     let bytes = 0;
     let trusted = false;
@@ -225,19 +231,20 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       trusted = true;
       socket.off('data', onData);
     };
-    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof and more data, the limit
-    // is therefore lifted before that data is counted.
+    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof
+    // and more data, the limit is therefore lifted before that data is counted.
     socket.on('data', onData);
     return unwatch;
   }
 }
 
 /**
- * Creates a WebSocket transport, and starts listening at `options.listen`. It is the default of `openSmalti`. To use it in `composeNode`,
- * pass `plugins: { transport: wsTransport }`.
+ * Creates a WebSocket transport, and starts listening at `options.listen`. It is the default of `openSmalti`.
+ * To use it in `composeNode`, pass `plugins: { transport: wsTransport }`.
  *
- * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does not belong to this
- * machine. The `BAD_OPTION` error is `retryable` if the machine may still get the address, as during boot.
+ * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does
+ * not belong to this machine. The `BAD_OPTION` error is `retryable` if the machine may still get the address,
+ * as during boot.
  *
  * @example
  * ```ts

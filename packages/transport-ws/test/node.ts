@@ -22,7 +22,10 @@ export function wakeWaiters(): void {
   for (const check of [...waiting]) check();
 }
 
-/** Waits until the condition holds, checking it after each event, so that a state that polling would miss is seen. */
+/**
+ * Waits until the condition holds, checking it after each event, so that a state that polling would miss is
+ * seen.
+ */
 export function until(what: string, holds: () => boolean, deadlineMs = 8000): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {

@@ -12,7 +12,10 @@ import {
 
 /** The length of a checkpoint's root hash, which is a SHA-256 hash. */
 const ROOT_BYTES = 32;
-/** The length of the nonce in a data directory's generation mark, which is used to detect that the directory was rolled back. */
+/**
+ * The length of the nonce in a data directory's generation mark, which is used to detect that the directory
+ * was rolled back.
+ */
 const NONCE_BYTES = 8;
 /** Matches a member key, which has the form `id@incarnation`. */
 const MEMBER_KEY = /^[A-Za-z0-9._-]{1,64}@[0-9a-f]{32}$/;

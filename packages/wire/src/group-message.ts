@@ -17,17 +17,26 @@ const withWriter = reusedWriter(() => protobuf.Writer.create());
 const CLUSTER_TAG = 13;
 const SYNC_TAG = 130;
 const SYNC_PAYLOAD_TAG = 26;
-/** The maximum size of the header that precedes a sync message's payload. A strategy's name takes up to 64 bytes of it. */
+/**
+ * The maximum size of the header that precedes a sync message's payload. A strategy's name takes up to 64
+ * bytes of it.
+ */
 const MAX_SYNC_HEAD = 100;
 
-/** Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to no cluster. */
+/**
+ * Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to
+ * no cluster.
+ */
 export function encodeMessage(cluster: number, body: GroupMessage): Uint8Array {
   if (body.type === 'sync' && hasHeadroom(MAX_SYNC_HEAD, body.bytes))
     return prependHeader(encodeSyncHeader(cluster, body), body.bytes);
   return withWriter((writer) => writeGroupMessage(body, cluster, writer));
 }
 
-/** Encodes the part of a sync message before its payload. The payload may be 1 MiB, so it comes last and is not copied. */
+/**
+ * Encodes the part of a sync message before its payload. The payload may be 1 MiB, so it comes last and is
+ * not copied.
+ */
 function encodeSyncHeader(cluster: number, message: SyncMessage): Uint8Array {
   const { strategy, version, bytes, codec = null, plainLength = null, receipt = null } = message;
   const length = new ByteWriter(16).u8(SYNC_PAYLOAD_TAG).varint(bytes.length).finish();

@@ -1,4 +1,7 @@
-/** The API of release 0.1.0, whose messages have the flat fields of the schema. It is kept for compatibility: add nothing here. */
+/**
+ * The API of release 0.1.0, whose messages have the flat fields of the schema. It is kept for compatibility:
+ * add nothing here.
+ */
 import { reusedWriter } from '@smalti/core';
 import protobuf from 'protobufjs/minimal.js';
 import { smalti } from './generated/messages.js';
@@ -77,8 +80,8 @@ export function decodeGroupMessage(bytes: Uint8Array): OpenedMessage {
 }
 
 /**
- * Copies a decoded message into plain objects, including the fields that were not sent, whose default values are inherited from the
- * prototype.
+ * Copies a decoded message into plain objects, including the fields that were not sent, whose default values
+ * are inherited from the prototype.
  */
 function withZeros(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withZeros);

@@ -192,8 +192,8 @@ const EXAMPLES = {
 };
 
 /**
- * Converts byte fields to hex, so that a `Buffer` and a `Uint8Array` compare equal. A decoded field is a view with the class of the
- * input buffer.
+ * Converts byte fields to hex, so that a `Buffer` and a `Uint8Array` compare equal. A decoded field is a view
+ * with the class of the input buffer.
  */
 const withHexBytes = (value: unknown): unknown => {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');

@@ -26,8 +26,8 @@ export class Histogram {
   }
 
   /**
-   * Returns the bound, in milliseconds, of the bucket that contains the quantile. Returns infinity if the quantile falls among the
-   * rejected requests.
+   * Returns the bound, in milliseconds, of the bucket that contains the quantile. Returns infinity if the
+   * quantile falls among the rejected requests.
    */
   quantile(share: number): number {
     const all = this.counts.reduce((sum, count) => sum + (count ?? 0), this.refused);

@@ -62,7 +62,10 @@ function describeMissingPrograms(rows: readonly Row[]): string[] {
   return [...new Set(lacking)];
 }
 
-/** Replaces the row's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
+/**
+ * Replaces the row's figures, unless a failure has left a test case without Smalti's result, to which the
+ * ratios refer.
+ */
 function writeFiguresToPage({ name, contenders }: Row, measured: PublishedResult): void {
   if (measured.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name)) {
     print(`not written, because Smalti has no result in ${name}`);
@@ -109,7 +112,8 @@ async function printCosts(options: BenchOptions): Promise<void> {
   print(formatCostTable(readings));
 }
 
-// A closed pipe ends the run quietly, because a reader such as `head` closes the pipe when it has read enough.
+// A closed pipe ends the run quietly, because a reader such as `head` closes the pipe when it has read
+// enough.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(141);

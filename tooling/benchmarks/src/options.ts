@@ -23,7 +23,10 @@ export interface BenchOptions {
   readonly write: boolean;
 }
 
-/** Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints `text` and exits with `code`. */
+/**
+ * Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints
+ * `text` and exits with `code`.
+ */
 export class UsageExit extends Error {
   override readonly name = 'UsageExit';
   readonly code: number;
@@ -159,7 +162,8 @@ function parseRounds(text: string): number {
 }
 
 function parseCheckout(text: string): string {
-  // The package manager changes the working directory, so resolve against the directory where the command was typed.
+  // The package manager changes the working directory, so resolve against the directory where the command was
+  // typed.
   const directory = resolve(process.env.INIT_CWD ?? '.', text);
   if (existsSync(programOf(directory))) return directory;
   throw new InvalidArgumentError(

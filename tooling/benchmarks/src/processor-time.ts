@@ -3,18 +3,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Linux reports CPU time to programs in hundredths of a second on every machine. */
 const TICK_MS = 10;
-/** A chunk store starts to collect its garbage one second after a checkpoint is dropped, so a shorter window could end too early. */
+/**
+ * A chunk store starts to collect its garbage one second after a checkpoint is dropped, so a shorter window
+ * could end too early.
+ */
 const QUIET_WINDOW_MS = 3_000;
 const MAX_QUIET_WAIT_MS = 300_000;
 
-/** Returns the CPU time of these processes since they started, in core-milliseconds. An exited process counts as 0. */
+/**
+ * Returns the CPU time of these processes since they started, in core-milliseconds. An exited process counts
+ * as 0.
+ */
 export function processorTime(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + readTicks(pid), 0) * TICK_MS;
 }
 
 /**
- * Waits until these processes together use less than a tenth of a core for a few seconds. No status shows all background work, such as
- * the garbage collection of chunks.
+ * Waits until these processes together use less than a tenth of a core for a few seconds. No status shows all
+ * background work, such as the garbage collection of chunks.
  */
 export async function untilQuiet(pids: readonly number[]): Promise<void> {
   for (let waitedMs = 0; waitedMs < MAX_QUIET_WAIT_MS; waitedMs += QUIET_WINDOW_MS) {

@@ -20,8 +20,8 @@ export interface RowRun {
 }
 
 /**
- * The timeout for measuring one system in one round, several times longer than needed. It limits how long a hung system delays the
- * others.
+ * The timeout for measuring one system in one round, several times longer than needed. It limits how long a
+ * hung system delays the others.
  */
 const TURN_TIMEOUT_MS = 240_000;
 const SLOW_TURN_TIMEOUT_MS = 1_800_000;
@@ -49,7 +49,10 @@ async function measureOnce(
   }
 }
 
-/** Measures a benchmark's systems in rounds, by default A B C, A B C. If a system fails, it is omitted from that round only. */
+/**
+ * Measures a benchmark's systems in rounds, by default A B C, A B C. If a system fails, it is omitted from
+ * that round only.
+ */
 export async function runRow(
   row: Row,
   rounds: number,

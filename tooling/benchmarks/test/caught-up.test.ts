@@ -3,7 +3,10 @@ import type { Child } from '../src/systems/child.ts';
 import { untilCaughtUp } from '../src/systems/members.ts';
 import { StartLog } from '../src/systems/start-log.ts';
 
-/** Returns the order of events while a starting member, whose status reports these indexes, catches up to index 10. */
+/**
+ * Returns the order of events while a starting member, whose status reports these indexes, catches up to
+ * index 10.
+ */
 async function traceCatchUp(...appliedIndexes: number[]): Promise<string[]> {
   const events: string[] = [];
   let log = (_: string): void => {};

@@ -43,7 +43,9 @@ async function ask(open: typeof RespLoadClient.open | typeof EtcdClient.open, wh
   });
 }
 
-/** Starts a server that records everything a Redis client sends, and replies with the given `pieces` of text. */
+/**
+ * Starts a server that records everything a Redis client sends, and replies with the given `pieces` of text.
+ */
 async function redis(received: string[], ...pieces: readonly string[]): Promise<number> {
   return listening(
     createServer((socket) => {

@@ -264,8 +264,8 @@ test('background load is the total CPU time less that of this process and its ch
   const at = (line: string, self: string) =>
     machineTicks(`cpu  ${line}\ncpu0 1 2 3\n`, `7 (a ) b) S ${self}`);
   const head = '1 '.repeat(10);
-  // The machine's ticks are: user nice system idle iowait irq softirq steal. The process's ticks are user and system, and then the same
-  // for its children.
+  // The machine's ticks are: user nice system idle iowait irq softirq steal. The process's ticks are user and
+  // system, and then the same for its children.
   const before = at('100 100 100 1000 0 0 0 0 0 0', `${head}10 10 10 10 0`);
   const after = at('150 110 120 1100 10 0 0 10 0 0', `${head}20 20 30 10 0`);
   expect(foreignCpuShare(before, after)).toBeCloseTo((90 - 40) / 200);

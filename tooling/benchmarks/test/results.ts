@@ -4,7 +4,9 @@ export function measured(value: number, more: Partial<Measured> = {}): Measured 
   return { value, latency: null, cpuUs: 1, loadUs: null, ...more };
 }
 
-/** Returns a fake benchmarked system that reports these values in order. A value that is an Error is thrown. */
+/**
+ * Returns a fake benchmarked system that reports these values in order. A value that is an Error is thrown.
+ */
 export function contender(name: string, ...values: readonly (number | Error)[]): Contender {
   const left = [...values];
   return {

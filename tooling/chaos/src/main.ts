@@ -47,7 +47,8 @@ async function main(options: ChaosOptions): Promise<number> {
   return report.problems.length === 0 ? 0 : 1;
 }
 
-// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by exiting.
+// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by
+// exiting.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

@@ -18,7 +18,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** Writes a log segment. `batches` gives the number of sectors in each batch. Only the sector stamps and sector counts are filled in. */
+/**
+ * Writes a log segment. `batches` gives the number of sectors in each batch. Only the sector stamps and
+ * sector counts are filled in.
+ */
 function writeSegment(number: number, batches: readonly number[], torn = 0): void {
   const bytes = Buffer.alloc(SECTORS * SECTOR_BYTES);
   let sector = 0;

@@ -32,7 +32,10 @@ export function writeGenerated(packageDirectory: string, generated: GeneratedCod
   if (generated.types !== null) writeIfChanged(join(directory, typesFile), generated.types);
 }
 
-/** Copies the generated code beside the compiled code, because the compiler does not copy `.js` and `.d.ts` sources to its output. */
+/**
+ * Copies the generated code beside the compiled code, because the compiler does not copy `.js` and `.d.ts`
+ * sources to its output.
+ */
 export function copyGenerated(packageDirectory: string): void {
   const source = generatedDirectoryOf(packageDirectory);
   if (!existsSync(source)) return;

@@ -13,8 +13,8 @@ export interface GeneratedCode {
   /** The TypeScript declarations of `code`. */
   readonly declarations: string;
   /**
-   * A TypeScript module with a plain type for each message, and conversions between that type and the message's class. Null if no schema
-   * requests this module.
+   * A TypeScript module with a plain type for each message, and conversions between that type and the
+   * message's class. Null if no schema requests this module.
    */
   readonly types: string | null;
 }

@@ -1,4 +1,7 @@
-/** Replaces the import of protobufjs in generated code by a small reader and writer, for code that is bundled for browsers. */
+/**
+ * Replaces the import of protobufjs in generated code by a small reader and writer, for code that is bundled
+ * for browsers.
+ */
 import { readFileSync } from 'node:fs';
 
 const runtimeSource = readFileSync(new URL('../templates/inline-runtime.js', import.meta.url), 'utf8');

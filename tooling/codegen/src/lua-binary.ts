@@ -8,7 +8,10 @@ import { brotliCompressSync } from 'node:zlib';
 import { patchLua } from './lua-patch.ts';
 import { meterWasm } from './meter-wasm.ts';
 
-/** The generated module. The interpreter is embedded, rather than read from a file, so that a bundler can include it. */
+/**
+ * The generated module. The interpreter is embedded, rather than read from a file, so that a bundler can
+ * include it.
+ */
 export const LUA_MODULE_PATH = join(
   import.meta.dirname,
   '../../../packages/server/src/scripts/generated/lua-binary.ts',
@@ -16,11 +19,15 @@ export const LUA_MODULE_PATH = join(
 
 const luaPackageDist = dirname(createRequire(import.meta.url).resolve('lua-redis-wasm'));
 
-/** 256 MiB. A slow script's reply of 16 MiB is copied several times. Pages that a script does not touch take no memory. */
+/**
+ * 256 MiB. A slow script's reply of 16 MiB is copied several times. Pages that a script does not touch take
+ * no memory.
+ */
 const PAUSABLE_PAGES = 4_096;
 /**
- * Binaryen's Asyncify pass lets the module unwind its stack at the given imports, and continue later. Binaryen has 100 MB and is needed only
- * when the interpreter changes, so it is fetched then, and is not a dependency.
+ * Binaryen's Asyncify pass lets the module unwind its stack at the given imports, and continue later.
+ * Binaryen has 100 MB and is needed only when the interpreter changes, so it is fetched then, and is not a
+ * dependency.
  */
 const ASYNCIFY_ARGS = [
   ...['--yes', '--package=binaryen@132.0.0', 'wasm-opt', 'in.wasm', '-o', 'out.wasm'],

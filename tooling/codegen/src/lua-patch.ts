@@ -1,10 +1,12 @@
 /*
- * Makes the 32-bit Lua interpreter of lua-redis-wasm compute what Redis computes on x86-64. There, `long` and `size_t` have 64 bits, and a
- * cast of a double that is out of range gives the lowest integer, whereas WebAssembly gives the nearest one. Wrappers in Lua would slow
- * down every call of a library function, and change its error messages. The patch also spares `redis.call` a check of its arguments in Lua.
+ * Makes the 32-bit Lua interpreter of lua-redis-wasm compute what Redis computes on x86-64. There, `long` and
+ * `size_t` have 64 bits, and a cast of a double that is out of range gives the lowest integer, whereas
+ * WebAssembly gives the nearest one. Wrappers in Lua would slow down every call of a library function, and
+ * change its error messages. The patch also spares `redis.call` a check of its arguments in Lua.
  *
- * The indexes of functions and locals, and the addresses, belong to one build. To find them in another, read the output of `wasm2wat`
- * beside the C sources in deps/lua/src of Redis. packages/server/test/scripts/lua-libraries.rest.test.ts compares the result with redis-server.
+ * The indexes of functions and locals, and the addresses, belong to one build. To find them in another, read
+ * the output of `wasm2wat` beside the C sources in deps/lua/src of Redis.
+ * packages/server/test/scripts/lua-libraries.rest.test.ts compares the result with redis-server.
  */
 import { createHash } from 'node:crypto';
 import { type Patch, patchWasm, type Replacement } from './patch-wasm.ts';
@@ -15,7 +17,10 @@ const EXPECTED_BUILD_SHA256 = 'c95b450f963b03479fe34da98bfecff67f277708dff89893c
 const [INT32_END, INT64_END, UINT64_END] = [2 ** 31, 2 ** 63, 2 ** 64];
 /** The address of the 64-bit state of `rand`. */
 const RAND_STATE_ADDRESS = 28672;
-/** The address at which `strtoul` leaves all 64 bits of its result. Emscripten does not use the first KiB of memory. */
+/**
+ * The address at which `strtoul` leaves all 64 bits of its result. Emscripten does not use the first KiB of
+ * memory.
+ */
 const WIDE_RESULT_ADDRESS = 768;
 /** The digits of a command's integer argument end at this address. They take up to 17 bytes. */
 const DIGITS_END = 800;
@@ -54,7 +59,10 @@ const functionIndexes = {
   strtoul: 491,
 };
 
-/** Replaces the double on the stack by the lowest integer of its width, if a cast to that width would overflow. */
+/**
+ * Replaces the double on the stack by the lowest integer of its width, if a cast to that width would
+ * overflow.
+ */
 const FIT_INT32 = `f64.const ${INT32_END} call $fit`;
 const FIT_INT64 = `f64.const ${INT64_END} call $fit`;
 
@@ -74,7 +82,8 @@ const addedFunctions: Patch['functions'] = {
       local.get 0 f64.const ${INT64_END} f64.ge if  local.get 0 f64.const ${UINT64_END} f64.sub local.set 0  end
       local.get 0 ${FIT_INT64} i64.trunc_sat_f64_s`,
   },
-  // (L, argument): reads a 64-bit position in a string. No string reaches 2 GiB, so the nearest 32-bit position has the same effect.
+  // (L, argument): reads a 64-bit position in a string. No string reaches 2 GiB, so the nearest 32-bit
+  // position has the same effect.
   checkPosition: {
     params: ['i32', 'i32'],
     result: 'i32',
@@ -139,7 +148,8 @@ const addedFunctions: Patch['functions'] = {
       end
       local.get 2 i32.const ${LUA_TSTRING} i32.eq`,
   },
-  // (L, argument, address of the length): does what lua_tolstring does for a plain argument, without the slow printf.
+  // (L, argument, address of the length): does what lua_tolstring does for a plain argument, without the slow
+  // printf.
   argumentText: {
     params: ['i32', 'i32', 'i32'],
     result: 'i32',
@@ -293,7 +303,10 @@ const serializerPatches: Replacement[] = [
   },
 ];
 
-/** The module's `redis.pcall` returns nothing, and runs no command, unless all arguments are plain. The prelude then converts them. */
+/**
+ * The module's `redis.pcall` returns nothing, and runs no command, unless all arguments are plain. The
+ * prelude then converts them.
+ */
 const commandArgumentPatches: Replacement[] = [
   {
     in: ['redis_call_common'],

@@ -1,7 +1,8 @@
 /*
- * Adds a fuel counter to a WebAssembly module. Every function call and every loop iteration costs one unit, and a bulk copy or fill one
- * unit for each 16 bytes, so no code in the module can run for long without using fuel. The counter is the exported global `fuel`. When
- * it falls below 0, the module calls the import `exit` with -1, and the host refills the counter or throws.
+ * Adds a fuel counter to a WebAssembly module. Every function call and every loop iteration costs one unit,
+ * and a bulk copy or fill one unit for each 16 bytes, so no code in the module can run for long without using
+ * fuel. The counter is the exported global `fuel`. When it falls below 0, the module calls the import `exit`
+ * with -1, and the host refills the counter or throws.
  *
  * See https://webassembly.github.io/spec/core/binary/ for the format. An unknown instruction is an error.
  */
@@ -61,7 +62,8 @@ export function appendToSection(section: Uint8Array, items: readonly number[][])
 }
 
 /**
- * Returns the module with fuel metering. It must import only functions, among them `exit(i32)`, and must have a global.
+ * Returns the module with fuel metering. It must import only functions, among them `exit(i32)`, and must have
+ * a global.
  *
  * @param pages replaces the fixed size of the module's only memory, in pages of 64 KiB.
  */

@@ -1,6 +1,6 @@
 /*
- * Replaces instructions in the functions of a WebAssembly module. Code is written as in the flat text format, with two differences: a load
- * or a store is followed by its bare offset, and a block has no result.
+ * Replaces instructions in the functions of a WebAssembly module. Code is written as in the flat text format,
+ * with two differences: a load or a store is followed by its bare offset, and a block has no result.
  */
 import { appendToSection, importedNames, leb, Reader, withLength } from './meter-wasm.ts';
 

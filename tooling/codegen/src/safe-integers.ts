@@ -1,6 +1,7 @@
 /**
- * Makes generated code independent of the application it runs in: 64-bit fields are read as safe integers and never
- * as Long objects, and the messages are not registered in a table shared with every other user of protobufjs.
+ * Makes generated code independent of the application it runs in: 64-bit fields are read as safe integers and
+ * never as Long objects, and the messages are not registered in a table shared with every other user of
+ * protobufjs.
  */
 import { readFileSync } from 'node:fs';
 

@@ -1,6 +1,6 @@
 /**
- * Generates the types that programs use instead of protobufjs classes, and the conversions between them. A field becomes
- * a property of the same name, unless a trailing comment on its line specifies otherwise:
+ * Generates the types that programs use instead of protobufjs classes, and the conversions between them. A
+ * field becomes a property of the same name, unless a trailing comment on its line specifies otherwise:
  *
  *     uint64 term = 1;             // Term               has this type from core; in a list, each element does
  *     bytes root = 2;              // ChunkName           as hex
@@ -52,7 +52,10 @@ const BYTES_OF_SOURCE = `function bytesOf(hex: string | undefined): Uint8Array |
 }
 `;
 
-/** Generates the TypeScript module that accompanies `messages.js`. Returns null if no field has a TypeScript annotation. */
+/**
+ * Generates the TypeScript module that accompanies `messages.js`. Returns null if no field has a TypeScript
+ * annotation.
+ */
 export function generateTypedMessages(files: readonly string[]): string | null {
   const root = new protobuf.Root();
   for (const file of files) {
@@ -123,7 +126,10 @@ function parseProperties(message: protobuf.Type): Property[] {
   return properties;
 }
 
-/** Finds or creates an object property. If a bool property has the same name, the object replaces it at the same position. */
+/**
+ * Finds or creates an object property. If a bool property has the same name, the object replaces it at the
+ * same position.
+ */
 function ensureComposite(among: Property[], step: string): Composite {
   const name = step.replace(/\W+/, '');
   const at = among.findIndex((property) => property.name === name);
@@ -227,8 +233,8 @@ function emitWrite(property: Property, of: string): string[] {
 }
 
 /**
- * Generates the value that protobufjs encodes for `body`. If the properties already match the schema's fields, the value is `body`
- * itself.
+ * Generates the value that protobufjs encodes for `body`. If the properties already match the schema's
+ * fields, the value is `body` itself.
  */
 function emitEncodable(message: protobuf.Type): string {
   const fields = parseProperties(message).flatMap((property) => emitWrite(property, 'body'));

@@ -4,10 +4,16 @@ const hex = (text: string): { readonly hex: string } => ({ hex: text });
 const JOB_TERMS = { attempts: 0, leaseMs: 60_000, maxLostLeases: 0 };
 const JOB_EXTRAS = { priority: 1, keepResultMs: 60_000, timeLimitMs: 0, backoff: null };
 
-/** Generated calls use these names for every text. {@link SETUP} gives each of them a value of its type, and `a` is a member of each. */
+/**
+ * Generated calls use these names for every text. {@link SETUP} gives each of them a value of its type, and
+ * `a` is a member of each.
+ */
 export const NAMES = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'a', 'absent'];
 
-/** The commands that build the state on which each call runs. Then `a` also names a lock, a queue, a schedule and a rate limiter. */
+/**
+ * The commands that build the state on which each call runs. Then `a` also names a lock, a queue, a schedule
+ * and a rate limiter.
+ */
 export const SETUP: readonly object[] = [
   { op: 'set', key: 'string', value: '1', when: 'always', expiry: 60_000, get: false },
   { op: 'hset', key: 'hash', when: 'always', expiry: 'never', items: [['a', '1']] },
@@ -54,7 +60,10 @@ export function jobEndingCommands(
   ];
 }
 
-/** The commands that machine version 5 adds to the state. Then `a` also names a stored schedule with a job, and a deduplication key. */
+/**
+ * The commands that machine version 5 adds to the state. Then `a` also names a stored schedule with a job,
+ * and a deduplication key.
+ */
 export const VERSION_5_SETUP: readonly object[] = [
   {
     op: 'setlimits',
@@ -105,7 +114,10 @@ const CONDITIONS = [
   { key: 'la', member: 'a', token: 7 },
 ];
 
-/** Transactions, conditions and the fields that every operation has, and calls whose results have every optional field. */
+/**
+ * Transactions, conditions and the fields that every operation has, and calls whose results have every
+ * optional field.
+ */
 export const CALLS: readonly object[] = [
   { op: 'transaction', conditions: CONDITIONS, steps: [GET] },
   { op: 'transaction', conditions: [], steps: [GET, { op: 'del', keys: ['string'], db: 15 }], whole: true },
@@ -123,7 +135,10 @@ export const CALLS: readonly object[] = [
   { op: 'locks', after: null },
 ];
 
-/** One request of each kind, with every field set. Flags get a sample each, so that two of them cannot swap their numbers unnoticed. */
+/**
+ * One request of each kind, with every field set. Flags get a sample each, so that two of them cannot swap
+ * their numbers unnoticed.
+ */
 export const REQUESTS: readonly object[] = [
   {
     hello: { minVersion: 1, maxVersion: 2, password: 'p', ticket: 't', cluster: 'c', seen: 3, machine: 'm' },
@@ -232,7 +247,10 @@ const LINKED_PUT = {
   ...{ batch: null, after: null, runsAnyway: false, startWithin: null, startBy: null },
 };
 
-/** The commands that machine version 6 adds to the state. Then `a` also names a batch with a member and a held job. */
+/**
+ * The commands that machine version 6 adds to the state. Then `a` also names a batch with a member and a held
+ * job.
+ */
 export const VERSION_6_SETUP: readonly object[] = [
   { ...LINKED_PUT, batch: BATCH, startWithin: 60_000 },
   { ...LINKED_PUT, after: BATCH, runsAnyway: true, startBy: 2e12 },

@@ -13,7 +13,10 @@ export interface Item {
   readonly expires: number | null;
 }
 
-/** A group's whole contents, as a client sees them. A key outside database 0 has a prefix such as `database 3: `. */
+/**
+ * A group's whole contents, as a client sees them. A key outside database 0 has a prefix such as
+ * `database 3: `.
+ */
 export type Content = Readonly<Record<string, Item>>;
 
 /** The recorded facts about a release's archived data directories and backup. */
@@ -21,20 +24,27 @@ export interface StoredFacts {
   /** When these facts were recorded, in milliseconds since 1970. */
   readonly at: number;
   readonly cluster: string | null;
-  /** The id of a client session that has used two sequence numbers. The command with the second number returned 15. */
+  /**
+   * The id of a client session that has used two sequence numbers. The command with the second number
+   * returned 15.
+   */
   readonly session: string;
   /** The output of `smalti backup --json`. */
   readonly summary: string;
   readonly stored: Content;
   readonly backedUp: Content;
   /**
-   * The data that was stored through the release's library, if the release has a library. The data in `checkpoint` is part of the
-   * checkpoint and the backup. The data in `log` was written after the checkpoint, so it is only in the log.
+   * The data that was stored through the release's library, if the release has a library. The data in
+   * `checkpoint` is part of the checkpoint and the backup. The data in `log` was written after the
+   * checkpoint, so it is only in the log.
    */
   readonly library?: { readonly checkpoint: Stored; readonly log: Stored };
   /** The same for the data that was stored through the release's client, if it has one. */
   readonly client?: { readonly checkpoint: ClientStored; readonly log: ClientStored };
-  /** The hashes of the cached scripts. Each returns its own position in this list, and only the first is in the checkpoint. */
+  /**
+   * The hashes of the cached scripts. Each returns its own position in this list, and only the first is in
+   * the checkpoint.
+   */
   readonly scripts?: readonly string[];
   /** The same for what machine version 5 added. */
   readonly version5?: { readonly checkpoint: Version5Stored; readonly log: Version5Stored };

@@ -1,6 +1,6 @@
 /**
- * This program runs a paged node or a client of a document store. It runs on release 0.5.0 and on today's code, as a `LibraryProcess`.
- * It is also the config module for `smalti restore`.
+ * This program runs a paged node or a client of a document store. It runs on release 0.5.0 and on today's
+ * code, as a `LibraryProcess`. It is also the config module for `smalti restore`.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -73,7 +73,10 @@ const api = {
     return writes;
   },
 
-  /** Writes all documents, and then goes on in the background. A failed call ends the process, and so fails the test. */
+  /**
+   * Writes all documents, and then goes on in the background. A failed call ends the process, and so fails
+   * the test.
+   */
   async startWriting(addresses: string[], password: string) {
     const client = await connectSmalti(addresses, { machine, password });
     const write = async (count: number) => {

@@ -5,8 +5,8 @@ import type { Content } from './content.ts';
 const EXPIRY_TOLERANCE_MS = 60_000;
 
 /**
- * Asserts that `found` equals `then`, the content recorded at time `at` (milliseconds since 1970), except for keys that have expired
- * since. If this machine's clock is behind `at`, group time continues from `at`.
+ * Asserts that `found` equals `then`, the content recorded at time `at` (milliseconds since 1970), except for
+ * keys that have expired since. If this machine's clock is behind `at`, group time continues from `at`.
  */
 export function expectContent(found: Content, then: Content, at: number): void {
   const now = Math.max(Date.now(), at);

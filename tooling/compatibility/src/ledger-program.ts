@@ -1,6 +1,6 @@
 /**
- * This program runs a node or a client of a ledger that switches from `defineMachine` to `defineService`. It runs on release 0.5.0 and on
- * today's code, as a `LibraryProcess`.
+ * This program runs a node or a client of a ledger that switches from `defineMachine` to `defineService`. It
+ * runs on release 0.5.0 and on today's code, as a `LibraryProcess`.
  */
 // Release 0.5.0 has no `defineService`, so a named import would fail there.
 import * as smalti from 'smalti';

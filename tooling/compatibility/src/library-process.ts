@@ -23,7 +23,10 @@ export interface Program<Api extends Functions> {
 function libraryProgram<Api extends Functions>(version: string) {
   return {
     today: { path: recordedFile(findRelease(version), 'library/member.ts') } as Program<Api>,
-    /** Copies the program, and the earlier ones that it imports, to a folder where `import 'smalti'` resolves to `release`. */
+    /**
+     * Copies the program, and the earlier ones that it imports, to a folder where `import 'smalti'` resolves
+     * to `release`.
+     */
     on(release: Release, scratch: string): Program<Api> {
       const folder = releasedPackage(release, scratch);
       for (const each of RELEASES) {

@@ -1,4 +1,7 @@
-/** A service with tasks, for release 0.6.0 and today's code. Its parent process calls the functions of `api` over IPC. */
+/**
+ * A service with tasks, for release 0.6.0 and today's code. Its parent process calls the functions of `api`
+ * over IPC.
+ */
 import { defineService, mapOf, openSmalti, type SmaltiOptions } from 'smalti';
 
 const schema = {

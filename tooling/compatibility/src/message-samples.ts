@@ -108,7 +108,10 @@ export const HANDSHAKES: readonly object[] = [
   { kind: 'refuse', code: 'WRONG_CLUSTER', detail: 'another cluster', quiet: true },
 ];
 
-/** The handshakes of nodes that demand protocol 4 for checkpoint format 2, or protocol 5 for archive layout 2, by release. */
+/**
+ * The handshakes of nodes that demand protocol 4 for checkpoint format 2, or protocol 5 for archive layout 2,
+ * by release.
+ */
 export const LATER_HANDSHAKES: Readonly<Record<string, object>> = {
   '0.6.0': { ...HANDSHAKES[0], identity: { ...IDENTITY, protocol: { min: 4, max: 4 } } },
   '0.7.0': { ...HANDSHAKES[0], identity: { ...IDENTITY, protocol: { min: 5, max: 5 } } },
@@ -207,14 +210,20 @@ export const PROTOCOL_3_MESSAGES: readonly object[] = [
   },
 ];
 
-/** The messages and fields that release 0.4.0 added for compression, except for compressed messages themselves. */
+/**
+ * The messages and fields that release 0.4.0 added for compression, except for compressed messages
+ * themselves.
+ */
 export const COMPRESSION_MESSAGES: readonly object[] = [
   { type: 'sync-offers', offers: [{ strategy: 'auto', min: 1, max: 2 }], ask: true, codecs: 'zstd deflate' },
   { type: 'sync', strategy: 'auto', version: 2, bytes: hex('0a0b'), receipt: 0xffff_ffff },
   { type: 'sync-receipt', id: 0xffff_ffff },
 ];
 
-/** The optional fields that later releases added to the messages of protocol 3, by release. Protocols 4 and 5 have the same messages. */
+/**
+ * The optional fields that later releases added to the messages of protocol 3, by release. Protocols 4 and 5
+ * have the same messages.
+ */
 export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
   '0.5.0': [
     {

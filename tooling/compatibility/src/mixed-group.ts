@@ -13,7 +13,10 @@ import { readFacts, WAIT_TIMEOUT_MS } from './recorded-group.ts';
 import { type Release, recordedFile, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
-/** A group that runs on a release's archived data directories, with its clients. The first three nodes are members. */
+/**
+ * A group that runs on a release's archived data directories, with its clients. The first three nodes are
+ * members.
+ */
 export class MixedGroup implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly #release: Release;
@@ -56,8 +59,8 @@ export class MixedGroup implements AsyncDisposable {
   }
 
   /**
-   * Starts `program` on the data directory of `node`, which is still running. It uses the addresses of the stopped node `free`. Returns
-   * the program's output.
+   * Starts `program` on the data directory of `node`, which is still running. It uses the addresses of the
+   * stopped node `free`. Returns the program's output.
    */
   async startOnUsedDirectory(node: ClusterNode, free: ClusterNode, program: string): Promise<string> {
     const places = ['--listen', free.listen, '--resp', free.resp, '--http', free.http];
@@ -78,8 +81,8 @@ export class MixedGroup implements AsyncDisposable {
   }
 
   /**
-   * Starts a continuous write load if needed, and resolves after some more writes. Returns the longest time that a client needed
-   * for one write since the previous call, in milliseconds.
+   * Starts a continuous write load if needed, and resolves after some more writes. Returns the longest time
+   * that a client needed for one write since the previous call, in milliseconds.
    */
   async write(): Promise<number> {
     this.#load ??= new SteadyWrites(this.cluster, this.#clientCount);
@@ -87,7 +90,10 @@ export class MixedGroup implements AsyncDisposable {
     return this.#load.takeLongestDelays().waitMs;
   }
 
-  /** Checks that all nodes have the original contents and all later writes. Returns the number of later writes. */
+  /**
+   * Checks that all nodes have the original contents and all later writes. Returns the number of later
+   * writes.
+   */
   async verify(): Promise<number> {
     const load = this.#load;
     assert.ok(load !== null, 'nothing was written');

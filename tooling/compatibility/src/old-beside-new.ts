@@ -1,12 +1,15 @@
 /**
  * Runs each release beside today's code, for longer than the tests do:
  *
- * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded again, while clients write. The
- *   leader is restarted each time. No write may be lost, and no client may wait longer than a change of leader takes.
- * - From 0.3.0 on, library members are upgraded and rolled back in the same way, with locks held, jobs in flight, a schedule, scripts and
- *   the release's clients.
- * - With today's core and host packages, the release's plugins pass today's conformance suites and most of the release's own.
- * - New plugins of every kind that the release knows pass their suites with its packages, installed from a registry on this machine.
+ * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded
+ *   again, while clients write. The leader is restarted each time. No write may be lost, and no client may
+ *   wait longer than a change of leader takes.
+ * - From 0.3.0 on, library members are upgraded and rolled back in the same way, with locks held, jobs in
+ *   flight, a schedule, scripts and the release's clients.
+ * - With today's core and host packages, the release's plugins pass today's conformance suites and most of
+ *   the release's own.
+ * - New plugins of every kind that the release knows pass their suites with its packages, installed from a
+ *   registry on this machine.
  *
  * Usage: pnpm test:upgrade [--release 0.2.0] [--clients 8] [--rounds 2]
  */
@@ -30,18 +33,21 @@ import { installOldPlugins, unpackPackages } from './released-packages.ts';
 import { upgradeUnderLoad } from './rolling-upgrade.ts';
 
 /**
- * The election timeout is long enough that a busy machine is not mistaken for a dead leader. It does not slow the restarts, because a
- * stopping leader transfers leadership.
+ * The election timeout is long enough that a busy machine is not mistaken for a dead leader. It does not slow
+ * the restarts, because a stopping leader transfers leadership.
  */
 const TIMING = { heartbeatMs: 100, electionMinMs: 1_500, electionMaxMs: 3_000 };
 /** The time to detect a lost leader and hold up to two elections. */
 const CHANGE_OF_LEADER_MS = 3 * TIMING.electionMaxMs;
-/** The number of the release's typed clients, each of which is a process. `--clients` counts Redis connections. */
+/**
+ * The number of the release's typed clients, each of which is a process. `--clients` counts Redis
+ * connections.
+ */
 const LIBRARY_CLIENTS = 3;
 const DELIBERATE_CHANGES = join(import.meta.dirname, '..', 'deliberate-changes.json');
 /**
- * The cases to run from the release's own suites. Most state sync cases are left out: they are the slowest, and nearly the same as
- * today's.
+ * The cases to run from the release's own suites. Most state sync cases are left out: they are the slowest,
+ * and nearly the same as today's.
  */
 const RELEASE_SUITE_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
@@ -138,7 +144,8 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
   };
   const [n1, n2] = nodes;
   for (let round = 0; round < Number(values.rounds); round++) {
-    // Leave the third node on the old release: once the last node is upgraded, rollback is no longer possible.
+    // Leave the third node on the old release: once the last node is upgraded, rollback is no longer
+    // possible.
     for (const node of [n1, n2]) await restart(node, PROGRAM);
     for (const node of [n2, n1]) await restart(node, released);
   }

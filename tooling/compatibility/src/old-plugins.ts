@@ -1,11 +1,11 @@
 /**
- * Runs conformance suites on plugins and reports the failed cases. A copy of this file runs in a folder where the release's plugins are
- * installed together with today's core.
+ * Runs conformance suites on plugins and reports the failed cases. A copy of this file runs in a folder where
+ * the release's plugins are installed together with today's core.
  *
  * Usage: node old-plugins.ts [--deliberate FILE] [PATTERN…]
  *
- * A pattern is a glob that selects cases by id, such as `transport/*`. Without patterns, all cases run. FILE lists the cases that
- * test deliberately changed behaviour, with the reasons.
+ * A pattern is a glob that selects cases by id, such as `transport/*`. Without patterns, all cases run. FILE
+ * lists the cases that test deliberately changed behaviour, with the reasons.
  */
 import { readFileSync } from 'node:fs';
 import { matchesGlob } from 'node:path';

@@ -71,14 +71,19 @@ export function runCall(
   return isQuery ? machine.query(kvQueries.decode(bytes)) : machine.apply(kvCommands.decode(bytes), context);
 }
 
-/** Replaces the JSON documents in a result, in which queues, schedules and locks are described, with their values. */
+/**
+ * Replaces the JSON documents in a result, in which queues, schedules and locks are described, with their
+ * values.
+ */
 export function withDocuments(result: Keyspace.KvResult): object {
   if (result.kind === 'results') return { ...result, results: { ...result.results.map(withDocuments) } };
   const isDocument = result.kind === 'value' && /^\[?\{"/.test(result.value ?? '');
   return isDocument ? { kind: 'value', document: JSON.parse(result.value ?? '') } : result;
 }
 
-/** Records the release's frames, and calls of every operation that together have every field, word and flag. */
+/**
+ * Records the release's frames, and calls of every operation that together have every field, word and flag.
+ */
 export async function recordCalls(release: Release, source: string): Promise<void> {
   if (!hasClient(release)) return;
   const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
@@ -164,7 +169,10 @@ export async function recordCalls(release: Release, source: string): Promise<voi
   recordJson(release, 'calls', kept);
 }
 
-/** Returns seeded calls of an operation. Its own field decoders build them from a reader that returns random values. */
+/**
+ * Returns seeded calls of an operation. Its own field decoders build them from a reader that returns random
+ * values.
+ */
 function sampleCalls(row: OperationRow): object[] {
   let state = row.number + 1;
   const below = (limit: number): number => {
@@ -199,8 +207,8 @@ function sampleCalls(row: OperationRow): object[] {
 }
 
 /**
- * Lists what a call can pin: each field with its word, flag or type, and each pair of fields with different values, which could otherwise
- * swap their names unnoticed.
+ * Lists what a call can pin: each field with its word, flag or type, and each pair of fields with different
+ * values, which could otherwise swap their names unnoticed.
  */
 function traitsOf(call: object): string[] {
   const leavesOf = (value: unknown, path: string): (readonly [string, unknown])[] => {

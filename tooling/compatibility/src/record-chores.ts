@@ -20,8 +20,9 @@ export interface ChoresFacts {
 }
 
 /**
- * Writes the service as the directory `chores`, and as `chores.backup`, `chores.jsonl` and `chores-archive`. The archive `forked-archive`
- * also has the histories of two copies of the directory, and a cluster that was restored from the archive.
+ * Writes the service as the directory `chores`, and as `chores.backup`, `chores.jsonl` and `chores-archive`.
+ * The archive `forked-archive` also has the histories of two copies of the directory, and a cluster that was
+ * restored from the archive.
  */
 export async function recordChores(release: Release, scratch: string, folder: string): Promise<ChoresFacts> {
   const [library, program] = [LIBRARY_0_7.on(release, scratch), releasedProgram(release, scratch)];

@@ -40,21 +40,29 @@ import {
 import { SettableClock } from './shifted-clock.ts';
 
 const LONG_TTL_MS = 100 * 365 * 86_400_000;
-/** A TTL that outlasts the recording of the test data, but has expired by the time the tests open the data. */
+/**
+ * A TTL that outlasts the recording of the test data, but has expired by the time the tests open the data.
+ */
 const SHORT_TTL_MS = 10 * 60_000;
 const GUARD_TTL_MS = 10_000;
-/** Long timeouts prevent an election on a busy machine, after which the first node could lead again and take a checkpoint. */
+/**
+ * Long timeouts prevent an election on a busy machine, after which the first node could lead again and take a
+ * checkpoint.
+ */
 const TIMING = { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 4_000, diskStallMs: 10_000 };
 /** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINT_OPTIONS = { everyBytes: 16_384, keepBytes: 0 };
 /**
- * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the checkpoint right. So the checkpoint
- * and the log each have a calendar offset.
+ * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the
+ * checkpoint right. So the checkpoint and the log each have a calendar offset.
  */
 const CLOCK_ERROR_MS = 20_000;
 /** This is far more than the error with which a node reads calendar time between two entries. */
 const POINT_MARGIN_MS = 1_000;
-/** This script runs long enough to be slow, so it is split over several entries. It also puts a message into the log. */
+/**
+ * This script runs long enough to be slow, so it is split over several entries. It also puts a message into
+ * the log.
+ */
 const SLOW_SCRIPT = `
 local sum = 0
 for i = 1, 1e7 do sum = sum + 1 end
@@ -62,8 +70,8 @@ redis.call('PUBLISH', KEYS[1], 'counted')
 return redis.call('SET', KEYS[1], sum)`;
 
 /**
- * Runs the release's program to create a backup, the data directories of a three-node group and, from 0.3.0 on, an archive. Packs them
- * with a record of their contents.
+ * Runs the release's program to create a backup, the data directories of a three-node group and, from 0.3.0
+ * on, an archive. Packs them with a record of their contents.
  */
 export async function recordData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
@@ -145,7 +153,10 @@ async function makeData(
     return stored;
   };
 
-  /** Writes what machine version 4 added, through two clients that crash while one holds a lock and the other waits for it. */
+  /**
+   * Writes what machine version 4 added, through two clients that crash while one holds a lock and the other
+   * waits for it.
+   */
   const storeThroughClient = async (prefix: string): Promise<ClientStored | null> => {
     if (!hasClient(release)) return null;
     await using writer = await LibraryProcess.connect(LIBRARY_0_3.on(release, scratch), cluster);
@@ -186,7 +197,10 @@ async function makeData(
     return await writer.call('store', prefix);
   };
   const scripts: string[] = [];
-  /** Caches a script, and runs a transaction that depends on a guard. The guard outlives the transaction by ten seconds. */
+  /**
+   * Caches a script, and runs a transaction that depends on a guard. The guard outlives the transaction by
+   * ten seconds.
+   */
   const guardAndScript = async (client: RespClient): Promise<void> => {
     scripts.push(String(await call(client, 'SCRIPT', 'LOAD', `return ${scripts.length}`)));
     for (const words of ['WATCH guarded', 'MULTI', 'INCR unguarded']) await call(client, ...words.split(' '));
@@ -216,7 +230,8 @@ async function makeData(
     });
   }
 
-  // Put a membership change, a leadership transfer and more commands into the log after the newest checkpoint.
+  // Put a membership change, a leadership transfer and more commands into the log after the newest
+  // checkpoint.
   await operator.mustRun('demote', 'n3');
   await operator.mustRun('transfer', 'n2');
   await withClient(second, async (client) => {
@@ -272,7 +287,10 @@ async function makeData(
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }
 
-/** Returns a calendar time that lies shortly after one write and shortly before another, with the content at that time. */
+/**
+ * Returns a calendar time that lies shortly after one write and shortly before another, with the content at
+ * that time.
+ */
 function createRestorePoint(node: ClusterNode): Promise<StoredFacts['point']> {
   return withClient(node, async (client) => {
     await call(client, 'SET', 'point', 'before');
@@ -300,7 +318,9 @@ async function newestCheckpointIndex(
   return Math.max(...kept.map(({ marker }) => marker));
 }
 
-/** Starts a node that advertises a dead address. The tests that open its directory supply the real addresses. */
+/**
+ * Starts a node that advertises a dead address. The tests that open its directory supply the real addresses.
+ */
 function launchUnreachable(cluster: Cluster, node: ClusterNode, ...more: readonly string[]): void {
   const port = cluster.nodes.indexOf(node) + 1;
   node.launch([...more, '--advertise', `127.0.0.1:${port}`, ...tokenFlags(cluster.directory)]);
@@ -311,7 +331,10 @@ async function writeMany(client: RespClient): Promise<void> {
   await Promise.all(writes);
 }
 
-/** Writes two collections of each type through the Redis port: a small one with a TTL, and one with many elements. */
+/**
+ * Writes two collections of each type through the Redis port: a small one with a TTL, and one with many
+ * elements.
+ */
 async function writeCollections(client: RespClient): Promise<void> {
   const many = Array.from({ length: 300 }, (_, i) => i);
   const commands: Readonly<Record<string, (element: string, i: number) => string[]>> = {

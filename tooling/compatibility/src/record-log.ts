@@ -19,7 +19,9 @@ import { addedUpTo, pack, type Release, recordedFile } from './released.ts';
 /** The minimum segment size, so that a log of a few kilobytes has several segments. */
 export const SEGMENT_BYTES = 8_192;
 
-/** The node record that the sample log stores contain. Log stores have a node record from release 0.2.0 on. */
+/**
+ * The node record that the sample log stores contain. Log stores have a node record from release 0.2.0 on.
+ */
 export const NODE_RECORD = Uint8Array.from({ length: 300 }, (_, i) => i);
 
 /** The storage packages of a release, or today's. */
@@ -63,8 +65,9 @@ export const STORE_KINDS: Readonly<Record<string, StoreKind>> = {
 };
 
 /**
- * Writes a sample with each log store of the release, and archives it together with the content that the release read back. The sample
- * has several segments and groups, and its entries have gone through truncation, compaction and copying to a new segment.
+ * Writes a sample with each log store of the release, and archives it together with the content that the
+ * release read back. The sample has several segments and groups, and its entries have gone through
+ * truncation, compaction and copying to a new segment.
  */
 export async function recordLog(release: Release, source: string): Promise<void> {
   for (const kind of addedUpTo(release, STORE_KINDS)) await recordStore(release, source, kind);

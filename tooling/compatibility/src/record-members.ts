@@ -33,7 +33,10 @@ export interface MemberFacts {
   readonly chores?: ChoresFacts;
 }
 
-/** Archives the data directories of sole members: `bank` runs a defined machine, `sqlite` keeps its log in SQLite, and `paged` uses paging. */
+/**
+ * Archives the data directories of sole members: `bank` runs a defined machine, `sqlite` keeps its log in
+ * SQLite, and `paged` uses paging.
+ */
 export async function recordMembers(release: Release): Promise<void> {
   if (!hasClient(release)) return;
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-members-'));
@@ -67,7 +70,10 @@ export async function recordMembers(release: Release): Promise<void> {
   rmSync(scratch, { recursive: true });
 }
 
-/** Writes the directory `service`, and the same state during its conversion to format 2: as `converting`, as a backup and as an archive. */
+/**
+ * Writes the directory `service`, and the same state during its conversion to format 2: as `converting`, as a
+ * backup and as an archive.
+ */
 async function recordService(
   release: Release,
   scratch: string,

@@ -27,7 +27,10 @@ export interface RecordedMessages {
   readonly protocol2?: readonly RecordedMessage[];
   /** The messages of group protocol 3, which release 0.3.0 added. */
   readonly protocol3?: readonly RecordedMessage[];
-  /** The messages of compression, which release 0.4.0 added. They include one compressed sync message for each codec. */
+  /**
+   * The messages of compression, which release 0.4.0 added. They include one compressed sync message for each
+   * codec.
+   */
   readonly compression?: readonly RecordedMessage[];
   readonly handshake: readonly RecordedMessage[];
 }

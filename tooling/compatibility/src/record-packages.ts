@@ -6,8 +6,8 @@ import { publicManifest } from '@smalti/repo-scripts/release';
 import { hasLibrary, pack, type Release, recordedFile } from './released.ts';
 
 /**
- * These packages are not archived, because plugins and their conformance suites do not need them. The `smalti` command and library are
- * in `program.tar.gz`.
+ * These packages are not archived, because plugins and their conformance suites do not need them. The
+ * `smalti` command and library are in `program.tar.gz`.
  */
 const OMITTED_PACKAGES = [
   'smalti',

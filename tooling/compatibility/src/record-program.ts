@@ -19,8 +19,8 @@ const ENTRY_POINTS = {
 };
 
 /**
- * Bundles the `smalti` command, and the library if the release has one, with their dependencies and licenses. From 0.3.0 on the library
- * takes plugins, so the bundle also has the SQLite store.
+ * Bundles the `smalti` command, and the library if the release has one, with their dependencies and licenses.
+ * From 0.3.0 on the library takes plugins, so the bundle also has the SQLite store.
  */
 export async function recordProgram(release: Release, source: string): Promise<void> {
   const program = mkdtempSync(join(tmpdir(), 'smalti-program-'));
@@ -36,7 +36,8 @@ export async function recordProgram(release: Release, source: string): Promise<v
   }
   const made = await rolldown({ input, platform: 'node', external: OPTIONAL_PEER_DEPENDENCY });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
-  // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder import `smalti`.
+  // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder
+  // import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));
   if (!hasLibrary(release)) {
     const required = join(program, 'node_modules', UNBUNDLED_LIBRARY);

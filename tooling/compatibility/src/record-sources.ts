@@ -11,8 +11,8 @@ export async function recordSources(release: Release, source: string): Promise<v
 }
 
 /**
- * Unpacks the sources and the declarations of each release into `<version>/sources` and `<version>/exports` of an empty folder. Their
- * imports resolve to today's packages there.
+ * Unpacks the sources and the declarations of each release into `<version>/sources` and `<version>/exports`
+ * of an empty folder. Their imports resolve to today's packages there.
  */
 export function unpackSources(releases: readonly Release[], folder: string): void {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));

@@ -27,8 +27,8 @@ const CONFIGURATION = {
   'log-level': 'info',
   'checkpoint-bytes': 64 * MIB,
   sync: 'auto',
-  // Long timeouts keep the leader stable on a busy machine. That matters because a follower would give different responses than the
-  // leader.
+  // Long timeouts keep the leader stable on a busy machine. That matters because a follower would give
+  // different responses than the leader.
   timing: { heartbeatMs: 100, electionMinMs: 1_000, electionMaxMs: 1_500, diskStallMs: 2_000 },
   limits: {
     maxCommandBytes: 4 * MIB,
@@ -86,8 +86,8 @@ function configurationOf(release: Release, directory: string): object {
 }
 
 /**
- * Starts `program` on the release's archived data directories, with a configuration that uses every setting. Waits until all nodes are
- * ready.
+ * Starts `program` on the release's archived data directories, with a configuration that uses every setting.
+ * Waits until all nodes are ready.
  */
 export async function startRecordedGroup(release: Release, program: string, env = {}): Promise<Cluster> {
   const cluster = await Cluster.plan({ env: () => ({ ...env, SMALTI_TOKEN: TOKEN }) });

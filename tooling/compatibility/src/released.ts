@@ -22,7 +22,10 @@ export const RELEASES: readonly Release[] = [
   { version: '0.7.0', commit: '269cd7f4' },
 ];
 
-/** The releases for tests that are slow and differ little between releases: the last one, or all with `SMALTI_THOROUGH`. */
+/**
+ * The releases for tests that are slow and differ little between releases: the last one, or all with
+ * `SMALTI_THOROUGH`.
+ */
 export const SAMPLED_RELEASES = THOROUGH ? RELEASES : RELEASES.slice(-1);
 
 /** @throws Error if there is no release with that version. */
@@ -69,7 +72,10 @@ export function hasDumps(release: Release): boolean {
   return isAtLeast(release, '0.7.0');
 }
 
-/** Returns the values of `table` that were added in `release` or earlier. Each key is the version that added its value. */
+/**
+ * Returns the values of `table` that were added in `release` or earlier. Each key is the version that added
+ * its value.
+ */
 export function addedUpTo<T>(release: Release, table: Readonly<Record<string, T>>): T[] {
   return Object.entries(table).flatMap(([version, value]) => (isAtLeast(release, version) ? [value] : []));
 }
@@ -84,8 +90,8 @@ export function recordedFile(release: Release, name: string): string {
 }
 
 /**
- * Packs a folder into an archive of the release, and records its checksum. Preallocated log segments are mostly zeros, which are stored
- * as sparse file holes. Packing needs GNU tar; any tar can unpack the result.
+ * Packs a folder into an archive of the release, and records its checksum. Preallocated log segments are
+ * mostly zeros, which are stored as sparse file holes. Packing needs GNU tar; any tar can unpack the result.
  */
 export function pack(folder: string, file: string): void {
   const sparse = ['--sparse', '--hole-detection=raw', '--format=gnu'];
@@ -160,8 +166,8 @@ export function unpack(file: string, folder: string): void {
 }
 
 /**
- * Unpacks the `smalti` package of a release into `scratch`, once, and returns its folder. If the release {@link hasLibrary}, a
- * program that is copied into the folder gets that release from `import 'smalti'`.
+ * Unpacks the `smalti` package of a release into `scratch`, once, and returns its folder. If the release
+ * {@link hasLibrary}, a program that is copied into the folder gets that release from `import 'smalti'`.
  */
 export function releasedPackage(release: Release, scratch: string): string {
   const folder = join(scratch, `smalti-${release.version}`);

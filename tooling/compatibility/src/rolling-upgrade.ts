@@ -1,6 +1,7 @@
 /**
- * Upgrades three members of a release with a client, one by one. Members and clients write, count, contend for a lock, work on jobs and run
- * a schedule, and Redis connections run a Lua script. A client of the release holds one lock and one job from start to end.
+ * Upgrades three members of a release with a client, one by one. Members and clients write, count, contend
+ * for a lock, work on jobs and run a schedule, and Redis connections run a Lua script. A client of the
+ * release holds one lock and one job from start to end.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -19,7 +20,10 @@ export interface UpgradeOptions {
   readonly clients: number;
   /** How often two members are upgraded and rolled back, before all are upgraded. */
   readonly rollbacks: number;
-  /** How the last member of the release ends. After a crash, the load waits until that member's leases have run out. */
+  /**
+   * How the last member of the release ends. After a crash, the load waits until that member's leases have
+   * run out.
+   */
   readonly lastEnd: 'close' | 'crash';
 }
 
@@ -73,7 +77,8 @@ export async function upgradeUnderLoad(
   assert.equal(await group.newestVersion(), new KvMachine().version);
   await Promise.all([today.call('hold', 'of the new version'), group.untilProgress()]);
 
-  // The load's waiters rarely ask for a lock that is held, because each waits until it sees a free permit. These contenders do ask.
+  // The load's waiters rarely ask for a lock that is held, because each waits until it sees a free permit.
+  // These contenders do ask.
   const contests = [
     ['of a client', holder, group.memberAt(c)],
     ['of a member', group.memberAt(a), today],
@@ -149,7 +154,8 @@ class LoadedGroup implements AsyncDisposable {
     await member.kill();
     this.#journal.append({ type: 'killed', process: this.#processNames.get(member) ?? '' });
     this.#processNames.delete(member);
-    // While release 0.3.0 replays its log, it refuses scripts with `ERR`, as if the group had an older machine version.
+    // While release 0.3.0 replays its log, it refuses scripts with `ERR`, as if the group had an older
+    // machine version.
     if (code === 'released') this.#scripts.avoided.add(place.redis);
     await this.start(place, code);
     this.#scripts.avoided.clear();
@@ -167,7 +173,10 @@ class LoadedGroup implements AsyncDisposable {
     });
   }
 
-  /** Waits until every process has completed one more write, job and turn at the lock, and every member one more script. */
+  /**
+   * Waits until every process has completed one more write, job and turn at the lock, and every member one
+   * more script.
+   */
   async untilProgress(): Promise<void> {
     const from = this.#journal.read().length;
     await this.#scripts.untilProgress();
@@ -246,7 +255,10 @@ class LoadedGroup implements AsyncDisposable {
   }
 }
 
-/** Appends its argument to a list, and numbers it by a counter. Its reply also has the previous element, so it depends on a read. */
+/**
+ * Appends its argument to a list, and numbers it by a counter. Its reply also has the previous element, so it
+ * depends on a read.
+ */
 const SCRIPT = `
 local previous = redis.call('LINDEX', KEYS[1], -1)
 redis.call('RPUSH', KEYS[1], ARGV[1])
@@ -256,7 +268,10 @@ const SCRIPT_PAUSE_MS = 20;
 /** These errors promise that the script has not run. After `UNKNOWN` it may have. */
 const NOT_APPLIED = ['LOADING', 'TRYAGAIN'];
 
-/** Runs a script through each Redis port. Only the release loads the script, so the later calls need the replicated script cache. */
+/**
+ * Runs a script through each Redis port. Only the release loads the script, so the later calls need the
+ * replicated script cache.
+ */
 class ScriptLoad {
   /** No connection is opened to these addresses. */
   readonly avoided = new Set<string>();

@@ -1,4 +1,7 @@
-/** Sets the wall clocks of the processes that a test or a recording starts. Each of them loads a module that replaces `Date.now`. */
+/**
+ * Sets the wall clocks of the processes that a test or a recording starts. Each of them loads a module that
+ * replaces `Date.now`.
+ */
 import { renameSync, writeFileSync } from 'node:fs';
 
 /** Returns the option of Node.js that adds the expression `offsetMs` to the clock. */

@@ -19,7 +19,10 @@ import { deliberateChanges } from './deliberate-changes.ts';
 
 const { kvCommands, kvQueries, kvResults, KvMachine } = keyspace;
 
-/** Reduces a result to what a client relies on in any machine version: its kind, and the names and types of its fields. */
+/**
+ * Reduces a result to what a client relies on in any machine version: its kind, and the names and types of
+ * its fields.
+ */
 function reduceToShape(result: keyspace.KvResult) {
   return { kind: result.kind, fields: reduceDocument(withDocuments(result)) };
 }

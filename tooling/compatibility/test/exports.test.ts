@@ -27,7 +27,10 @@ it('every deliberate change of the exports is still a difference from some relea
 const released = recordedExports(findRelease('0.1.0'));
 const surface = Surface.of(released);
 
-/** Returns the differences found after editing the release's exports. Each text to replace must occur exactly once. */
+/**
+ * Returns the differences found after editing the release's exports. Each text to replace must occur exactly
+ * once.
+ */
 function after(changes: readonly (readonly [module: string, text: string, other: string])[]): string[] {
   const texts = new Map(released);
   for (const [module, text, other] of changes) {

@@ -7,8 +7,8 @@ import { unpackSources } from '../src/record-sources.ts';
 import { hasClient, hasLibrary, RELEASES, type Release, scratchFolder } from '../src/released.ts';
 
 /**
- * Returns a program that compiles only if today's state machine accepts every command and query of the release. These types are derived
- * from the table of operations, which `compare.ts` cannot evaluate.
+ * Returns a program that compiles only if today's state machine accepts every command and query of the
+ * release. These types are derived from the table of operations, which `compare.ts` cannot evaluate.
  */
 function operationsOf(release: Release): string {
   const module = hasClient(release) ? 'keyspace' : hasLibrary(release) ? 'collections' : 'node-cluster';

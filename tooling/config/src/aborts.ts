@@ -3,8 +3,8 @@ import { getEventListeners } from 'node:events';
 import { THOROUGH } from './thorough.ts';
 
 /**
- * A signal aborts this many microtask turns after an event. With 0 it precedes the promise continuations of the event. The moment after them is
- * covered too, by the next event that does not concern the call.
+ * A signal aborts this many microtask turns after an event. With 0 it precedes the promise continuations of
+ * the event. The moment after them is covered too, by the next event that does not concern the call.
  */
 const MICROTASK_TURNS = THOROUGH ? [0, 1, 2, 3, 4, 6, 8, 12] : [0];
 /** The time by which a timeout precedes a step. */
@@ -55,13 +55,16 @@ export interface Abortable {
   readonly hasTimeout?: boolean;
   /** How long the call may take to settle after its abort or timeout. Default 0. */
   readonly graceMs?: number;
-  /** The same for a timeout, if that differs. It does not apply to a timeout of 0, with which some calls make one request. */
+  /**
+   * The same for a timeout, if that differs. It does not apply to a timeout of 0, with which some calls make
+   * one request.
+   */
   readonly timeoutGraceMs?: number;
 }
 
 /**
- * The point at which a trial ends the victim's call. Without `turns`, the abort is an event of its own, which precedes the step. Step -1
- * precedes the call.
+ * The point at which a trial ends the victim's call. Without `turns`, the abort is an event of its own, which
+ * precedes the step. Step -1 precedes the call.
  */
 type AbortPoint = { readonly step: number; readonly turns?: number } | { readonly timeoutMs: number };
 
@@ -92,8 +95,9 @@ export class Trial {
   }
 
   /**
-   * Makes the victim's call. Every event of the simulation is a step of that call, until it has settled. Resolves with the call's value, or
-   * with the `outcome` of the error that the trial has caused. Any other error is passed on.
+   * Makes the victim's call. Every event of the simulation is a step of that call, until it has settled.
+   * Resolves with the call's value, or with the `outcome` of the error that the trial has caused. Any other
+   * error is passed on.
    */
   async victim<T>(
     simulation: SteppedSimulation,
@@ -137,8 +141,9 @@ export class Trial {
 }
 
 /**
- * Runs a scenario undisturbed, to count the steps of its victim, and then once for each point at which that call can end. The scenario must
- * be deterministic, and throws if one of its checks fails. This function checks that the call ends in time, and leaves no abort listener.
+ * Runs a scenario undisturbed, to count the steps of its victim, and then once for each point at which that
+ * call can end. The scenario must be deterministic, and throws if one of its checks fails. This function
+ * checks that the call ends in time, and leaves no abort listener.
  */
 export async function abortAtEachStep(
   { hasTimeout = true, graceMs = 0, timeoutGraceMs = graceMs }: Abortable,

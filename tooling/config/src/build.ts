@@ -7,7 +7,9 @@ const TURBO = join(import.meta.dirname, '../../repo-scripts/src/turbo.ts');
 /** The projects of a run share this module, and one build serves them all. */
 let hasBuilt = false;
 
-/** Vitest calls this before the tests that use the build, so that they never see a missing or outdated one. */
+/**
+ * Vitest calls this before the tests that use the build, so that they never see a missing or outdated one.
+ */
 export function setup(project: TestProject): void {
   if (!hasBuilt) build();
   hasBuilt = true;

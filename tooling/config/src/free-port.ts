@@ -1,21 +1,21 @@
 import { createServer, type Server } from 'node:net';
 
 /*
- * Allocates ports of 127.0.0.1 outside the ephemeral range, so that a killed node can listen on its port again. Tests run in several
- * processes at once, and a port is briefly free between allocation and use, or during a restart. Each process therefore reserves its own
- * blocks of ports, and hands them out in order.
+ * Allocates ports of 127.0.0.1 outside the ephemeral range, so that a killed node can listen on its port
+ * again. Tests run in several processes at once, and a port is briefly free between allocation and use, or
+ * during a restart. Each process therefore reserves its own blocks of ports, and hands them out in order.
  */
 
 const MIN_PORT = 11_000;
 /**
- * Each node gets a set of ports (a row), laid out as `smalti start` expects. These constants are the number of ports per node and the
- * distance between those ports.
+ * Each node gets a set of ports (a row), laid out as `smalti start` expects. These constants are the number
+ * of ports per node and the distance between those ports.
  */
 const PORTS_PER_ROW = 3;
 const PORT_STRIDE = 1_000;
 /**
- * The number of rows in a block of ports. A row holds the ports of one node. The process that listens on the block's first port owns the
- * block.
+ * The number of rows in a block of ports. A row holds the ports of one node. The process that listens on the
+ * block's first port owns the block.
  */
 const ROWS_PER_BLOCK = 50;
 const BLOCK_COUNT = 60;

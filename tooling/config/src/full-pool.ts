@@ -3,7 +3,10 @@ import { closeSync, mkdtempSync, openSync, read, rmSync, writeSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Runs `work` while every thread of the libuv pool waits for a pipe, so that no other job of the pool can start. It needs Linux. */
+/**
+ * Runs `work` while every thread of the libuv pool waits for a pipe, so that no other job of the pool can
+ * start. It needs Linux.
+ */
 export async function withFullPool<T>(work: () => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-full-pool-'));
   execFileSync('mkfifo', [join(folder, 'pipe')]);

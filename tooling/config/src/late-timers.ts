@@ -1,6 +1,6 @@
 /*
- * In a plain simulation, a timer of 0 ms fires before any I/O can complete. In Node.js it takes at least a millisecond, and longer in a busy
- * process, so whole round trips can overtake it.
+ * In a plain simulation, a timer of 0 ms fires before any I/O can complete. In Node.js it takes at least a
+ * millisecond, and longer in a busy process, so whole round trips can overtake it.
  */
 
 const LATE_SHARE = 1 / 2;
@@ -16,7 +16,8 @@ interface SchedulingSimulation {
 }
 
 /**
- * Makes half of the timers of 0 ms fire late. As in Node.js, none is overtaken by a timer that its node sets afterwards.
+ * Makes half of the timers of 0 ms fire late. As in Node.js, none is overtaken by a timer that its node sets
+ * afterwards.
  *
  * @param random should be a stream of its own, so that the run's other choices stay the same.
  */

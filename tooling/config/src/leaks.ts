@@ -1,4 +1,6 @@
-/* Finds what a scenario has acquired and not given back, by wrapping the methods of the objects that it uses. */
+/*
+ * Finds what a scenario has acquired and not given back, by wrapping the methods of the objects that it uses.
+ */
 
 interface Timers {
   setTimer(delayMs: number, fire: () => void): { cancel(): void };

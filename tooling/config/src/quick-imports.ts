@@ -1,4 +1,7 @@
-/* Resolves the imports within a package directly. Vitest's own hook sends a message to its main process for each of them. */
+/*
+ * Resolves the imports within a package directly. Vitest's own hook sends a message to its main process for
+ * each of them.
+ */
 import { registerHooks } from 'node:module';
 import { afterAll } from 'vitest';
 

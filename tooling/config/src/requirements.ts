@@ -1,6 +1,6 @@
 /**
- * The table of what tests need from the machine besides Node.js. The test command installs from this table, and a test declares its needs
- * with {@link needs}.
+ * The table of what tests need from the machine besides Node.js. The test command installs from this table,
+ * and a test declares its needs with {@link needs}.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdtempSync, rmdirSync } from 'node:fs';
@@ -95,8 +95,9 @@ export function unmet(...names: readonly RequirementName[]): RequirementName[] {
 }
 
 /**
- * Returns the options of a test or suite that has these requirements. If one is unmet, the options skip the test and record the reason
- * for the summary of the test command. A test with a requirement of the thorough run belongs to that run.
+ * Returns the options of a test or suite that has these requirements. If one is unmet, the options skip the
+ * test and record the reason for the summary of the test command. A test with a requirement of the thorough
+ * run belongs to that run.
  *
  * @throws Error in the quick run for a requirement that is a system package, because that run installs none.
  */
@@ -157,7 +158,10 @@ function programRequirement(name: string, debian: string): Requirement {
   return { what: name, debian, isMet: () => isOnPath(name) };
 }
 
-/** Creates a namespace with a bridge and a veth pair. Being root is not enough: most containers deny this to root too. */
+/**
+ * Creates a namespace with a bridge and a veth pair. Being root is not enough: most containers deny this to
+ * root too.
+ */
 function canMakeNamespaces(): boolean {
   const name = `smalti-probe-${process.pid}`;
   if (!succeeds('ip', 'netns', 'add', name)) return false;

@@ -8,7 +8,10 @@ export class ErrorReply extends Error {
   }
 }
 
-/** Bulk strings are latin1, one character per byte. An integer is a bigint if a number cannot represent it exactly. */
+/**
+ * Bulk strings are latin1, one character per byte. An integer is a bigint if a number cannot represent it
+ * exactly.
+ */
 export type Reply = string | number | bigint | null | ErrorReply | readonly Reply[];
 
 interface PendingCall {
@@ -23,7 +26,10 @@ export function encodeCommand(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** A minimal Redis client with one connection and no retries. Every call ends with its reply or with the loss of the connection. */
+/**
+ * A minimal Redis client with one connection and no retries. Every call ends with its reply or with the loss
+ * of the connection.
+ */
 export class RespClient {
   /** The replies that arrived while no call was waiting, such as the messages of a subscription. */
   readonly messages: Reply[] = [];
@@ -59,7 +65,10 @@ export class RespClient {
     return this.#closeError === null;
   }
 
-  /** Sends a command of latin1 strings. Rejects if the connection is lost before the reply, in which case the outcome is unknown. */
+  /**
+   * Sends a command of latin1 strings. Rejects if the connection is lost before the reply, in which case the
+   * outcome is unknown.
+   */
   call(...words: readonly string[]): Promise<Reply> {
     if (this.#closeError !== null) return Promise.reject(this.#closeError);
     this.#socket.write(encodeCommand(...words), 'latin1');

@@ -1,7 +1,10 @@
 /** True if `SMALTI_THOROUGH=1` requests more tests than the default run has time for. */
 export const THOROUGH = process.env.SMALTI_THOROUGH === '1';
 
-/** The first of the seeds that a thorough run adds. `pnpm test:thorough` draws and prints `SMALTI_SEED`; without it, this is 1. */
+/**
+ * The first of the seeds that a thorough run adds. `pnpm test:thorough` draws and prints `SMALTI_SEED`;
+ * without it, this is 1.
+ */
 export const FIRST_SEED = THOROUGH ? parseSeed(process.env.SMALTI_SEED ?? '1') : 1;
 
 /** Returns `thorough` in a thorough run, and `usual` otherwise. */
@@ -14,7 +17,10 @@ export function oneIn<T>(count: number, all: readonly T[]): readonly T[] {
   return THOROUGH ? all : all.filter((_, i) => i % count === 0);
 }
 
-/** Returns the seeds of a randomized test: `usual`, and in a thorough run also `freshCount` seeds from {@link FIRST_SEED} on. */
+/**
+ * Returns the seeds of a randomized test: `usual`, and in a thorough run also `freshCount` seeds from
+ * {@link FIRST_SEED} on.
+ */
 export function seeds(usual: readonly number[], freshCount: number): readonly number[] {
   const fresh = Array.from({ length: often(0, freshCount) }, (_, i) => FIRST_SEED + i);
   return [...new Set([...usual, ...fresh])];

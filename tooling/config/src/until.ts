@@ -5,8 +5,8 @@ export const WAIT_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 25;
 
 /**
- * Polls until the result is not false, null or undefined, and returns it. An error from the probe counts as "not yet", and is reported on
- * timeout.
+ * Polls until the result is not false, null or undefined, and returns it. An error from the probe counts as
+ * "not yet", and is reported on timeout.
  * @param everyMs the pause between probes. With 0, the probe runs in every turn of the event loop.
  */
 export async function until<T>(

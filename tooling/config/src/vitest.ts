@@ -7,7 +7,9 @@ import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
 
-/** Where the root test command collects the JSON reports of this run; unset when one package is tested alone. */
+/**
+ * Where the root test command collects the JSON reports of this run; unset when one package is tested alone.
+ */
 const reportsFolder = process.env.SMALTI_TEST_REPORTS;
 const root = join(import.meta.dirname, '..', '..', '..');
 
@@ -26,8 +28,8 @@ const defaultSettings: Settings = {
 };
 
 /**
- * Settings that let Node.js load sources and tests natively, which takes half as long as with Vite. Only modules that Vite loads can be
- * mocked.
+ * Settings that let Node.js load sources and tests natively, which takes half as long as with Vite. Only
+ * modules that Vite loads can be mocked.
  */
 const nativeLoading: Settings = {
   isolate: false,
@@ -63,8 +65,9 @@ const hasReplacedSources = process.env.SMALTI_REPLACED !== undefined;
 const SOURCE_CONDITION = '@smalti/source';
 
 /**
- * Turborepo, which sets `TURBO_HASH`, and the commands that set `SMALTI_BUILT` build before they test. Their tests import the build, which
- * loads two to three times as fast as the sources. Every task in `turbo.json` that runs Vitest must therefore depend on `^build`.
+ * Turborepo, which sets `TURBO_HASH`, and the commands that set `SMALTI_BUILT` build before they test. Their
+ * tests import the build, which loads two to three times as fast as the sources. Every task in `turbo.json`
+ * that runs Vitest must therefore depend on `^build`.
  */
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
 
@@ -83,7 +86,10 @@ const ownFile = (name: string) => join(import.meta.dirname, name);
 /** A run on the build never watches for edits, so Vitest needs no graph of the modules. */
 const quickImports = isBuilt ? [ownFile('quick-imports.ts')] : [];
 
-/** No test mocks anything that these large packages import, so Node.js loads their builds even where Vite loads the test. */
+/**
+ * No test mocks anything that these large packages import, so Node.js loads their builds even where Vite
+ * loads the test.
+ */
 const NEVER_MOCKED = /\/packages\/(core|wire|raft|keyspace|collections|machine|simulator)\/dist\//;
 
 /** Returns the setup file that seeds fast-check, if the package in `folder` uses that library. */
@@ -95,7 +101,10 @@ function seedingFiles(folder: string): string[] {
 export interface TestNeeds {
   /** The test files that mock modules. */
   readonly mocking?: string[];
-  /** The test files that depend on the size of the heap. Each gets a new process, which holds no garbage of other files. */
+  /**
+   * The test files that depend on the size of the heap. Each gets a new process, which holds no garbage of
+   * other files.
+   */
   readonly measuring?: string[];
   /** The test files that run or read the build. A run that includes one of them updates the build first. */
   readonly built?: string[];
@@ -126,8 +135,9 @@ export function testsWith({
 }
 
 /**
- * Returns the configuration of the root. The packages become inline projects, which share one Vite server. As a list of files, each would
- * start its own server, and `--changed` would parse the shared sources once for each.
+ * Returns the configuration of the root. The packages become inline projects, which share one Vite server. As
+ * a list of files, each would start its own server, and `--changed` would parse the shared sources once for
+ * each.
  */
 export async function allTests(): Promise<ViteUserConfig> {
   const files = globSync('{packages,apps,tooling}/*/vitest.config.ts', { cwd: root });
@@ -136,7 +146,10 @@ export async function allTests(): Promise<ViteUserConfig> {
   return { ...resolveConfig, test: { reporters, coverage, projects } };
 }
 
-/** Loads a package's projects, and gives them the working directory and the `PATH` that the package's scripts have. */
+/**
+ * Loads a package's projects, and gives them the working directory and the `PATH` that the package's scripts
+ * have.
+ */
 async function loadProjects(configFile: string): Promise<{ test: Settings }[]> {
   const dir = dirname(configFile);
   const { default: config } = await import(pathToFileURL(configFile).href);

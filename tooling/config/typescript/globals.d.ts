@@ -1,6 +1,7 @@
 /**
- * The globals that a portable package may use besides the language itself. They exist in every JavaScript host of today. Timers, the
- * console and clocks are left out on purpose: code receives those through ports (injected interfaces).
+ * The globals that a portable package may use besides the language itself. They exist in every JavaScript
+ * host of today. Timers, the console and clocks are left out on purpose: code receives those through ports
+ * (injected interfaces).
  */
 
 interface TextEncoderEncodeIntoResult {

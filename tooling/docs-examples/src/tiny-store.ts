@@ -19,7 +19,10 @@ import {
 } from '@smalti/core';
 import { type LogChange, type LogMedium, outlineOf, type StoreOver, storeOver } from '@smalti/core/storage';
 
-/** The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their frames. */
+/**
+ * The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their
+ * frames.
+ */
 interface Saved {
   readonly identity: StoreIdentity | null;
   readonly record: string;

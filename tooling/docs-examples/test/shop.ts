@@ -47,8 +47,8 @@ export function onCommit(listener: (db: DatabaseSync, file: string) => void): vo
 }
 
 /**
- * Returns SQLite's own counts of the rows written to all tables, in total and in the largest transaction. They start anew whenever the
- * database in `directory` is opened.
+ * Returns SQLite's own counts of the rows written to all tables, in total and in the largest transaction.
+ * They start anew whenever the database in `directory` is opened.
  */
 export function countWrittenRows(directory: string): { total: number; most: number } {
   const rows = { total: 0, most: 0 };

@@ -34,7 +34,9 @@ const [right, wrong] = ['honest', 'forged'].map((text) => Buffer.from(text).toSt
   string,
 ];
 
-/** Restarts a follower that has missed three checkpoints, checks that it catches up, and returns its status. */
+/**
+ * Restarts a follower that has missed three checkpoints, checks that it catches up, and returns its status.
+ */
 async function catchUpWith(strategy: typeof textDump) {
   await using cluster = await testCluster({
     checkpoints: { keepBytes: 0 },
@@ -87,7 +89,9 @@ it('lets a lagging follower catch up, although the first dump that it gets has a
   expect(log.first).toBeGreaterThan(3);
 });
 
-/** Returns a consistent checkpoint that has the items of `agreed` with wrong values, and is one entry older. */
+/**
+ * Returns a consistent checkpoint that has the items of `agreed` with wrong values, and is one entry older.
+ */
 async function olderThan(agreed: Anchor, cx: SyncContext<AnyStateMachine, unknown>) {
   const { value } = await dump(cx, agreed.root, Number.POSITIVE_INFINITY).next();
   const [first = '', ...lines] = Buffer.from(value).toString().replaceAll(right, wrong).split('\n');

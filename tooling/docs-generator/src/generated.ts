@@ -14,8 +14,8 @@ const FIELD_HEADER = ['field', 'what it says'] as const;
 const REASON_HEADER = ['reason', 'what it means, and what to do'] as const;
 
 /**
- * The generators of the generated sections in the pages under docs, by name. A page marks such a section with `<!-- generated: NAME
- * -->`.
+ * The generators of the generated sections in the pages under docs, by name. A page marks such a section with
+ * `<!-- generated: NAME -->`.
  */
 export const SECTION_GENERATORS: Readonly<Record<string, () => string>> = {
   'command-line': formatCliCommands,

@@ -2,7 +2,9 @@ import { API_FOLDER, PARTS } from './api/subjects.ts';
 
 export const INDEX_PAGE = 'docs/README.md';
 
-/** A heading of the index, as a page of the site's navigation. All paths are relative to the repository root. */
+/**
+ * A heading of the index, as a page of the site's navigation. All paths are relative to the repository root.
+ */
 export interface Section {
   readonly path: string;
   readonly text: string;

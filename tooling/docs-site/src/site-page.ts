@@ -11,8 +11,8 @@ export interface LinkTargets {
 const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /**
- * Converts a document to a site page. Its heading becomes the title, and links to packages point to their reference. Links to anything
- * not on the site become plain text.
+ * Converts a document to a site page. Its heading becomes the title, and links to packages point to their
+ * reference. Links to anything not on the site become plain text.
  *
  * @param children the pages that the navigation shows below this one.
  */

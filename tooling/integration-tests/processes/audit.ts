@@ -28,7 +28,10 @@ export async function readAll(
   }
 }
 
-/** Checks that every node has all acknowledged writes and no unexpected ones, and that the replicas are equal. Returns the violations. */
+/**
+ * Checks that every node has all acknowledged writes and no unexpected ones, and that the replicas are equal.
+ * Returns the violations.
+ */
 export async function auditCluster(cluster: Cluster, writes: KnownWrites): Promise<string[]> {
   const names = [...writes.keys.map(({ name }) => name), writes.counter];
   const faults: string[] = [];

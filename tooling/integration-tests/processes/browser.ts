@@ -45,7 +45,8 @@ export class TestBrowser implements AsyncDisposable {
         message.text().includes('net::ERR') || message.text().includes('Failed to load resource');
       if (message.type() === 'error' && !isExpected) this.pageErrors.push(message.text());
     });
-    // Chromium aborts its requests when an address of the machine changes, as it does when a parallel test creates network namespaces.
+    // Chromium aborts its requests when an address of the machine changes, as it does when a parallel test
+    // creates network namespaces.
     let wasAborted = false;
     page.on('requestfailed', (request) => {
       wasAborted ||= request.failure()?.errorText === 'net::ERR_NETWORK_CHANGED';
@@ -85,7 +86,8 @@ export class TestBrowser implements AsyncDisposable {
 
 /** Returns the accessibility violations that axe finds, one per line. */
 export async function axeViolations(page: Page): Promise<string[]> {
-  // Evaluate the source of axe instead of adding a script tag, because the page's Content Security Policy allows only its own scripts.
+  // Evaluate the source of axe instead of adding a script tag, because the page's Content Security Policy
+  // allows only its own scripts.
   await page.evaluate(AXE_SCRIPT);
   const found = await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { axe: { run(): Promise<{ violations: Violation[] }> } };

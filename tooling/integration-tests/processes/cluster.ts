@@ -12,7 +12,9 @@ export interface ClusterOptions {
   readonly timing?: Readonly<Record<string, number>>;
   readonly limits?: Readonly<Record<string, number>>;
   readonly checkpoints?: Readonly<Record<string, number>>;
-  /** If true, one node bootstraps the group and the others join it. By default, all nodes are initial members. */
+  /**
+   * If true, one node bootstraps the group and the others join it. By default, all nodes are initial members.
+   */
   readonly joining?: boolean;
   /** False for nodes without a Redis port, which a custom state machine cannot have. */
   readonly redis?: boolean;
@@ -90,7 +92,10 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  /** Starts the nodes that are not running. The first node is told to bootstrap the group, which does nothing once the group exists. */
+  /**
+   * Starts the nodes that are not running. The first node is told to bootstrap the group, which does nothing
+   * once the group exists.
+   */
   launch(): void {
     for (const [i, node] of this.nodes.entries()) {
       if (!node.alive) node.launch(i === 0 ? ['--bootstrap'] : []);
@@ -120,7 +125,10 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => node.ready(timeoutMs)));
   }
 
-  /** Returns the node that reports itself as leader. If a deposed leader still claims to lead as well, returns the newer leader. */
+  /**
+   * Returns the node that reports itself as leader. If a deposed leader still claims to lead as well, returns
+   * the newer leader.
+   */
   async leader(among: readonly ClusterNode[] = this.nodes): Promise<ClusterNode> {
     return until('one leads', async () => {
       const output = await Promise.allSettled(among.map((node) => node.status('', 500)));
@@ -132,7 +140,10 @@ export class Cluster implements AsyncDisposable {
     });
   }
 
-  /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their state digests differ. */
+  /**
+   * Waits until all nodes have applied the same index, and returns their statuses. Rejects if their state
+   * digests differ.
+   */
   async converge(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
     const statuses = await until('all nodes have applied the same index', async () => {
       const found = await Promise.all(among.map((node) => node.status()));

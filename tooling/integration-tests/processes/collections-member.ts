@@ -1,6 +1,6 @@
 /**
- * A process with one collection of each kind. It reads one line of JSON per call and writes one line with the result. `OPTIONS` holds the
- * options for `openSmalti`.
+ * A process with one collection of each kind. It reads one line of JSON per call and writes one line with the
+ * result. `OPTIONS` holds the options for `openSmalti`.
  */
 import { createInterface } from 'node:readline';
 import { openSmalti } from 'smalti';
@@ -11,7 +11,9 @@ export type MemberCall =
   | { readonly do: 'add'; readonly count: number; readonly first: number; readonly mode: WriteMode }
   /** Takes two checkpoints, so that the log can be compacted. */
   | { readonly do: 'freeze' }
-  /** Waits until this process has all acknowledged writes, and returns a hash of the collections' contents. */
+  /**
+   * Waits until this process has all acknowledged writes, and returns a hash of the collections' contents.
+   */
   | { readonly do: 'hash' };
 
 async function serve(): Promise<void> {

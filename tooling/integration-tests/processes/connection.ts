@@ -10,8 +10,8 @@ export type Answer =
 export interface Connection {
   readonly open: boolean;
   /**
-   * Sends all commands at once. If some are unanswered at the deadline, the connection is closed, so every command has an outcome by
-   * then.
+   * Sends all commands at once. If some are unanswered at the deadline, the connection is closed, so every
+   * command has an outcome by then.
    */
   run(commands: readonly (readonly string[])[], deadlineMs: number): Promise<readonly Answer[]>;
   close(): void;

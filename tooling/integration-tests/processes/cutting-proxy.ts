@@ -1,8 +1,8 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 /**
- * A proxy that closes each connection after a given number of requests. The reply is lost, so the client does not know the outcome. Each
- * write from the client counts as one request.
+ * A proxy that closes each connection after a given number of requests. The reply is lost, so the client does
+ * not know the outcome. Each write from the client counts as one request.
  */
 export class CuttingProxy implements AsyncDisposable {
   /** Connections that were cut. */

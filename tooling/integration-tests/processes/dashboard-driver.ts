@@ -38,7 +38,9 @@ export class DashboardDriver {
     await this.page.getByRole('dialog').waitFor({ state: 'hidden' });
   }
 
-  /** Like `submitDialog`, for an action that is refused. Returns the dialog's message and closes the dialog. */
+  /**
+   * Like `submitDialog`, for an action that is refused. Returns the dialog's message and closes the dialog.
+   */
   async submitRefused(action: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
     await this.#fillDialog(action, fields);
     const problem = this.page.getByRole('dialog').getByRole('alert');

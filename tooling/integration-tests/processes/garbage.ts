@@ -120,7 +120,10 @@ export function send(address: string, payload: Buffer | string, deadlineMs: numb
   });
 }
 
-/** Sends one byte at a time and never finishes. Resolves with the milliseconds until the server closed the connection. */
+/**
+ * Sends one byte at a time and never finishes. Resolves with the milliseconds until the server closed the
+ * connection.
+ */
 export function sendSlowly(address: string, text: string, deadlineMs: number): Promise<number | null> {
   return new Promise((resolve) => {
     const socket = openSocket(address);

@@ -1,6 +1,7 @@
 /**
- * A ticket holder that makes every kind of call that it may, as fast and as large as it may, until it is killed. It prints the name of each
- * kind of call when one has first succeeded. Usage: node greedy-holder.ts <ticket> <HTTP addresses…>
+ * A ticket holder that makes every kind of call that it may, as fast and as large as it may, until it is
+ * killed. It prints the name of each kind of call when one has first succeeded. Usage: node greedy-holder.ts
+ * <ticket> <HTTP addresses…>
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type SmaltiClient as Client, connectSmalti } from 'smalti/client';

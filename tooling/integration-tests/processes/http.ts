@@ -7,7 +7,10 @@ export interface HttpAnswer {
   readonly date: Date | null;
 }
 
-/** Sends one request on a new connection, so that a pooled connection to an earlier process cannot affect the result. */
+/**
+ * Sends one request on a new connection, so that a pooled connection to an earlier process cannot affect the
+ * result.
+ */
 export function http(
   address: string,
   path: string,

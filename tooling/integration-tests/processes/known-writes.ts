@@ -14,8 +14,8 @@ export class SingleWriterKey {
   }
 
   /**
-   * Checks `seen`, the number that was read for this key. Returns the violation, or null if the number is allowed. A key's number never
-   * decreases.
+   * Checks `seen`, the number that was read for this key. Returns the violation, or null if the number is
+   * allowed. A key's number never decreases.
    */
   checkRead(seen: number | null, atLeast = this.acked): string | null {
     const number = seen ?? 0;
@@ -34,7 +34,9 @@ interface Increment {
 
 let instanceCount = 0;
 
-/** The clients' record of their writes. Each instance has its own keys, so that several can share a cluster. */
+/**
+ * The clients' record of their writes. Each instance has its own keys, so that several can share a cluster.
+ */
 export class KnownWrites {
   readonly #keyTag = `${process.pid}-${++instanceCount}`;
   /** The counter that all writers increment. */
@@ -55,7 +57,10 @@ export class KnownWrites {
     return key;
   }
 
-  /** Waits until `count` writes that started after `began` are acknowledged. Resolves with the time of the last acknowledgement. */
+  /**
+   * Waits until `count` writes that started after `began` are acknowledged. Resolves with the time of the
+   * last acknowledgement.
+   */
   acknowledgedSince(began: number, count = 1): Promise<number> {
     return new Promise((resolve) => this.#ackWaiters.push({ began, left: count, resolve }));
   }
@@ -91,8 +96,8 @@ export class KnownWrites {
   }
 
   /**
-   * Checks that each counter value was returned only once, that later calls got higher values, and that no increment was lost or
-   * duplicated.
+   * Checks that each counter value was returned only once, that later calls got higher values, and that no
+   * increment was lost or duplicated.
    */
   #auditCounter(counter: number): string[] {
     const faults: string[] = [];

@@ -13,7 +13,10 @@ import { CounterMachine } from '../src/number-machines.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const TIMING = { heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 };
-/** The leader's in-memory log window holds about ten small entries, so nearly all missing entries must be fetched. */
+/**
+ * The leader's in-memory log window holds about ten small entries, so nearly all missing entries must be
+ * fetched.
+ */
 const LIMITS = { windowBytes: 4_096 };
 
 export interface LocalNode {
@@ -23,7 +26,10 @@ export interface LocalNode {
   readonly machine: CounterMachine;
 }
 
-/** Three nodes in this process that replicate a counter, using the real disk and real sockets. Disposing of it leaves nothing behind. */
+/**
+ * Three nodes in this process that replicate a counter, using the real disk and real sockets. Disposing of it
+ * leaves nothing behind.
+ */
 export class LocalCluster implements AsyncDisposable {
   readonly nodes = new Map<string, LocalNode>();
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-local-'));

@@ -9,8 +9,8 @@ process.once('exit', () => {
 });
 
 /**
- * Network namespaces on one bridge, each with one address. This process reaches all of them through the bridge. A cut link drops packets
- * silently, like a broken cable, and sends no reset.
+ * Network namespaces on one bridge, each with one address. This process reaches all of them through the
+ * bridge. A cut link drops packets silently, like a broken cable, and sends no reset.
  */
 export class Namespaces implements Disposable {
   readonly #count: number;
@@ -102,7 +102,9 @@ export class Namespaces implements Disposable {
   }
 }
 
-/** Removes the namespaces and bridges that earlier processes left behind when they died without cleaning up. */
+/**
+ * Removes the namespaces and bridges that earlier processes left behind when they died without cleaning up.
+ */
 function removeOrphans(): void {
   const listed = (...args: string[]): string[] =>
     (spawnSync('ip', args, { encoding: 'utf8' }).stdout ?? '').split('\n');

@@ -46,7 +46,10 @@ export class Operator {
     this.#program = program;
   }
 
-  /** Runs a command against `nodes`, by default all running nodes. An empty list passes no node. Never rejects. */
+  /**
+   * Runs a command against `nodes`, by default all running nodes. An empty list passes no node. Never
+   * rejects.
+   */
   run(words: readonly string[], nodes: readonly ClusterNode[] = this.#runningNodes): Promise<CommandResult> {
     const http = nodes.map((node) => node.http).join(',');
     const args = [this.#program, ...words, ...(nodes.length === 0 ? [] : ['--http', http])];

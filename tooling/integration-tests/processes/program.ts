@@ -34,7 +34,10 @@ export function killAll(): void {
   for (const each of runningPrograms) each.signal('SIGKILL');
 }
 
-/** A process of the built program. It never outlives this process, because it exits when its IPC channel closes. */
+/**
+ * A process of the built program. It never outlives this process, because it exits when its IPC channel
+ * closes.
+ */
 export class Program {
   readonly #child: ChildProcess;
   readonly #options: ProgramOptions;
@@ -45,7 +48,8 @@ export class Program {
     this.#options = options;
     const { program: main = PROGRAM, namespace = null, env = {} } = options;
     const { ownGroup = false, descriptors = null, log } = options;
-    // The inherited NODE_OPTIONS are kept, because they may preload a module, such as one that shifts the clock.
+    // The inherited NODE_OPTIONS are kept, because they may preload a module, such as one that shifts the
+    // clock.
     const variables = Object.entries(env).map(([name, value]) =>
       name === 'NODE_OPTIONS' ? `${name}=${process.env.NODE_OPTIONS ?? ''} ${value}` : `${name}=${value}`,
     );

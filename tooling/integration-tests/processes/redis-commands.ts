@@ -31,8 +31,8 @@ const value = fc.oneof(bytes, integer, invalidInteger);
 const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrary: invalidInteger });
 
 /*
- * Expiry times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's
- * duration, so that GT and LT give the same result on both servers.
+ * Expiry times are far in the future or in the past, so nothing expires during a comparison. Nearly all
+ * differ by more than a test's duration, so that GT and LT give the same result on both servers.
  */
 const farFuture = fc.noBias(fc.integer({ min: 1_000, max: 1_000_000_000 }));
 /** The base for absolute Unix times, which are all in the future. */
@@ -167,8 +167,8 @@ const command: fc.Arbitrary<Words> = fc.oneof(
 );
 
 /**
- * Returns whether both servers must give the same reply. Server information and valid cursors differ between them, but errors for
- * invalid arguments do not.
+ * Returns whether both servers must give the same reply. Server information and valid cursors differ between
+ * them, but errors for invalid arguments do not.
  */
 function isComparable([name, ...words]: Words): boolean {
   const tells = name === 'command' && (words.length === 0 || (words.length === 1 && words[0] === 'count'));
@@ -183,7 +183,10 @@ const invalidCommand = fc.constantFrom<Words[]>(
   ['watch', 'a'],
   ['exec', 'x'],
 );
-/** Each transaction is complete, and leaves no queued command or watched key. A watched key is either certainly changed or untouched. */
+/**
+ * Each transaction is complete, and leaves no queued command or watched key. A watched key is either
+ * certainly changed or untouched.
+ */
 const transaction: fc.Arbitrary<readonly Words[]> = fc
   .tuple(
     fc.option(fc.tuple(keys, fc.boolean())),

@@ -7,7 +7,10 @@ import { freePort } from '@smalti/config/free-port';
 import { RespClient } from '@smalti/config/resp-client';
 import { until } from '@smalti/config/until';
 
-/** A real Redis without persistence, from Debian's `redis-server` package. Disposing of it leaves nothing behind. */
+/**
+ * A real Redis without persistence, from Debian's `redis-server` package. Disposing of it leaves nothing
+ * behind.
+ */
 export class RedisServer implements AsyncDisposable {
   readonly address: string;
   readonly #stopServer: () => Promise<void>;

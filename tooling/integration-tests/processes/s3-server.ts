@@ -73,7 +73,10 @@ export class S3Server implements AsyncDisposable {
     }
   }
 
-  /** The environment variables that point a process at this server. They override any that the process has inherited. */
+  /**
+   * The environment variables that point a process at this server. They override any that the process has
+   * inherited.
+   */
   get environment(): Record<string, string> {
     return {
       AWS_ENDPOINT_URL_S3: this.endpoint,

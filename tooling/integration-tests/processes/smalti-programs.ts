@@ -52,8 +52,8 @@ export class SmaltiProgram {
 }
 
 /**
- * Runs processes of one program that uses `import … from 'smalti'`. They receive `DATA`, `LISTEN`, `PEERS` and `SMALTI_KEY` to form a
- * group. All are killed afterwards.
+ * Runs processes of one program that uses `import … from 'smalti'`. They receive `DATA`, `LISTEN`, `PEERS`
+ * and `SMALTI_KEY` to form a group. All are killed afterwards.
  */
 export async function withPrograms(
   program: string,

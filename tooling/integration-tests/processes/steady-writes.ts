@@ -17,8 +17,8 @@ interface WriteTargets {
 }
 
 /**
- * Clients that write continuously. A write that was definitely not applied is retried on the next node until it succeeds. Every outcome
- * is known, unless the connection or node was lost during the write.
+ * Clients that write continuously. A write that was definitely not applied is retried on the next node until
+ * it succeeds. Every outcome is known, unless the connection or node was lost during the write.
  */
 export class SteadyWrites implements AsyncDisposable {
   readonly writes = new KnownWrites();
@@ -39,8 +39,8 @@ export class SteadyWrites implements AsyncDisposable {
   }
 
   /**
-   * Returns two durations in milliseconds, both measured since the last call: the longest gap between acknowledged writes, and the
-   * longest wait of a single client.
+   * Returns two durations in milliseconds, both measured since the last call: the longest gap between
+   * acknowledged writes, and the longest wait of a single client.
    */
   takeLongestDelays(): { readonly gapMs: number; readonly waitMs: number } {
     const longest = { gapMs: Math.round(this.#longestGapMs), waitMs: Math.round(this.#longestWaitMs) };
@@ -86,7 +86,8 @@ export class SteadyWrites implements AsyncDisposable {
       // If the write was rejected or the connection was lost, the client tries another node.
       connection?.close();
       connection = null;
-      // A write with an unknown outcome may still be applied. Switch keys so that this write cannot overwrite a later write.
+      // A write with an unknown outcome may still be applied. Switch keys so that this write cannot overwrite
+      // a later write.
       if (outcome === 'unknown') key = this.writes.key(`s${client}-${++generation}`);
       if (performance.now() - began > GIVE_UP_MS) {
         this.failed.push(`${key.name} could not be written for ${GIVE_UP_MS} ms`);

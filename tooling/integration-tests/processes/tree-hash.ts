@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Returns the mode and content digest of every file and folder below a path. Two results are equal if nothing changed. */
+/**
+ * Returns the mode and content digest of every file and folder below a path. Two results are equal if nothing
+ * changed.
+ */
 export function treeHash(path: string): Record<string, string> {
   const found: Record<string, string> = {};
   const visit = (at: string, name: string): void => {

@@ -130,7 +130,9 @@ class Writer {
   }
 }
 
-/** A set of running clients. Half use ioredis and half use the minimal `RespClient`, and some use pipelines. */
+/**
+ * A set of running clients. Half use ioredis and half use the minimal `RespClient`, and some use pipelines.
+ */
 export class Load implements AsyncDisposable {
   readonly writes = new KnownWrites();
   readonly #writers: readonly Writer[];

@@ -13,8 +13,8 @@ import type { MemorySnapshotStore } from '@smalti/storage-memory';
 type Context = SyncSessionContext<AnyStateMachine, Uint8Array>;
 
 /**
- * A sync strategy that installs the announced checkpoint by copying its chunks directly from another node's store, so that only the
- * install can fail. It leaves the entries after the checkpoint to the next strategy.
+ * A sync strategy that installs the announced checkpoint by copying its chunks directly from another node's
+ * store, so that only the install can fail. It leaves the entries after the checkpoint to the next strategy.
  */
 export function copyChunksFrom(other: () => MemorySnapshotStore): StateSync<AnyStateMachine, Uint8Array> {
   return {

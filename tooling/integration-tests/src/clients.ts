@@ -15,8 +15,9 @@ export interface ClientOptions {
 }
 
 /**
- * Clients that write unique numbers to a ledger and read the ledger's length, through any node. Each response is checked as it arrives:
- * the ledger only grows, so a call must see at least what any earlier completed call saw.
+ * Clients that write unique numbers to a ledger and read the ledger's length, through any node. Each response
+ * is checked as it arrives: the ledger only grows, so a call must see at least what any earlier completed
+ * call saw.
  */
 export class Clients {
   readonly acknowledged = new Map<number, number>();

@@ -55,7 +55,9 @@ export class CallLog {
   holdsCompletion = false;
   #ownerCount = 0;
 
-  /** Returns the function with which a new sync provider or sync session records the calls that it receives. */
+  /**
+   * Returns the function with which a new sync provider or sync session records the calls that it receives.
+   */
   recorder(node: string, clock: { now(): number }): Recorder {
     const owner = ++this.#ownerCount;
     return (what, details) => void this.calls.push({ node, at: clock.now(), owner, what, details });

@@ -12,8 +12,8 @@ export function counterCluster(options: Options = {}): CounterCluster {
 }
 
 /**
- * Returns a tapped cluster whose leaders keep only a small log window in memory, so that a returning node must catch up. By default the
- * window holds only the newest entry.
+ * Returns a tapped cluster whose leaders keep only a small log window in memory, so that a returning node
+ * must catch up. By default the window holds only the newest entry.
  */
 export function catchUpCluster({ windowBytes = 1, readMs = 0, ...options }: Options & WireTapOptions = {}) {
   const join = { ...options.join, limits: { windowBytes, ...options.join?.limits } };

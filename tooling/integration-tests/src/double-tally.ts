@@ -28,7 +28,9 @@ export class OldTally extends TallyMachine {
   }
 }
 
-/** The new code: from version 2 on, each word counts twice, and snapshot items store counts in hexadecimal. */
+/**
+ * The new code: from version 2 on, each word counts twice, and snapshot items store counts in hexadecimal.
+ */
 export class NewTally extends OldTally {
   readonly version = 2;
   readonly #snapshotVersions = new WeakMap<Snapshot, number>();
@@ -72,7 +74,10 @@ export function upgradableCluster(): TallyCluster {
   return tallyCluster({ machine });
 }
 
-/** Returns for each running node the active state machine version and the newest version that the node supports. */
+/**
+ * Returns for each running node the active state machine version and the newest version that the node
+ * supports.
+ */
 export function versionsOf({ running }: TallyCluster): string[] {
   return running.map(({ group }) => {
     const { inForce, newest } = group.status().machineVersion;

@@ -7,7 +7,10 @@ function descend(rows: ReadonlyMachineMap<string>, depth: number): number {
   return (rows.get(String(depth % RECURSION_ROWS))?.length ?? 0) + descend(rows, depth + 1);
 }
 
-/** Uses up the stack without reading, and then reads with each amount of free stack, so that one read overflows inside the store. */
+/**
+ * Uses up the stack without reading, and then reads with each amount of free stack, so that one read
+ * overflows inside the store.
+ */
 function readWhileUnwinding(rows: ReadonlyMachineMap<string>, depth: number): string | undefined {
   try {
     return readWhileUnwinding(rows, depth + 1);

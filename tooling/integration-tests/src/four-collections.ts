@@ -5,8 +5,8 @@ import type { Collections } from '@smalti/collections';
 const LONG_TIMEOUT = { timeoutMs: 120_000 };
 const WEAK_READ = { consistency: 'weak' } as const;
 /**
- * The number of items written concurrently, with one call to each of the four collections per item. This stays below a group handle's
- * limit on pending calls.
+ * The number of items written concurrently, with one call to each of the four collections per item. This
+ * stays below a group handle's limit on pending calls.
  */
 const CONCURRENCY = 200;
 
@@ -84,7 +84,10 @@ export class FourCollections {
   }
 }
 
-/** Returns the expected contents after adding these items in order. They are strings, so that large ones compare quickly. */
+/**
+ * Returns the expected contents after adding these items in order. They are strings, so that large ones
+ * compare quickly.
+ */
 export function expectedTexts(items: readonly Item[]): readonly string[] {
   return [
     items.map(({ key, value }) => `${key}: ${value}`).join('\n'),

@@ -24,7 +24,10 @@ export function kvStrategies(options: SnapshotSyncOptions = {}): readonly AnySta
   return [autoSync([logReplay(), snapshotSync(options)])];
 }
 
-/** A cluster of the reference state machine. By default it keeps the shortest possible log, and takes checkpoints only on request. */
+/**
+ * A cluster of the reference state machine. By default it keeps the shortest possible log, and takes
+ * checkpoints only on request.
+ */
 export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> {
   constructor({ snapshotSync: syncOptions, ...options }: KvClusterOptions = {}) {
     const sync = () => kvStrategies(syncOptions);
@@ -47,8 +50,8 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   /**
-   * Takes two checkpoints and waits until every running node has compacted its log past its current last entry. Two are needed, because
-   * the log is kept back to the second-newest checkpoint.
+   * Takes two checkpoints and waits until every running node has compacted its log past its current last
+   * entry. Two are needed, because the log is kept back to the second-newest checkpoint.
    */
   async compactLogs(): Promise<void> {
     const { checkpoints } = this.member('n1').group;
@@ -60,7 +63,10 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     expect(await this.sim.runUntil(cut, 60_000), this.describe()).toBe(true);
   }
 
-  /** Runs until the node has applied everything its leader has committed by now. Returns the milliseconds elapsed. */
+  /**
+   * Runs until the node has applied everything its leader has committed by now. Returns the milliseconds
+   * elapsed.
+   */
   async untilEqual({ group }: KvMember, limitMs: number): Promise<number> {
     const began = this.sim.now;
     const end = (await this.untilLeader()).group.status().committed.index;

@@ -3,7 +3,9 @@ import type { SnapshotSyncOptions } from '@smalti/snapshot-sync';
 import { expect } from 'vitest';
 import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts';
 
-/** The approximate size of an item in a checkpoint, and the size limits of a state sync response, in bytes. */
+/**
+ * The approximate size of an item in a checkpoint, and the size limits of a state sync response, in bytes.
+ */
 const ITEM_BYTES = 32;
 const MIN_BATCH_BYTES = 4 * 1024;
 const MAX_BATCH_BYTES = 16 * 1024 * 1024;
@@ -26,7 +28,10 @@ export async function compactedCluster(
   return cluster;
 }
 
-/** Asserts that the read-only node installed a checkpoint and received no log entry from before that checkpoint. */
+/**
+ * Asserts that the read-only node installed a checkpoint and received no log entry from before that
+ * checkpoint.
+ */
 export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): void {
   const { log, sync } = group.status();
   const anchors = cluster.ids.map((voter) => cluster.member(voter).group.checkpoints.list());

@@ -7,7 +7,9 @@ export interface Lease {
   readonly ms: number;
 }
 
-/** A state machine that holds leases, which expire by group time. It records all calls for tests to inspect. */
+/**
+ * A state machine that holds leases, which expire by group time. It records all calls for tests to inspect.
+ */
 export class LeaseMachine implements StateMachine<Lease, string, boolean> {
   readonly descriptor = testDescriptor('leases');
   readonly signature = 'test/leases/1';

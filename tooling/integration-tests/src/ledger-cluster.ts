@@ -22,7 +22,10 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
   readonly faultyPeers: Map<string, FaultyProvider>;
   /** The number of entries sent to each node in response to its sync requests. */
   readonly served = new Map<string, number>();
-  /** A counter for the cluster's own writes. It counts down, so it never collides with the numbers that clients write. */
+  /**
+   * A counter for the cluster's own writes. It counts down, so it never collides with the numbers that
+   * clients write.
+   */
   #nextOwnValue = -1;
 
   constructor(options: Options) {

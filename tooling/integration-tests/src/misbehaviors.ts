@@ -30,7 +30,10 @@ export interface Tools {
 
 const DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 
-/** A sync strategy whose sessions perform one `Misbehavior`. A session gives up once the runtime has rejected that misbehavior. */
+/**
+ * A sync strategy whose sessions perform one `Misbehavior`. A session gives up once the runtime has rejected
+ * that misbehavior.
+ */
 export class BadStrategy {
   /** The errors that the runtime passed to the strategy's callbacks, or threw from the strategy's calls. */
   readonly errors: SmaltiError[] = [];

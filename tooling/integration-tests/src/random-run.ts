@@ -6,10 +6,15 @@ import { SimCluster } from './sim-cluster.ts';
 
 type LedgerCluster = SimCluster<number, void, number, LedgerMachine>;
 
-/** How long a leader may take to read uncommitted entries from disk. The entries may become committed meanwhile. */
+/**
+ * How long a leader may take to read uncommitted entries from disk. The entries may become committed
+ * meanwhile.
+ */
 const MAX_DISK_READ_MS = 50;
 
-/** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive in both cases. */
+/**
+ * Injects a fault. A minority or a majority may be down, and acknowledged writes must survive in both cases.
+ */
 async function injectFault(cluster: LedgerCluster, durable: boolean): Promise<string> {
   const { sim } = cluster;
   const { random, network } = sim;

@@ -25,7 +25,10 @@ type AnyReplica = Omit<Replica<never, never, never, unknown>, 'group'> & {
 
 const isUp = ({ sim, process }: AnyReplica): boolean => sim.running && sim.process === process;
 
-/** A cluster on virtual time whose test starts, stops and awaits each node. Its nodes are either whole nodes or bare Raft groups. */
+/**
+ * A cluster on virtual time whose test starts, stops and awaits each node. Its nodes are either whole nodes
+ * or bare Raft groups.
+ */
 export abstract class ScriptedCluster<Member extends AnyReplica> {
   abstract readonly sim: Simulation;
   /** The initial members: n1, n2 and so on. */

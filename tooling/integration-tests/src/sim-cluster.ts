@@ -89,7 +89,10 @@ export interface Member<C, Q, R, Machine> extends Replica<C, Q, R, Machine> {
   data: MemoryData | null;
 }
 
-/** A cluster of bare Raft groups, for tests of the consensus core that need their own state machine, stores or join options. */
+/**
+ * A cluster of bare Raft groups, for tests of the consensus core that need their own state machine, stores or
+ * join options.
+ */
 export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends ScriptedCluster<
   Member<C, Q, R, Machine>
 > {

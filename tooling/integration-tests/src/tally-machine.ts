@@ -13,7 +13,9 @@ const countCodec: Codec<number> = {
   decode: (bytes) => Number(textCodec.decode(bytes)),
 };
 
-/** Counts the occurrences of each word. It supports snapshots, and can be made to diverge from its replicas. */
+/**
+ * Counts the occurrences of each word. It supports snapshots, and can be made to diverge from its replicas.
+ */
 export class TallyMachine implements SnapshotStateMachine<string, string, number> {
   readonly descriptor = testDescriptor('tally');
   readonly signature = 'test/tally/1';

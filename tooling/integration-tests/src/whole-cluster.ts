@@ -7,7 +7,9 @@ import { TestClient, TestHosts, TestNode } from 'smalti/internal';
 import { type Replica, ScriptedCluster } from './scripted-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
-/** From this seed on, I/O may overtake a timer of 0 ms. The planted bugs are recorded with the earlier seeds. */
+/**
+ * From this seed on, I/O may overtake a timer of 0 ms. The planted bugs are recorded with the earlier seeds.
+ */
 const FIRST_SEED_WITH_LATE_TIMERS = 3;
 const WALL_START = Date.UTC(2030, 0, 1);
 /** Even the longest scenario ends well within this much virtual time, unless something waits forever. */
@@ -34,7 +36,10 @@ export interface WholeClusterOptions<Machine> {
   readonly scripts?: (id: string) => Awaited<ReturnType<NonNullable<Protocols['scripts']>>>;
 }
 
-/** Runs scenarios on the nodes of `smalti/testing`. The clock moves while {@link run} is pending, so a scenario can await any call. */
+/**
+ * Runs scenarios on the nodes of `smalti/testing`. The clock moves while {@link run} is pending, so a
+ * scenario can await any call.
+ */
 export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends ScriptedCluster<
   WholeMember<C, Q, R, Machine>
 > {

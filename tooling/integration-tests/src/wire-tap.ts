@@ -10,7 +10,10 @@ import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { tappedGroup } from '@smalti/simulation/tapped-group';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 
-/** The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded frame. */
+/**
+ * The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded
+ * frame.
+ */
 const ENTRY_OVERHEAD_BYTES = 256;
 
 /** A message that a node passed to its transport. */
@@ -29,15 +32,15 @@ export interface WireTapOptions {
   /** The configured size of the leader's in-memory log window, in bytes. Default: no limit. */
   readonly windowBytes?: number;
   /**
-   * How long after its commit an entry may still be pushed to a follower, in milliseconds. An entry can be committed while the leader
-   * reads it from disk. Default 0.
+   * How long after its commit an entry may still be pushed to a follower, in milliseconds. An entry can be
+   * committed while the leader reads it from disk. Default 0.
    */
   readonly readMs?: number;
 }
 
 /**
- * Inspects every message sent between a group's nodes. It counts the entries that leaders push, and detects committed entries pushed
- * from outside the leader's in-memory log window.
+ * Inspects every message sent between a group's nodes. It counts the entries that leaders push, and detects
+ * committed entries pushed from outside the leader's in-memory log window.
  */
 export class WireTap {
   /** The number of already committed entries pushed to each node. */
@@ -47,11 +50,17 @@ export class WireTap {
   readonly counts = new Map<string, number>();
   /** For each lane, the peak number of bytes that a single peer connection has queued. */
   readonly peakQueued: Record<Lane, number> = { control: 0, bulk: 0 };
-  /** The nodes that advertise group protocol 2 from their next start, so that their peers treat them as release 0.2.0. */
+  /**
+   * The nodes that advertise group protocol 2 from their next start, so that their peers treat them as
+   * release 0.2.0.
+   */
   readonly oldProtocolNodes = new Set<string>();
   /** Replaces the protocol that those nodes advertise. */
   oldProtocol = 2;
-  /** Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport might. */
+  /**
+   * Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport
+   * might.
+   */
   arrive = (deliver: () => void, _lane: Lane, _bytes: Uint8Array): void => deliver();
   readonly #clock: { readonly now: number };
   readonly #options: Required<WireTapOptions>;
@@ -59,8 +68,8 @@ export class WireTap {
   /** For each log index, the size of the smallest encoded entry seen at that index. */
   readonly #entryBytesByIndex = new Map<number, number>();
   /**
-   * When each term's leader first announced each commit index, in ascending order. The record is kept per leader because a new leader
-   * does not yet know what earlier ones committed.
+   * When each term's leader first announced each commit index, in ascending order. The record is kept per
+   * leader because a new leader does not yet know what earlier ones committed.
    */
   readonly #commitsByLeader = new Map<string, { readonly index: number; readonly at: number }[]>();
 
@@ -140,8 +149,8 @@ export class WireTap {
   }
 
   /**
-   * The leader's in-memory log window is bounded in bytes, but always holds at least one entry. Entries that the tap has not seen are
-   * counted at the minimum size.
+   * The leader's in-memory log window is bounded in bytes, but always holds at least one entry. Entries that
+   * the tap has not seen are counted at the minimum size.
    */
   #isOutsideWindow(index: number, logEnd: number): boolean {
     let bytes = 0;

@@ -5,8 +5,9 @@ import { runFault, type Victim } from '../src/fault-matrix/run.ts';
 import { MAX_FAILOVER_MS } from '../src/fault-matrix/slowness.ts';
 
 /*
- * Each test runs whole nodes under a light load, and inflicts one fault on them for `FAULT_MS`. One client starts on a victim, and a
- * bystander on another node. Unpaged nodes run the keyspace, where the first client also holds a lock with the default TTL, and a watch.
+ * Each test runs whole nodes under a light load, and inflicts one fault on them for `FAULT_MS`. One client
+ * starts on a victim, and a bystander on another node. Unpaged nodes run the keyspace, where the first client
+ * also holds a lock with the default TTL, and a watch.
  */
 
 /** The effect of a fault on its victims. */
@@ -25,7 +26,10 @@ type Effect =
   | 'documented stop';
 
 type Paging = 'paged' | 'unpaged';
-/** `report` must match each victim's `trouble` or one of its warnings. With null, the victims must have no trouble. */
+/**
+ * `report` must match each victim's `trouble` or one of its warnings. With null, the victims must have no
+ * trouble.
+ */
 type Row = [FaultName, readonly Victim[], readonly Paging[], Effect, report: RegExp | null];
 
 const MINORITY: readonly Victim[] = ['the leader', 'a follower'];
@@ -79,10 +83,16 @@ const DEFAULT_RUN_TESTS = [
 
 /** A node is stalled after five seconds. A hand-over and the client's move follow. */
 const GRACE_MS = 10_000;
-/** On the slowest hosts, each disk call and each hop waits for turns, so a write behind several syncs outlasts the default timeout. */
+/**
+ * On the slowest hosts, each disk call and each hop waits for turns, so a write behind several syncs outlasts
+ * the default timeout.
+ */
 const SLOWEST_HOST_WRITE_MS = 15_000;
 const MAX_ELECTIONS = 3;
-/** If every leader has to step down to fetch chunks as a follower, or no vote arrives in time, the nodes take turns, at most every 15 seconds. */
+/**
+ * If every leader has to step down to fetch chunks as a follower, or no vote arrives in time, the nodes take
+ * turns, at most every 15 seconds.
+ */
 const MAX_TURNS = 60;
 /** Retries back off, so the end of a fault is not noticed at once. */
 const MAX_RECOVERY_MS = 30_000;

@@ -1,6 +1,6 @@
 /**
- * Wraps comments at the formatter's width, which Biome does not do. Code blocks, tables, indented lines and directives are left as they
- * are, and so is a comment behind code.
+ * Wraps comments at the formatter's width, which Biome does not do. Code blocks, tables, indented lines and
+ * directives are left as they are, and so is a comment behind code.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,7 +54,10 @@ export function wrapComments({ path, text }: SourceFile): string {
   return result;
 }
 
-/** Returns the code of a file, and at the place of each run of comments their words. Only line breaks in comments do not show. */
+/**
+ * Returns the code of a file, and at the place of each run of comments their words. Only line breaks in
+ * comments do not show.
+ */
 function describeContent(path: string, text: string): string {
   const pieces: string[] = [];
   let at = 0;
@@ -140,7 +143,10 @@ function wrapLines(given: readonly string[], width: number): string[] {
   return lines;
 }
 
-/** Returns the start of the last word before which the line can break within the width, or else of the first such word after it. */
+/**
+ * Returns the start of the last word before which the line can break within the width, or else of the first
+ * such word after it.
+ */
 function findBreak(line: string, textStart: number, width: number): number | null {
   const starts = [...line.matchAll(WORD)]
     .filter(({ index, 0: word }) => index > textStart && !MARKUP_WORD.test(word))

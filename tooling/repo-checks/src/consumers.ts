@@ -1,6 +1,7 @@
 /**
- * Compiles a program that imports every entry point of the published packages, with all declarations checked. The
- * packages are laid out as installed: with their dependencies and without their devDependencies. Needs a build.
+ * Compiles a program that imports every entry point of the published packages, with all declarations checked.
+ * The packages are laid out as installed: with their dependencies and without their devDependencies. Needs a
+ * build.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -20,7 +21,10 @@ import { type Package, TSC, type Violation } from './repository.ts';
 /** The source of a consumer's host types: the `dom` library or `@types/node`. */
 export type HostTypes = 'DOM' | 'Node.js';
 
-/** Both hosts declare `AbortSignal` and similar types. Packages must not need types that only one of them declares. */
+/**
+ * Both hosts declare `AbortSignal` and similar types. Packages must not need types that only one of them
+ * declares.
+ */
 const COMPILER_OPTIONS: Readonly<Record<HostTypes, object>> = {
   DOM: { lib: ['es2023', 'dom'], types: [] },
   'Node.js': { lib: ['es2023'], types: ['node'] },
@@ -34,7 +38,8 @@ export function checkConsumer(root: string, published: readonly Package[], host:
     const modules = join(scratch, 'node_modules');
     for (const each of published) install(root, each, modules);
     if (host === 'Node.js') link(join(packageFolder, 'node_modules'), '@types/node', modules);
-    // Only this repository's packages import an `internal` entry point, and those packages have the Node.js types.
+    // Only this repository's packages import an `internal` entry point, and those packages have the Node.js
+    // types.
     const entries = published
       .flatMap(({ manifest }) => entryPoints(manifest))
       // The adapters need their frameworks' types, with which the test of the `smalti` package compiles them.
@@ -60,8 +65,8 @@ export function checkConsumer(root: string, published: readonly Package[], host:
 }
 
 /**
- * Installs a package's declarations and libraries. The declarations are copied, not linked, because imports in the build folder would
- * resolve more modules than a consumer has.
+ * Installs a package's declarations and libraries. The declarations are copied, not linked, because imports
+ * in the build folder would resolve more modules than a consumer has.
  */
 function install(root: string, { folder, manifest }: Package, modules: string): void {
   const [from, to] = [join(root, folder), join(modules, manifest.name)];

@@ -6,8 +6,8 @@ const CORE_INDEX_FILE = 'packages/core/src/index.ts';
 const DEPRECATED_FILE = 'packages/core/src/deprecated.ts';
 
 /**
- * The root exports the contracts, the helpers that plugins and guides use, and the types that public signatures refer to. A name in this
- * list is promised for every later release.
+ * The root exports the contracts, the helpers that plugins and guides use, and the types that public
+ * signatures refer to. A name in this list is promised for every later release.
  */
 const PUBLIC_NAMES = new Set(
   `
@@ -44,7 +44,10 @@ export function checkCoreRoot(repository: Repository): Violation[] {
   }));
 }
 
-/** Checks that no file imports a deprecated name. The check searches the text, so it also covers the examples in comments and pages. */
+/**
+ * Checks that no file imports a deprecated name. The check searches the text, so it also covers the examples
+ * in comments and pages.
+ */
 export function checkCoreImports(
   repository: Repository,
   files: readonly SourceFile[] = repository.files,

@@ -1,6 +1,7 @@
 /**
- * Checks guides that quote a file. The code blocks marked `ts of <path>`, joined in order, must equal that whole file. Prose can then go
- * between the blocks, and readers still see exactly the code that is compiled and tested.
+ * Checks guides that quote a file. The code blocks marked `ts of <path>`, joined in order, must equal that
+ * whole file. Prose can then go between the blocks, and readers still see exactly the code that is compiled
+ * and tested.
  */
 import { parseCodeBlocks } from './docs.ts';
 import type { SourceFile, Violation } from './repository.ts';

@@ -1,6 +1,6 @@
 /**
- * Checks the examples in the documentation. Code blocks marked `ts` are type-checked against the built packages, and
- * blocks marked `ts run` are run as well.
+ * Checks the examples in the documentation. Code blocks marked `ts` are type-checked against the built
+ * packages, and blocks marked `ts run` are run as well.
  */
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,10 @@ export interface Example {
 }
 
 const packageFolder = join(import.meta.dirname, '..');
-/** This limit only ends an example that hangs. One that starts three nodes can take half a minute on a busy machine. */
+/**
+ * This limit only ends an example that hangs. One that starts three nodes can take half a minute on a busy
+ * machine.
+ */
 const runTimeoutMs = 180_000;
 
 /** Reads the hand-written documents. */
@@ -46,8 +49,8 @@ export function readAllDocuments(root: string): SourceFile[] {
 }
 
 /**
- * Extracts the doc comments that contain examples from the published packages. Each example is a self-contained code block. Line numbers
- * match the source.
+ * Extracts the doc comments that contain examples from the published packages. Each example is a
+ * self-contained code block. Line numbers match the source.
  */
 export function readComments(root: string): SourceFile[] {
   return globSync('packages/*/src/**/*.ts', { cwd: root })
@@ -98,7 +101,8 @@ export function extractExamples(document: SourceFile): Example[] {
 
 export function checkExamples(examples: readonly Example[]): Violation[] {
   if (examples.length === 0) return [];
-  // The scratch folder is inside this package, so that examples can import the published packages, which this package depends on.
+  // The scratch folder is inside this package, so that examples can import the published packages, which this
+  // package depends on.
   const scratchRoot = join(packageFolder, '.examples');
   mkdirSync(scratchRoot, { recursive: true });
   const scratch = mkdtempSync(join(scratchRoot, 'run-'));
@@ -120,7 +124,8 @@ function writeExample(scratch: string, example: Example, index: number): string 
 }
 
 function typeCheck(scratch: string, examples: readonly Example[], files: readonly string[]): Violation[] {
-  // Users compile against the built declarations, not against the sources. With the other options, this is as strict as `tsc --init`.
+  // Users compile against the built declarations, not against the sources. With the other options, this is as
+  // strict as `tsc --init`.
   const compilerOptions = { customConditions: [], declaration: true, noUncheckedSideEffectImports: true };
   const config = { extends: '@smalti/config/typescript/typecheck.json', compilerOptions, include: ['*.ts'] };
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config));

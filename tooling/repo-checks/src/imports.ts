@@ -1,4 +1,7 @@
-/** Checks every import against the table of zones (folders and what they may import), and against rules that hold for all files. */
+/**
+ * Checks every import against the table of zones (folders and what they may import), and against rules that
+ * hold for all files.
+ */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { type Import, parse } from './parse.ts';
@@ -32,7 +35,8 @@ const CONFIG_LOADER = 'packages/cli/src/settings/config-module.ts';
 export function checkDependenciesDeclared(repository: Repository): Violation[] {
   return checkEachImport(repository, (file, owner, imported) => {
     if (!isSource(file.path) || isRelative(imported.name) || isNodeBuiltin(imported.name)) return undefined;
-    // A name that starts with # refers to a file of the same package, mapped by the `imports` field of the manifest.
+    // A name that starts with # refers to a file of the same package, mapped by the `imports` field of the
+    // manifest.
     if (imported.name.startsWith('#')) return undefined;
     if (imported.name === '(computed)' && file.path === CONFIG_LOADER) return undefined;
     const name = packageName(imported.name);
@@ -85,7 +89,10 @@ export function checkCycles({ packages }: Repository): Violation[] {
   });
 }
 
-/** Checks that the files of each package have no import cycles. In the given folders, type-only imports count too. */
+/**
+ * Checks that the files of each package have no import cycles. In the given folders, type-only imports count
+ * too.
+ */
 export function checkFileCycles(
   { files }: Repository,
   folders: readonly string[] = acyclicFolders,
@@ -144,7 +151,10 @@ function checkEachImport(repository: Repository, rule: Rule): Violation[] {
   return violations;
 }
 
-/** Classifies an import for the table of allowed imports: a folder of the same package, a package, `node` or a library. */
+/**
+ * Classifies an import for the table of allowed imports: a folder of the same package, a package, `node` or a
+ * library.
+ */
 function classifyImport(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
   if (isRelative(imported.name)) return resolve(file, imported.name);
   if (isNodeBuiltin(imported.name)) return node;

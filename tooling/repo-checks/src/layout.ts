@@ -4,7 +4,10 @@ import { findCycles, relativeImportsOf } from './imports.ts';
 import { isGenerated, type Package, type Repository, type SourceFile, type Violation } from './repository.ts';
 import { layout } from './rules.ts';
 
-/** Checks that imports, of types too, point downwards in the table under "Source layout" in the package's README. */
+/**
+ * Checks that imports, of types too, point downwards in the table under "Source layout" in the package's
+ * README.
+ */
 export function checkLayers(repository: Repository): Violation[] {
   return repository.packages
     .filter(({ folder }) => layout.layered.includes(folder))
@@ -37,7 +40,10 @@ export function checkLayers(repository: Repository): Violation[] {
     });
 }
 
-/** Checks that no two folders import each other, at any depth and through any number of others. Imports of types count. */
+/**
+ * Checks that no two folders import each other, at any depth and through any number of others. Imports of
+ * types count.
+ */
 export function checkFolderCycles(repository: Repository): Violation[] {
   const graph = new Map<string, string[]>();
   for (const file of layout.withoutFolderCycles.flatMap((folder) => sourcesOf(repository, folder))) {
@@ -54,7 +60,10 @@ export function checkFolderCycles(repository: Repository): Violation[] {
   }));
 }
 
-/** Checks the imports of frozen folders, of types too. The layers keep the lower folders from reaching one through an allowed file. */
+/**
+ * Checks the imports of frozen folders, of types too. The layers keep the lower folders from reaching one
+ * through an allowed file.
+ */
 export function checkFrozenFolders({ files }: Repository): Violation[] {
   return Object.entries(layout.frozen).flatMap(([folder, importers]) =>
     files

@@ -8,7 +8,10 @@ const HEADING = /^#{1,6} +(.+?)\s*$/gm;
 
 /** The possible targets of links. */
 export interface LinkTargets {
-  /** Returns the text of the file, or of the folder's README, at this path. Returns null if the path does not exist. */
+  /**
+   * Returns the text of the file, or of the folder's README, at this path. Returns null if the path does not
+   * exist.
+   */
   textAt(path: string): string | null;
 }
 

@@ -39,7 +39,10 @@ export async function runPublint(root: string, { folder, manifest }: Package): P
 /** The top-level folder of an npm tarball. */
 const TARBALL_FOLDER = 'package';
 
-/** Selects the files to publish from the manifest's `files` field, as npm does. Asking npm would take a second per package. */
+/**
+ * Selects the files to publish from the manifest's `files` field, as npm does. Asking npm would take a second
+ * per package.
+ */
 function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
   const listed = (files as readonly string[]).map((each) => `${each}/**`);
   return globSync(['package.json', 'README.md', 'CHANGELOG.md', ...listed], {
@@ -54,10 +57,16 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
     }));
 }
 
-/** Packages that programs do not import alongside the others: `smalti` includes all the others, and `create-smalti-plugin` is a command. */
+/**
+ * Packages that programs do not import alongside the others: `smalti` includes all the others, and
+ * `create-smalti-plugin` is a command.
+ */
 const STANDALONE_PACKAGES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
-/** The packages that plugin authors copy or depend on. `auto-sync` is not one of them, because it hosts other strategies as a node does. */
+/**
+ * The packages that plugin authors copy or depend on. `auto-sync` is not one of them, because it hosts other
+ * strategies as a node does.
+ */
 const MODEL_PLUGINS = /^packages\/(storage-.*|transport-.*|platform-.*|log-replay|snapshot-sync|sync-kit)$/;
 
 function checkManifest(repository: Repository, folder: string, manifest: Manifest): string[] {
@@ -109,7 +118,8 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
       `${internalsUser.path} imports ${core}/internal, which a plugin may not`,
     );
 
-  // Peer dependencies use a separate pnpm catalog, because the user's program supplies its own version of them.
+  // Peer dependencies use a separate pnpm catalog, because the user's program supplies its own version of
+  // them.
   const all = { dependencies, devDependencies, peerDependencies };
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
@@ -124,7 +134,8 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   }
   if (manifest.name === core) return problems;
   if (internalsUser !== undefined) {
-    // The internals may change in any version of core, and pnpm and Yarn only warn of a peer with the wrong version.
+    // The internals may change in any version of core, and pnpm and Yarn only warn of a peer with the wrong
+    // version.
     const isOrdinary = core in dependencies && !(core in peerDependencies);
     expect(
       isOrdinary,
@@ -146,7 +157,9 @@ function invalidEntryPoints(exports: Manifest['exports']): string[] {
     .map(([entry]) => entry);
 }
 
-/** Returns true if an entry point has its conditions in order, and its declarations are built from its source. */
+/**
+ * Returns true if an entry point has its conditions in order, and its declarations are built from its source.
+ */
 function hasConditions(target: { readonly [SOURCE_CONDITION]?: string; readonly types?: string }): boolean {
   const order = [SOURCE_CONDITION, ...('require' in target ? ['require'] : []), 'types', 'default'];
   const source = target.types?.replace(/^\.\/dist\/(.*)\.d\.ts$/, './src/$1.ts');

@@ -1,4 +1,7 @@
-/** Checks that the README and the manual stay short, and that the manual leaves its exact limits to the reference. */
+/**
+ * Checks that the README and the manual stay short, and that the manual leaves its exact limits to the
+ * reference.
+ */
 import { withoutCode } from './links.ts';
 import type { SourceFile, Violation } from './repository.ts';
 
@@ -6,7 +9,10 @@ const MAX_README_WORDS = 1_000;
 const MAX_MANUAL_WORDS = 24_000;
 const MAX_QUALIFIERS_PER_1000_WORDS = 3;
 
-/** The manual is `start`, `guides`, `operating` and `toolkit`. The pattern lists the other pages, so that a new folder counts too. */
+/**
+ * The manual is `start`, `guides`, `operating` and `toolkit`. The pattern lists the other pages, so that a
+ * new folder counts too.
+ */
 const MANUAL_PAGE = /^docs\/(?!README\.md$|upgrading\.md$|api\/|reference\/|internals\/)/;
 const QUALIFIER = /\b(?:unless|except|only\s+if|otherwise|at\s+most|at\s+least|up\s+to)\b/gi;
 

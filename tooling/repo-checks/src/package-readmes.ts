@@ -2,7 +2,10 @@ import { extractExamples, parseCodeBlocks } from './docs.ts';
 import { publishedPackages } from './manifests.ts';
 import type { Repository, SourceFile, Violation } from './repository.ts';
 
-/** Checks that the README of each published package shows how to install it, and has an example that the tests compile. */
+/**
+ * Checks that the README of each published package shows how to install it, and has an example that the tests
+ * compile.
+ */
 export function checkPackageReadmes(repository: Repository): Violation[] {
   return publishedPackages(repository).flatMap(({ folder, manifest: { name }, readme = '' }) => {
     const document = { path: `${folder}/README.md`, text: readme };
@@ -19,7 +22,10 @@ export function checkPackageReadmes(repository: Repository): Violation[] {
   });
 }
 
-/** Returns the arguments of the installation commands in a document's shell blocks. A git URL stands for its last segment. */
+/**
+ * Returns the arguments of the installation commands in a document's shell blocks. A git URL stands for its
+ * last segment.
+ */
 function installedPackages(document: SourceFile): string[] {
   return parseCodeBlocks(document)
     .filter(({ info }) => info === 'sh')

@@ -21,7 +21,10 @@ export interface Syntax {
   readonly currentDates: readonly Reference[];
   /** The line numbers of top-level statements other than `export { name } from 'module'`. */
   readonly notReExports: readonly number[];
-  /** The top-level functions, classes and interfaces, and their own members: `Driver`, `Driver.step`, `Driver.#persist`. */
+  /**
+   * The top-level functions, classes and interfaces, and their own members: `Driver`, `Driver.step`,
+   * `Driver.#persist`.
+   */
   readonly declarations: ReadonlySet<string>;
   /** The doc comments without their delimiters, each with the number of its first line. */
   readonly docComments: readonly { readonly text: string; readonly line: number }[];
@@ -148,8 +151,8 @@ interface MemberExpression extends Expression {
 }
 
 /**
- * Returns the dotted path of an expression, or undefined if it is not a plain path. `Date.now`, `Date['now']` and `globalThis.Date.now`
- * all give `Date.now`.
+ * Returns the dotted path of an expression, or undefined if it is not a plain path. `Date.now`, `Date['now']`
+ * and `globalThis.Date.now` all give `Date.now`.
  */
 function memberPath(node: Expression): string | undefined {
   if (node.type === 'Identifier') return (node as Expression & { name: string }).name;

@@ -1,4 +1,7 @@
-/** Checks that time, randomness and timers come through ports (injected interfaces) in the zones marked `portsOnly`. */
+/**
+ * Checks that time, randomness and timers come through ports (injected interfaces) in the zones marked
+ * `portsOnly`.
+ */
 import { zoneOf } from './imports.ts';
 import { parse } from './parse.ts';
 import { isGenerated, type Repository, type Violation } from './repository.ts';

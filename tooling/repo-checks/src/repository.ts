@@ -32,7 +32,10 @@ export interface SourceFile {
 export interface Repository {
   /** The package.json of the root. */
   readonly root: Manifest;
-  /** The library versions in pnpm-workspace.yaml, keyed by the specifier in manifests: `catalog:`, `catalog:peers`. */
+  /**
+   * The library versions in pnpm-workspace.yaml, keyed by the specifier in manifests: `catalog:`,
+   * `catalog:peers`.
+   */
   readonly catalogs: ReadonlyMap<string, ReadonlyMap<string, string>>;
   readonly packages: readonly Package[];
   readonly files: readonly SourceFile[];
@@ -52,7 +55,10 @@ export function format(violation: Violation): string {
 
 export const repositoryRoot = join(import.meta.dirname, '..', '..', '..');
 
-/** The path of the TypeScript compiler as a Node.js script. On Windows the command `tsc` is a `.cmd` file, which only a shell can start. */
+/**
+ * The path of the TypeScript compiler as a Node.js script. On Windows the command `tsc` is a `.cmd` file,
+ * which only a shell can start.
+ */
 export const TSC = join(repositoryRoot, 'node_modules/typescript/bin/tsc');
 
 export function readRepository(root: string = repositoryRoot): Repository {

@@ -1,10 +1,13 @@
 /**
- * Checks the root package.json. npm reads it when Smalti is installed from git, so it has explicit versions instead of
- * `catalog:`, and it lists the dependencies of all packages that are bundled into `smalti`.
+ * Checks the root package.json. npm reads it when Smalti is installed from git, so it has explicit versions
+ * instead of `catalog:`, and it lists the dependencies of all packages that are bundled into `smalti`.
  */
 import type { Manifest, Repository, Violation } from './repository.ts';
 
-/** The package that programs import. The root package.json stands in for this package when Smalti is published or installed from git. */
+/**
+ * The package that programs import. The root package.json stands in for this package when Smalti is published
+ * or installed from git.
+ */
 const UMBRELLA_PACKAGE = 'smalti';
 
 export function checkRootManifest({ root, catalogs, packages }: Repository): Violation[] {

@@ -1,6 +1,7 @@
 /**
- * The table of allowed imports, and the list of globals that bypass the ports (injected interfaces for time, timers and randomness). A
- * package that is missing from the table fails the check, so the imports of a new package must be declared here.
+ * The table of allowed imports, and the list of globals that bypass the ports (injected interfaces for time,
+ * timers and randomness). A package that is missing from the table fails the check, so the imports of a new
+ * package must be declared here.
  */
 
 /** Any package that belongs neither to this repository nor to Node.js. */
@@ -9,11 +10,13 @@ export const anyLibrary = 'any library';
 export const node = 'node';
 
 export interface Zone {
-  /** A folder, where `*` matches the rest of a folder name. A file belongs to the first zone that contains it. */
+  /**
+   * A folder, where `*` matches the rest of a folder name. A file belongs to the first zone that contains it.
+   */
   readonly folder: string;
   /**
-   * What files of the zone may import besides each other: packages, folders of their own package, `anyLibrary`,
-   * `node`.
+   * What files of the zone may import besides each other: packages, folders of their own package,
+   * `anyLibrary`, `node`.
    */
   readonly mayImport: readonly string[];
   /** Like `mayImport`, but only with `import type`. */
@@ -28,8 +31,8 @@ const syncKit = '@smalti/sync-kit';
 const keyspace = 'packages/keyspace/src';
 
 /**
- * The zones: folders with their allowed imports. They cover the sources of published packages and of the guides' examples. Test files
- * follow only the general rules in `imports.ts`.
+ * The zones: folders with their allowed imports. They cover the sources of published packages and of the
+ * guides' examples. Test files follow only the general rules in `imports.ts`.
  */
 export const zones: readonly Zone[] = [
   { folder: 'packages/core/src', portsOnly: true, mayImport: [] },
@@ -40,7 +43,8 @@ export const zones: readonly Zone[] = [
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
-  // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls that code.
+  // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls
+  // that code.
   { folder: `${keyspace}/storage/inspect`, portsOnly: false, mayImport: [core, `${keyspace}/storage`] },
   { folder: keyspace, portsOnly: true, mayImport: [core, keyspace] },
   {
@@ -115,7 +119,8 @@ export const zones: readonly Zone[] = [
     mayImport: [core, '@smalti/simulator', '@smalti/storage-memory'],
   },
 
-  // The node runtime, and the two packages that are built on it. `checkCycles` keeps the runtime from importing those two.
+  // The node runtime, and the two packages that are built on it. `checkCycles` keeps the runtime from
+  // importing those two.
   { folder: 'packages/node/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/cli/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/server/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
@@ -126,8 +131,8 @@ export const zones: readonly Zone[] = [
   // The single entry package for programs, which combines the others.
   { folder: 'packages/smalti/src', portsOnly: false, mayImport: ['@smalti/*', node] },
 
-  // The adapters import no package of Smalti, so they also work beside the all-in-one `smalti` package, which bundles its own copies of
-  // the other packages.
+  // The adapters import no package of Smalti, so they also work beside the all-in-one `smalti` package, which
+  // bundles its own copies of the other packages.
   { folder: 'packages/adapters/src', portsOnly: false, mayImport: [anyLibrary, node] },
 
   {
@@ -162,14 +167,20 @@ export const layout = {
   },
 };
 
-/** Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden everywhere. */
+/**
+ * Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden
+ * everywhere.
+ */
 export const acyclicFolders: readonly string[] = [
   'packages/raft/src',
   ...layeredAtEveryDepth.map((folder) => `${folder}/src`),
   'packages/smalti/src',
 ];
 
-/** The globals, and members of globals, that bypass the ports (injected interfaces for time, timers and randomness). */
+/**
+ * The globals, and members of globals, that bypass the ports (injected interfaces for time, timers and
+ * randomness).
+ */
 export const portBypassingGlobals: readonly string[] = [
   'Date.now',
   'performance.now',
@@ -185,7 +196,10 @@ export const portBypassingGlobals: readonly string[] = [
 export const style = {
   /** Names of files and folders under src, without extensions. */
   name: /^[a-z0-9]+(-[a-z0-9]+)*$/,
-  /** The only star exports in an `index.ts`, by file. Their targets list the deprecated names of `core`, and the types of the typed API. */
+  /**
+   * The only star exports in an `index.ts`, by file. Their targets list the deprecated names of `core`, and
+   * the types of the typed API.
+   */
   starExports: new Map([
     ['packages/core/src/index.ts', "export * from './deprecated.ts';"],
     ['packages/collections/src/index.ts', "export type * from './types.ts';"],

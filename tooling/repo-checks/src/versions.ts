@@ -1,4 +1,7 @@
-/** Plugin descriptors and `VERSION` repeat their package's version, because a bundle has no package.json to read. */
+/**
+ * Plugin descriptors and `VERSION` repeat their package's version, because a bundle has no package.json to
+ * read.
+ */
 import { publishedPackages } from './manifests.ts';
 import type { Repository, SourceFile, Violation } from './repository.ts';
 

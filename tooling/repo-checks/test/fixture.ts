@@ -100,7 +100,9 @@ const files: Readonly<Record<string, string>> = {
   'apps/node-cluster/src/main.ts': `import '@smalti/raft'; import pino from 'pino'; pino(Date.now());`,
 };
 
-/** The remaining fields of the sample repository. Its root package.json is not set up for installing from git. */
+/**
+ * The remaining fields of the sample repository. Its root package.json is not set up for installing from git.
+ */
 const otherRepoFields = { root: { name: 'house' }, catalogs: new Map() };
 
 /** Returns the valid repository with some files added or replaced. */

@@ -60,7 +60,8 @@ describe('this repository', () => {
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {
-      // Skip the adapters: the test of the `smalti` package already compiles them, in packed form and with their frameworks' types.
+      // Skip the adapters: the test of the `smalti` package already compiles them, in packed form and with
+      // their frameworks' types.
       const published = publishedPackages(repository).filter(({ manifest }) => manifest.name !== ADAPTERS);
       expect(checkConsumer(repositoryRoot, published, host).map(format)).toEqual([]);
     },

@@ -1,4 +1,7 @@
-/** Uses each part of the installed package that a bundler or a runtime can break. Prints `works` and where disk calls run, or fails. */
+/**
+ * Uses each part of the installed package that a bundler or a runtime can break. Prints `works` and where
+ * disk calls run, or fails.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';

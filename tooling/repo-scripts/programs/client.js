@@ -1,4 +1,7 @@
-/** Uses the client of the installed package against the addresses in its argument, of which one is dead. Prints `works`, or fails. */
+/**
+ * Uses the client of the installed package against the addresses in its argument, of which one is dead.
+ * Prints `works`, or fails.
+ */
 import assert from 'node:assert/strict';
 // biome-ignore lint/correctness/noUndeclaredDependencies: the program runs in a project in which the package is installed
 import { bytesCodec, connectSmalti } from 'smalti/client';

@@ -1,4 +1,7 @@
-/** Writes to a durable node, and returns where its disk calls ran: `threads` or `pool`. Call it before any other such node opens. */
+/**
+ * Writes to a durable node, and returns where its disk calls ran: `threads` or `pool`. Call it before any
+ * other such node opens.
+ */
 module.exports = async function findDiskCalls(openSmalti) {
   const threads = process.getBuiltinModule('node:worker_threads');
   const { Worker } = threads;

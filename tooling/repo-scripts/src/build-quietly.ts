@@ -3,8 +3,9 @@ import { StatusLine } from './status-line.ts';
 import { startTurbo, turbo } from './turbo.ts';
 
 /**
- * Builds packages and their dependencies if anything has changed, and returns whether that succeeded. Standard output belongs to the
- * program that runs next, so progress appears only on a terminal and is erased afterwards. Only errors stay visible.
+ * Builds packages and their dependencies if anything has changed, and returns whether that succeeded.
+ * Standard output belongs to the program that runs next, so progress appears only on a terminal and is erased
+ * afterwards. Only errors stay visible.
  */
 export async function buildQuietly(targets: readonly string[]): Promise<boolean> {
   const build = ['run', 'build', ...targets.map((target) => `--filter=${target}`)];

@@ -1,7 +1,7 @@
 /**
- * Bundles the compiled packages for one-package.js. Libraries in `devDependencies` of the root package.json are included, and those in
- * `dependencies` stay imports, as do the optional peer dependencies. The result must survive a second bundler, so it never calls `require` and
- * reads no file beside itself.
+ * Bundles the compiled packages for one-package.js. Libraries in `devDependencies` of the root package.json
+ * are included, and those in `dependencies` stay imports, as do the optional peer dependencies. The result
+ * must survive a second bundler, so it never calls `require` and reads no file beside itself.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
@@ -12,15 +12,18 @@ import { licensesOf } from './packing.js';
 
 const BUILT_IN = new RegExp(`^(node:.*|${builtinModules.join('|')})$`);
 
-/** Removes the import that rolldown's unused `require` leaves in a chunk. `smalti/client` shares that chunk, and browsers lack the module. */
+/**
+ * Removes the import that rolldown's unused `require` leaves in a chunk. `smalti/client` shares that chunk,
+ * and browsers lack the module.
+ */
 const withoutRequireImport = {
   name: 'without-require-import',
   renderChunk: (code) => code.replace(/^import "node:module";\n/m, ''),
 };
 
 /**
- * Keeps the import of an optional package inside its `try`, where a user's bundler accepts that the package is missing. For CommonJS,
- * rolldown would move the `require` into a callback.
+ * Keeps the import of an optional package inside its `try`, where a user's bundler accepts that the package
+ * is missing. For CommonJS, rolldown would move the `require` into a callback.
  */
 const requireInPlace = (names) => ({
   name: 'require-in-place',
@@ -32,9 +35,10 @@ const requireInPlace = (names) => ({
 });
 
 /**
- * Returns a code splitting that merges the chunks which the `index` entry starts with. By default, each dynamic import splits off the modules
- * that it shares, and Node.js spends a quarter of its import time on resolving the imports between those chunks. Two chunks are merged only
- * if every entry loads both at its start, both later, or neither. So no entry starts with more code, and no cycle arises.
+ * Returns a code splitting that merges the chunks which the `index` entry starts with. By default, each
+ * dynamic import splits off the modules that it shares, and Node.js spends a quarter of its import time on
+ * resolving the imports between those chunks. Two chunks are merged only if every entry loads both at its
+ * start, both later, or neither. So no entry starts with more code, and no cycle arises.
  */
 function mergeChunks(chunks) {
   const byFile = new Map(chunks.map((chunk) => [chunk.fileName, chunk]));
@@ -64,8 +68,9 @@ function mergeChunks(chunks) {
 }
 
 /**
- * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules, and an
- * entry keeps its path relative to the command's folder. An entry outside that folder keeps only its name.
+ * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths
+ * of compiled modules, and an entry keeps its path relative to the command's folder. An entry outside that
+ * folder keeps only its name.
  */
 export async function bundle({ root, entries, command, alias }) {
   const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
@@ -86,7 +91,8 @@ export async function bundle({ root, entries, command, alias }) {
     platform: 'node',
     external: (id) => id === '#node-dialer' || isInstalled(id),
     resolve: { alias },
-    // These remove the remaining uses of `require`: the optional native add-ons of `ws`, and a check in pino's unused transports.
+    // These remove the remaining uses of `require`: the optional native add-ons of `ws`, and a check in
+    // pino's unused transports.
     transform: {
       define: {
         'process.env.WS_NO_BUFFER_UTIL': 'true',
@@ -99,14 +105,16 @@ export async function bundle({ root, entries, command, alias }) {
   const esmOptions = {
     ...common,
     input: named([...entries, command]),
-    // Bundlers cannot follow a `require` in an ES module, so the libraries' calls for Node.js modules become imports.
+    // Bundlers cannot follow a `require` in an ES module, so the libraries' calls for Node.js modules become
+    // imports.
     plugins: [esmExternalRequirePlugin({ external: [BUILT_IN] }), withoutRequireImport],
     output: { ...output, dir: 'dist/esm', format: 'esm', chunkFileNames: 'chunks/[name].js' },
   };
   const draft = await build({ ...esmOptions, write: false });
   const esm = await build({
     ...esmOptions,
-    // Rolldown requires this for such groups. It would let an entry export internals, which the check below rules out.
+    // Rolldown requires this for such groups. It would let an entry export internals, which the check below
+    // rules out.
     preserveEntrySignatures: 'allow-extension',
     output: { ...esmOptions.output, codeSplitting: mergeChunks(draft.output) },
   });

@@ -1,5 +1,6 @@
 /**
- * The `check` command runs lint, the build, the type check and the tests that import a changed file, except those with real processes.
+ * The `check` command runs lint, the build, the type check and the tests that import a changed file, except
+ * those with real processes.
  *
  * Usage: node run.js check [--since COMMIT]
  */

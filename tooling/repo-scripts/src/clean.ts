@@ -1,4 +1,7 @@
-/** The `clean` command removes the outputs and caches of builds and tests. It keeps the installed dependencies and the data of clusters. */
+/**
+ * The `clean` command removes the outputs and caches of builds and tests. It keeps the installed dependencies
+ * and the data of clusters.
+ */
 import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './turbo.ts';

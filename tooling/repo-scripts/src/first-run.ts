@@ -1,6 +1,6 @@
 /**
- * Runs the README's commands as on a fresh machine: in a new clone of the committed state, with an empty home directory
- * and so no cached packages, for each given version of pnpm and Node.js.
+ * Runs the README's commands as on a fresh machine: in a new clone of the committed state, with an empty home
+ * directory and so no cached packages, for each given version of pnpm and Node.js.
  *
  * Usage: node run.js first-run [--pnpm 10.34.9,10.34.10] [--node 20,22,24] [--base-port 7000] [--test]
  */

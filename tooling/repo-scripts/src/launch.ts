@@ -1,6 +1,6 @@
 /**
- * Builds the packages that a command of the root package.json needs, then runs its program. A table in this file replaces shell syntax, so
- * that the commands work the same in sh and in cmd.exe.
+ * Builds the packages that a command of the root package.json needs, then runs its program. A table in this
+ * file replaces shell syntax, so that the commands work the same in sh and in cmd.exe.
  *
  * Usage: node run.js launch <command> <arguments of the command>
  */

@@ -17,10 +17,14 @@ const NETWORK_VARIABLES = [
   new RegExp(`^npm_config_(${NPM_NETWORK_SETTINGS.join('|').replaceAll('-', '[-_]')})$`, 'i'),
 ];
 
-/** Returns the registry, proxy and CA variables of `env`. A user who needs them needs them on a fresh machine too. */
+/**
+ * Returns the registry, proxy and CA variables of `env`. A user who needs them needs them on a fresh machine
+ * too.
+ */
 function networkEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const isNetwork = (name: string) => NETWORK_VARIABLES.some((pattern) => pattern.test(name));
-  // npm accepts its variables in upper or lower case. Convert them to lower case, so that a script can override them.
+  // npm accepts its variables in upper or lower case. Convert them to lower case, so that a script can
+  // override them.
   const spell = (name: string) => (/^npm_/i.test(name) ? name.toLowerCase().replaceAll('-', '_') : name);
   return Object.fromEntries(
     Object.entries(env).flatMap(([name, value]) => (isNetwork(name) ? [[spell(name), value]] : [])),
@@ -40,7 +44,8 @@ export class FreshMachine implements Disposable {
     const home = join(this.directory, 'home');
     mkdirSync(home);
     const own = { PATH: paths.join(delimiter), TERM: process.env.TERM ?? 'dumb', ...networkEnv(process.env) };
-    // The empty home directory has no .npmrc, so pass the user's npm network settings as environment variables.
+    // The empty home directory has no .npmrc, so pass the user's npm network settings as environment
+    // variables.
     const configured = JSON.parse(
       this.runSync('npm', ['config', 'list', '--json'], {
         ...own,

@@ -1,9 +1,12 @@
 /**
- * Builds this repository as a single package in `dist`, which is published as `smalti`. For an installation from git, npm runs it as
- * `prepare` and pnpm as `prepack`, on any supported Node.js, with only the dependencies of the root package.json installed.
+ * Builds this repository as a single package in `dist`, which is published as `smalti`. For an installation
+ * from git, npm runs it as `prepare` and pnpm as `prepack`, on any supported Node.js, with only the
+ * dependencies of the root package.json installed.
  *
- * - `dist/esm` holds `smalti`, its packages and their libraries, bundled into a few chunks. Code behind a dynamic import has its own chunk.
- * - `dist/cjs` holds the same as CommonJS, without the command, for loaders such as Jest that cannot `require` an ES module.
+ * - `dist/esm` holds `smalti`, its packages and their libraries, bundled into a few chunks. Code behind a
+ *   dynamic import has its own chunk.
+ * - `dist/cjs` holds the same as CommonJS, without the command, for loaders such as Jest that cannot
+ *   `require` an ES module.
  * - `dist/<package>` holds the type declarations that the entry points refer to.
  */
 import { execFileSync } from 'node:child_process';
@@ -82,7 +85,10 @@ function partsOf(name, parts = new Map()) {
   return parts;
 }
 
-/** Maps each import specifier to its entry point in `dist`. The compiled code, bundled or not, is beside its declarations. */
+/**
+ * Maps each import specifier to its entry point in `dist`. The compiled code, bundled or not, is beside its
+ * declarations.
+ */
 function entriesOf(parts) {
   const entries = new Map();
   for (const [name, { folder, manifest }] of parts) {

@@ -1,4 +1,6 @@
-/** Prepares type declarations and licenses for publishing, both for the bundle and for the separate packages. */
+/**
+ * Prepares type declarations and licenses for publishing, both for the bundle and for the separate packages.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -18,9 +20,11 @@ export function declarationsOf(files) {
 export function readPublicDeclaration(file) {
   return (
     readFileSync(file, 'utf8')
-      // With this marker, TypeScript refuses an instance of the same class from another copy of the package. Declaration maps need the line.
+      // With this marker, TypeScript refuses an instance of the same class from another copy of the package.
+      // Declaration maps need the line.
       .replace(/^ +#private;$/gm, '')
-      // The same holds for members under internal symbols, because each copy would declare symbols of its own.
+      // The same holds for members under internal symbols, because each copy would declare symbols of its
+      // own.
       .replace(/\bconst (\w+): unique symbol;/g, "const $1: '@smalti/$1';")
       // Only generated code refers to the types of protobufjs, which is bundled and therefore not installed.
       .replace(/^import .*['"]protobufjs/gm, '// @ts-ignore The types of protobufjs are optional.\n$&')

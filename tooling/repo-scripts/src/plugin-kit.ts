@@ -1,4 +1,7 @@
-/** Installs Smalti's packages as tarballs into a project outside this repository, and optionally creates a plugin there first. */
+/**
+ * Installs Smalti's packages as tarballs into a project outside this repository, and optionally creates a
+ * plugin there first.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -21,8 +24,8 @@ const repository = readRepository();
 const PACKAGES = new Map(publishedPackages(repository).map((each) => [each.manifest.name, each]));
 
 /**
- * Returns the named packages of this repository, and their dependencies within it, because npm cannot fetch any of these from a
- * registry.
+ * Returns the named packages of this repository, and their dependencies within it, because npm cannot fetch
+ * any of these from a registry.
  */
 function withDependencies(names: readonly string[]): Package[] {
   const found = new Set(names.flatMap((name) => PACKAGES.get(name) ?? []));
@@ -52,8 +55,8 @@ async function pack(packages: Package[], to: string): Promise<void> {
 }
 
 /**
- * Installs the packages, and reinstalls the Smalti packages that the project already has. A second run therefore installs the current
- * build.
+ * Installs the packages, and reinstalls the Smalti packages that the project already has. A second run
+ * therefore installs the current build.
  */
 async function install(folder: string, names: readonly string[]): Promise<readonly Package[]> {
   const file = join(folder, 'package.json');
@@ -68,7 +71,8 @@ async function install(folder: string, names: readonly string[]): Promise<readon
   );
   const isPlugin = before.peerDependencies?.['@smalti/core'] !== undefined;
   runNpm(['install', isPlugin ? '--save-dev' : '--save-prod', ...tarballs], folder);
-  // npm has just replaced the version ranges with tarball paths. Restore the ranges, because a plugin is published with them.
+  // npm has just replaced the version ranges with tarball paths. Restore the ranges, because a plugin is
+  // published with them.
   const { dependencies, peerDependencies } = before;
   if (isPlugin)
     writeFileSync(

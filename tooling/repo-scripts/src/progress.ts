@@ -4,7 +4,10 @@ import { StatusLine, type Terminal } from './status-line.ts';
 const MAX_SILENCE_MS = 10_000;
 const REFRESH_MS = 1_000;
 
-/** Prints a command's output, and shows which of its tasks are running: in a status line on a terminal, and in ordinary lines in a log. */
+/**
+ * Prints a command's output, and shows which of its tasks are running: in a status line on a terminal, and in
+ * ordinary lines in a log.
+ */
 export class Progress {
   readonly #stream: Terminal;
   readonly #status: StatusLine;

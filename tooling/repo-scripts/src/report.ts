@@ -1,4 +1,7 @@
-/** Summarizes Vitest's JSON reports: the counts, the failed tests, those that were skipped for an unmet requirement, and the times. */
+/**
+ * Summarizes Vitest's JSON reports: the counts, the failed tests, those that were skipped for an unmet
+ * requirement, and the times.
+ */
 import { basename, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { REQUIREMENTS, type RequirementName } from '@smalti/config/requirements';
@@ -15,7 +18,10 @@ export interface VitestReport {
   readonly numPassedTests: number;
   readonly numFailedTests: number;
   readonly testResults: readonly FileReport[];
-  /** The errors outside any test, each with the test file that was running. The shared Vitest settings write them to a second file. */
+  /**
+   * The errors outside any test, each with the test file that was running. The shared Vitest settings write
+   * them to a second file.
+   */
   readonly unhandled?: readonly { readonly file?: string; readonly text: string }[];
 }
 
@@ -36,12 +42,15 @@ interface FileReport {
   }[];
 }
 
-/** The number of lines of each failure that the final summary repeats: the error, the expectation and the location. */
+/**
+ * The number of lines of each failure that the final summary repeats: the error, the expectation and the
+ * location.
+ */
 const MAX_FAILURE_LINES = 24;
 
 /**
- * Counts one report. A file that could not be loaded counts as one failed test. So does each error outside any test, and a run that
- * failed for no reason that its report names.
+ * Counts one report. A file that could not be loaded counts as one failed test. So does each error outside
+ * any test, and a run that failed for no reason that its report names.
  */
 export function countReport(report: VitestReport): Counts {
   const notLoaded = report.testResults.filter(
@@ -88,7 +97,10 @@ export function listSkips({ testResults }: VitestReport): Skip[] {
   );
 }
 
-/** Returns the lines that close a test run, and whether the run passed. In CI, a skipped test counts as failed. */
+/**
+ * Returns the lines that close a test run, and whether the run passed. In CI, a skipped test counts as
+ * failed.
+ */
 export function concludeRun(
   counts: Counts,
   skips: readonly Skip[],

@@ -1,6 +1,6 @@
 /**
- * Runs a script of this folder. This file works on any Node.js version and without installed dependencies. If the tools
- * are missing, it prints the command that installs them.
+ * Runs a script of this folder. This file works on any Node.js version and without installed dependencies. If
+ * the tools are missing, it prints the command that installs them.
  *
  * Usage: node run.js <script> <arguments of the script>
  */

@@ -21,7 +21,10 @@ export interface Host {
 /** The packages that are still missing after the set-up. */
 export interface NotInstalled {
   readonly reasons: ReadonlyMap<RequirementName, string>;
-  /** The lines that give the user one command to install those packages. There are none if this machine has no installer for them. */
+  /**
+   * The lines that give the user one command to install those packages. There are none if this machine has no
+   * installer for them.
+   */
   readonly advice: readonly string[];
 }
 
@@ -36,7 +39,10 @@ export function thisHost(progress: Progress): Host {
   };
 }
 
-/** Installs the packages of the requirements that are not met, if `mayInstall` is true. It names them all before it installs any. */
+/**
+ * Installs the packages of the requirements that are not met, if `mayInstall` is true. It names them all
+ * before it installs any.
+ */
 export async function installRequirements(
   requirements: Partial<Record<RequirementName, Requirement>>,
   { mayInstall, host }: { readonly mayInstall: boolean; readonly host: Host },

@@ -1,4 +1,7 @@
-/** Estimates how long test files take, from the table that `pnpm test --record-durations` writes. Estimates affect only the schedule. */
+/**
+ * Estimates how long test files take, from the table that `pnpm test --record-durations` writes. Estimates
+ * affect only the schedule.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Timing } from './report.ts';
@@ -29,7 +32,10 @@ export function estimateSeconds(durations: Durations, run: keyof Durations, path
   return durations[run][path] ?? durations.default[path] ?? unlisted;
 }
 
-/** Returns a row for each slow file among `paths`. A file that was not measured keeps its row, so that parts can be recorded separately. */
+/**
+ * Returns a row for each slow file among `paths`. A file that was not measured keeps its row, so that parts
+ * can be recorded separately.
+ */
 export function updateRows(
   rows: SecondsByPath,
   measured: readonly Timing[],

@@ -1,4 +1,7 @@
-/** Divides the test files into runs, the thorough run into parts, and a run into the batches that one Vitest process runs. */
+/**
+ * Divides the test files into runs, the thorough run into parts, and a run into the batches that one Vitest
+ * process runs.
+ */
 import { globSync } from 'node:fs';
 
 /** A part of the thorough run. Each must take less than an hour on two cores. */
@@ -43,7 +46,10 @@ export function partOf(path: string): string | undefined {
   return Object.keys(PARTS).find((name) => PARTS[name]?.files?.test(path));
 }
 
-/** `pnpm test` is the quick run, and `pnpm test:rest` completes it. The thorough run repeats both, with more cases. */
+/**
+ * `pnpm test` is the quick run, and `pnpm test:rest` completes it. The thorough run repeats both, with more
+ * cases.
+ */
 export type Run = 'quick' | 'rest' | 'thorough';
 
 /** Returns the run that a test file's suffix selects, or undefined for an unknown suffix. */
@@ -78,7 +84,10 @@ export interface Stage {
 /** Each batch may reserve blocks of ports, of which `free-port.ts` has 60. */
 const MAX_CORES = 32;
 
-/** A package that takes less is never split, because each batch must start Vitest and warm up the JIT compiler again. */
+/**
+ * A package that takes less is never split, because each batch must start Vitest and warm up the JIT compiler
+ * again.
+ */
 const MIN_SPLIT_SECONDS = 20;
 
 /** These tests load all cores and expect no election, which a second test beside them can cause. */
@@ -92,8 +101,8 @@ const packageFolderOf = (path: string) => path.split('/', 2).join('/');
 type SecondsOf = (path: string) => number;
 
 /**
- * Schedules test files. The longest batches of a stage start first, so that no core is idle at its end. Tests with real processes depend on
- * real time, so they run last, where other tests cannot starve them.
+ * Schedules test files. The longest batches of a stage start first, so that no core is idle at its end. Tests
+ * with real processes depend on real time, so they run last, where other tests cannot starve them.
  */
 export function planStages(files: readonly string[], availableCores: number, secondsOf: SecondsOf): Stage[] {
   const cores = Math.min(availableCores, MAX_CORES);
@@ -119,7 +128,10 @@ export function planStages(files: readonly string[], availableCores: number, sec
   ].filter(({ batches }) => batches.length > 0);
 }
 
-/** Splits each package that would run for more than half of the stage. The other half leaves room for wrong estimates. */
+/**
+ * Splits each package that would run for more than half of the stage. The other half leaves room for wrong
+ * estimates.
+ */
 function batchByPackage(files: readonly string[], concurrency: number, secondsOf: SecondsOf): Batch[] {
   const totalOf = (paths: readonly string[]) => paths.reduce((sum, path) => sum + secondsOf(path), 0);
   const maxSeconds = Math.max(MIN_SPLIT_SECONDS, totalOf(files) / concurrency / 2);

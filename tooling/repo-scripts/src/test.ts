@@ -1,7 +1,8 @@
 /**
- * The repository's test commands. Each builds, and then runs the test files of one run. The rest and the thorough run also install what
- * their tests need, lint and check the types. A command continues after failures so that it shows them all, and ends with the line
- * `N passed, N failed`, followed by `, N skipped` if requirements were not met.
+ * The repository's test commands. Each builds, and then runs the test files of one run. The rest and the
+ * thorough run also install what their tests need, lint and check the types. A command continues after
+ * failures so that it shows them all, and ends with the line `N passed, N failed`, followed by `, N skipped`
+ * if requirements were not met.
  *
  * With names, it only runs the test files of any run whose paths contain one of them, from the sources.
  *
@@ -44,7 +45,10 @@ import { build, lint, type Outcome, root, runAsync, typecheck, vitestCommand } f
 /** Fresh seeds start at a number up to this one. */
 const MAX_FIRST_SEED = 900_000_000;
 
-/** Outside a thorough run, a batch that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
+/**
+ * Outside a thorough run, a batch that takes this long has hung. Without a limit, each of its tests could
+ * wait for its own timeout.
+ */
 const MAX_BATCH_MS = 15 * 60_000;
 
 const {
@@ -138,7 +142,10 @@ function parseArguments(args: readonly string[]) {
   };
 }
 
-/** Returns the test files of all runs that a name selects. A name with the extension `.test.ts` need not have the file's suffix. */
+/**
+ * Returns the test files of all runs that a name selects. A name with the extension `.test.ts` need not have
+ * the file's suffix.
+ */
 function findNamedFiles(name: string): readonly string[] {
   const isNamed = (path: string) =>
     [path, path.replace('.rest.test.ts', '.test.ts')].some((each) => join(each).includes(join(name)));
@@ -207,7 +214,10 @@ async function runStage({ batches, concurrency }: Stage): Promise<void> {
   await Promise.all(Array.from({ length: concurrency }, work));
 }
 
-/** Runs a batch, and prints one line. Vitest's output is printed only if the batch failed or was selected by name. */
+/**
+ * Runs a batch, and prints one line. Vitest's output is printed only if the batch failed or was selected by
+ * name.
+ */
 async function runBatch({ folder, files }: Batch): Promise<void> {
   const name =
     files.length === 1 ? files.join() : `${hasNameFilter ? names.join(' ') : folder}, ${files.length} files`;

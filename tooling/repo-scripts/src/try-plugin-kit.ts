@@ -1,7 +1,7 @@
 /**
- * Uses plugins as their users do, from tarballs in a project outside this repository. The cluster app, the library and a custom state
- * machine are each tested on three nodes, with the SQLite store and a generated sync strategy. A node catches up through that strategy, and
- * a backup is restored.
+ * Uses plugins as their users do, from tarballs in a project outside this repository. The cluster app, the
+ * library and a custom state machine are each tested on three nodes, with the SQLite store and a generated
+ * sync strategy. A node catches up through that strategy, and a backup is restored.
  *
  * Usage: node run.js try-plugin-kit [--base-port 18000]
  */
@@ -20,7 +20,10 @@ const TOKEN = 'the-token-of-the-operator';
 const WAIT_MS = 120_000;
 const WRITE_COUNT = 100;
 
-/** Returns the source of a config module. Its small in-memory log window makes a restarted node catch up through a sync strategy. */
+/**
+ * Returns the source of a config module. Its small in-memory log window makes a restarted node catch up
+ * through a sync strategy.
+ */
 const configModule = (machine: string): string => `
 import { openSqlite } from '@smalti/storage-sqlite';
 import { mirror } from 'my-sync';

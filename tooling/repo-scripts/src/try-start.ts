@@ -18,7 +18,10 @@ export interface StartCommand {
   readonly log: string;
 }
 
-/** Starts the nodes, writes to one, reads from another, and stops them as Ctrl-C does. Returns a description of the time taken. */
+/**
+ * Starts the nodes, writes to one, reads from another, and stops them as Ctrl-C does. Returns a description
+ * of the time taken.
+ */
 export async function tryStart({ command, args, cwd, env, basePort, log }: StartCommand): Promise<string> {
   const file = openSync(log, 'w');
   const began = performance.now();

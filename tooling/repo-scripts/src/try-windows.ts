@@ -1,6 +1,7 @@
 /**
- * Runs the packed working tree on the Windows build of Node.js under Wine: the README's program, `smalti start`, killing and pausing a node
- * through the dashboard's HTTP routes, Ctrl-C, a restart and `start --fresh`. It needs Debian's packages wine and wine64.
+ * Runs the packed working tree on the Windows build of Node.js under Wine: the README's program,
+ * `smalti start`, killing and pausing a node through the dashboard's HTTP routes, Ctrl-C, a restart and
+ * `start --fresh`. It needs Debian's packages wine and wine64.
  *
  * Node.js 24 crashes at startup on the Wine 8 of Debian 12, so the default is Node.js 22.
  *

@@ -10,14 +10,18 @@ import type { Readable } from 'node:stream';
 /** The root of the repository. */
 export const root = join(import.meta.dirname, '..', '..', '..');
 
-// The tools run as Node.js scripts, because on Windows their commands are `.cmd` files, which only a shell can start.
+// The tools run as Node.js scripts, because on Windows their commands are `.cmd` files, which only a shell
+// can start.
 const TURBO = join(root, 'node_modules/turbo/bin/turbo');
 const TSC = join(root, 'node_modules/typescript/bin/tsc');
 const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
 
 const PIPE_GRACE_MS = 5_000;
 
-/** The TypeScript compiler is a Go program that keeps nearly all that it allocates, so collecting garbage less often saves time. */
+/**
+ * The TypeScript compiler is a Go program that keeps nearly all that it allocates, so collecting garbage less
+ * often saves time.
+ */
 const COMPILER_ENV = { GOGC: '300' };
 const TURBO_ENV = { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1', ...COMPILER_ENV };
 
@@ -54,7 +58,10 @@ export function lint(options: AsyncOptions = {}): Promise<Outcome> {
   return runAsync([process.execPath, BIOME, 'check', '--error-on-warnings'], options);
 }
 
-/** Checks the types of all packages, with their tests. Without `--force`, the compiler would not notice that a library has changed. */
+/**
+ * Checks the types of all packages, with their tests. Without `--force`, the compiler would not notice that a
+ * library has changed.
+ */
 export function typecheck(options: AsyncOptions = {}): Promise<Outcome> {
   return runAsync([process.execPath, TSC, '--build', '--force'], { ...options, env: COMPILER_ENV });
 }
@@ -108,7 +115,10 @@ export function runAsync(
   });
 }
 
-/** Returns the command that runs test files of a package, or of the root. `folder` and `files` are relative to the root. */
+/**
+ * Returns the command that runs test files of a package, or of the root. `folder` and `files` are relative to
+ * the root.
+ */
 export function vitestCommand(folder: string, files: readonly string[]) {
   const cwd = join(root, folder);
   const paths = files.map((path) => join(root, path));

@@ -1,4 +1,6 @@
-/** Checks that this repository can be used on a machine that has only npm and an arbitrary version of Node.js. */
+/**
+ * Checks that this repository can be used on a machine that has only npm and an arbitrary version of Node.js.
+ */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

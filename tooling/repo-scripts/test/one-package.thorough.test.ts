@@ -108,7 +108,10 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
     run(typed, TSC, '--init');
   }, 180_000);
 
-  /** Compiles the files and folders as one program, and returns the errors. The two added options are those for Node.js. */
+  /**
+   * Compiles the files and folders as one program, and returns the errors. The two added options are those
+   * for Node.js.
+   */
   function compile(...include: string[]): string {
     const compilerOptions = { types: ['node'], rewriteRelativeImportExtensions: true };
     writeFileSync(
@@ -196,7 +199,8 @@ it('has types for every entry point of every package under node10', { timeout: 1
   const uses =
     "import { openSmalti } from 'smalti';\nexport const map = openSmalti().then((node) => node.map('a'));";
   writeFileSync(join(legacy, 'all.ts'), [...imports, uses].join('\n'));
-  // TypeScript 7 has no node10, which is the default of TypeScript 5 for CommonJS. The site's TypeScript 6 still has it.
+  // TypeScript 7 has no node10, which is the default of TypeScript 5 for CommonJS. The site's TypeScript 6
+  // still has it.
   const tsc = join(root, 'tooling/docs-site/node_modules/typescript/bin/tsc');
   const options =
     '--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 --target es2023 --types node';

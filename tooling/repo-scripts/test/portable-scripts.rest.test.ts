@@ -29,7 +29,8 @@ it('the filter smalti selects the package, and not the root of the same name', (
 });
 
 describe('a program that a root script launches', () => {
-  // A folder with this repository's pnpm hook and script shell. Its run.js launches a program that exits with code 7 on a signal.
+  // A folder with this repository's pnpm hook and script shell. Its run.js launches a program that exits with
+  // code 7 on a signal.
   const clone = mkdtempSync(join(tmpdir(), 'smalti clone '));
   mkdirSync(join(clone, 'tooling/repo-scripts/src'), { recursive: true });
   for (const file of ['.pnpmfile.cjs', 'tooling/repo-scripts/src/script-shell.sh'])
@@ -57,7 +58,8 @@ describe('a program that a root script launches', () => {
     async ({ platform, signal, receiver }) => {
       const pnpm = spawn('pnpm', ['--silent', 'start', "it's $HOME"], {
         cwd: clone,
-        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would intercept the signal.
+        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would intercept the
+        // signal.
         env: withPath(
           { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
           dirname(process.execPath),

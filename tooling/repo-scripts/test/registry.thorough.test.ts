@@ -1,4 +1,7 @@
-/** Publishes all packages to a registry on loopback, and uses them as outside authors do. The tests run in order, and share their projects. */
+/**
+ * Publishes all packages to a registry on loopback, and uses them as outside authors do. The tests run in
+ * order, and share their projects.
+ */
 import {
   cpSync,
   existsSync,

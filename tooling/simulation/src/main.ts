@@ -11,7 +11,8 @@ if (args.includes('--product')) {
   await import('./limits/load.ts');
   const { sim } = await import('./command/sim.ts');
   process.exitCode = await sim(args, (line) => console.log(line));
-  // The core's simulation has changed the product's limits in this process, so the second simulation needs a process of its own.
+  // The core's simulation has changed the product's limits in this process, so the second simulation needs a
+  // process of its own.
   if (process.exitCode === 0 && !isCoreOnly) {
     const command = [...process.execArgv, import.meta.filename, '--product', ...args];
     process.exitCode = spawnSync(process.execPath, command, { stdio: 'inherit' }).status ?? 1;

@@ -1,4 +1,7 @@
-/** Chooses cheap seeds that together draw a set of features. Both simulations choose their default seeds with it. */
+/**
+ * Chooses cheap seeds that together draw a set of features. Both simulations choose their default seeds with
+ * it.
+ */
 
 /** The features that a seed draws, and the cost of its run in any unit. */
 export interface Candidate {
@@ -7,7 +10,9 @@ export interface Candidate {
   readonly features: readonly string[];
 }
 
-/** The search is repeated with different emphasis on cost, because no single greedy choice is the cheapest. */
+/**
+ * The search is repeated with different emphasis on cost, because no single greedy choice is the cheapest.
+ */
 const COST_EXPONENTS = [0.5, 0.75, 1, 1.25, 1.5];
 
 /**

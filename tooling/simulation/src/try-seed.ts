@@ -1,4 +1,7 @@
-/** Runs one seed and prints its digest, for comparing Node.js versions: `node try-seed.ts <seed> <milliseconds>`. */
+/**
+ * Runs one seed and prints its digest, for comparing Node.js versions:
+ * `node try-seed.ts <seed> <milliseconds>`.
+ */
 import './limits/load.ts';
 
 const { draw } = await import('./run/plan.ts');

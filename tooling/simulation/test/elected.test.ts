@@ -15,7 +15,10 @@ const configurationAt = (index: number, voters: Member[], outgoing: Member[] = [
   configuration: { voters, outgoing, learners: [] },
 });
 
-/** The configurations of a node that is demoted through a joint configuration (two entries). Another change follows. */
+/**
+ * The configurations of a node that is demoted through a joint configuration (two entries). Another change
+ * follows.
+ */
 const demoted = {
   key: keyOf(c),
   configurations: [

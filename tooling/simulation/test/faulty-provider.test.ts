@@ -5,8 +5,8 @@ import { FaultyProvider, LIES } from '../src/world/faulty-provider.ts';
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
 /**
- * Returns a function that sends a message through a sync provider wrapped by `faulty`. That function returns the messages that were really
- * sent.
+ * Returns a function that sends a message through a sync provider wrapped by `faulty`. That function returns
+ * the messages that were really sent.
  */
 function createSender(faulty: FaultyProvider): (message: object) => readonly object[] {
   const provider = {

@@ -1,4 +1,7 @@
-/* Runs a few short seeds of each simulation. The files `*.rest.test.ts` have the seeds that together cover every fault and workload. */
+/*
+ * Runs a few short seeds of each simulation. The files `*.rest.test.ts` have the seeds that together cover
+ * every fault and workload.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

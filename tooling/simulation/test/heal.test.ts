@@ -6,7 +6,9 @@ import { World } from '../src/world/world.ts';
 
 const SLOW_MS = 400;
 
-/** Returns a world, a function that slows n1's disk, and one that measures the longest of many syncs on it. */
+/**
+ * Returns a world, a function that slows n1's disk, and one that measures the longest of many syncs on it.
+ */
 function createWorld() {
   const world = new World(draw(1).settings, []);
   const { disk } = world.member('n1').sim;

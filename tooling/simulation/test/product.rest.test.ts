@@ -9,15 +9,18 @@ import { SERVICE_FAULTS } from '../src/product/service/faults.ts';
 import { SERVICE_WORKLOAD } from '../src/product/service/workload.ts';
 
 const MAIN = join(import.meta.dirname, '../src/main.ts');
-/** These seeds find bugs that few others do, so the search never replaces them. `sim:bugs --apply` shows whether they still find them. */
+/**
+ * These seeds find bugs that few others do, so the search never replaces them. `sim:bugs --apply` shows
+ * whether they still find them.
+ */
 const PINNED_SEEDS = [
   5320, // watch-resumes-in-dropped-entry
   74644, // votes-drift
   43743, // holders-have-no-share
 ];
 /**
- * The first test prints the seeds to use when the plans have changed. It keeps those that still add a feature. That includes the seeds beyond
- * its search, which were picked for their measured processor time.
+ * The first test prints the seeds to use when the plans have changed. It keeps those that still add a
+ * feature. That includes the seeds beyond its search, which were picked for their measured processor time.
  */
 const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
@@ -60,7 +63,10 @@ function sim(...args: string[]): Promise<{ code: unknown; output: string }> {
   });
 }
 
-/** Expects every seed to pass. Returns a function that gives the number of times that a situation has occurred. */
+/**
+ * Expects every seed to pass. Returns a function that gives the number of times that a situation has
+ * occurred.
+ */
 async function runSeeds(all: readonly (number | string)[], processes: number) {
   const shares = Array.from({ length: processes }, (_, i) =>
     all.filter((_, place) => place % processes === i),

@@ -8,7 +8,10 @@ import { Totals } from '../src/run/totals.ts';
 import { coverFeatures } from '../src/seed-cover.ts';
 import { WORKLOADS } from '../src/workloads/catalogue.ts';
 
-/** Together these seeds draw every fault, every workload and every kind of cluster. The first test prints the seeds to use when the plans have changed. */
+/**
+ * Together these seeds draw every fault, every workload and every kind of cluster. The first test prints the
+ * seeds to use when the plans have changed.
+ */
 const DEFAULT_SEEDS = [4, 38, 68, 123, 179, 621, 943];
 const SEEDS = seeds(DEFAULT_SEEDS, 100);
 /** Short runs cover more situations per second. A plan with a slow leader needs more than 15 seconds. */

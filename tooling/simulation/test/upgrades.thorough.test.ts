@@ -5,7 +5,10 @@ import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-/** Runs a simulation in which each initial member is restarted with the new code, in addition to the seed's usual faults. */
+/**
+ * Runs a simulation in which each initial member is restarted with the new code, in addition to the seed's
+ * usual faults.
+ */
 function runWithUpgrade(seed: number, atOnce = false): Promise<Outcome> {
   const { settings, faults, ...plan } = draw(seed, { lengthMs: 12_000 });
   const kills = IDS.map(

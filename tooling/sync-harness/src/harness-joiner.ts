@@ -33,7 +33,9 @@ export interface JoinerOptions {
   readonly held?: readonly Entry[];
   /** A deposed leader's entries, which follow `held`. */
   readonly phantoms?: readonly Entry[];
-  /** True if log entries alone cannot fill the gap, so that a checkpoint must be installed. Default: false. */
+  /**
+   * True if log entries alone cannot fill the gap, so that a checkpoint must be installed. Default: false.
+   */
   readonly mustInstall?: boolean;
 }
 
@@ -49,7 +51,10 @@ export class HarnessJoiner<M extends TypedMessage> {
   ceiling: number;
   mustInstall: boolean;
   verified: Cursor;
-  /** True if only the state is being repaired while the log grows independently. Entries after `verified` are not on disk yet. */
+  /**
+   * True if only the state is being repaired while the log grows independently. Entries after `verified` are
+   * not on disk yet.
+   */
   repairs = false;
   committed: Cursor = ORIGIN;
   end: Exclude<SessionPoll, 'pending' | 'again'> | null = null;

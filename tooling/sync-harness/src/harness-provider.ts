@@ -33,7 +33,10 @@ export class HarnessProvider<M extends TypedMessage> {
   bonded = true;
   paused = false;
   boot = 0;
-  /** The number of peer connections that the sync provider has had. Messages in flight are lost when a connection ends. */
+  /**
+   * The number of peer connections that the sync provider has had. Messages in flight are lost when a
+   * connection ends.
+   */
   epoch = 0;
   committed: Cursor;
   /** The lane's capacity in bytes, for both directions together, or null for no limit. */
@@ -48,7 +51,10 @@ export class HarnessProvider<M extends TypedMessage> {
   lie: ((message: M) => M) | null = null;
   /** If true, the provider's messages cannot be decoded. */
   garbled = false;
-  /** The node's pacer, which throttles background work, keeps the sync provider from starting a response before this time. */
+  /**
+   * The node's pacer, which throttles background work, keeps the sync provider from starting a response
+   * before this time.
+   */
   pacedUntil = 0;
   /** The size that the runtime reports for each entry, or null if it reports no sizes. */
   entryBytes: number | null = null;

@@ -78,7 +78,8 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   await ada.button('A8 taken').waitFor();
   await alan.page.close();
 
-  // The leader is frozen first, so that it dies with the calls in flight. Both customers also ask for the same seat.
+  // The leader is frozen first, so that it dies with the calls in flight. Both customers also ask for the
+  // same seat.
   const leader = Number(example.matches(/leader as process (\d+)/g).at(-1));
   process.kill(leader, 'SIGSTOP');
   // The two calls take effect in order, but may settle in either order, so the page records all its messages.

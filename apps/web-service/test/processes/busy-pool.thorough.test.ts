@@ -24,7 +24,8 @@ it('loses no session and keeps serving when its leader is killed while password 
   await Promise.all(REPLICAS.map(addSession));
   const leadersBefore = leaders();
 
-  // A login with a wrong password needs a hash but no leader, so these keep a pool full during an election too.
+  // A login with a wrong password needs a hash but no leader, so these keep a pool full during an election
+  // too.
   const loaded = new Set(REPLICAS);
   onTestFinished(() => loaded.clear());
   const failures: unknown[] = [];

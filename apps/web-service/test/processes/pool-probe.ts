@@ -1,4 +1,7 @@
-/** A module for `--import`, which keeps printing how long a trivial job has waited in the process's thread pool. */
+/**
+ * A module for `--import`, which keeps printing how long a trivial job has waited in the process's thread
+ * pool.
+ */
 import { randomBytes } from 'node:crypto';
 
 const PAUSE_MS = 100;

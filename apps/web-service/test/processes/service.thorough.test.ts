@@ -58,7 +58,8 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   for (let time = Date.parse(reports()[0]?.[1] ?? ''); time < killedAt + 3_000; time += 1_000)
     await until('the report is sent', () => isReported(time), TIMEOUT_MS, EVERY_MS);
   await stop();
-  // An interrupted mail is sent again with the same id. A cron occurrence that was enqueued twice would have two ids.
+  // An interrupted mail is sent again with the same id. A cron occurrence that was enqueued twice would have
+  // two ids.
   const occurrences = [...new Map(reports().map(([id, at]) => [id, at])).values()];
   expect(occurrences).toEqual([...new Set(occurrences)]);
   expect(matches('exited with (\\S+)').flat()).toEqual(['SIGKILL', '0', '0', '0']);

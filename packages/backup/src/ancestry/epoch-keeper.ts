@@ -20,7 +20,10 @@ import {
 import type { GroupAccess } from './group-access.ts';
 import { findHistories, Line, objectsOf, type Placed } from './lines.ts';
 
-/** A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute, and archives an entry. */
+/**
+ * A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute,
+ * and archives an entry.
+ */
 const DELETE_AFTER_MS = 300_000;
 
 /**
@@ -42,7 +45,10 @@ export class EpochKeeper implements HistoryKeeper {
   readonly #answeredProbes = new Set<string>();
   readonly #reportedLosses = new Set<string | null>();
   #lastUpdate: { readonly epochKey: string; readonly hasSecondHistory: boolean } | null = null;
-  /** True if an epoch or a probe has disappeared since the last update. A probe is removed after a history was forgotten. */
+  /**
+   * True if an epoch or a probe has disappeared since the last update. A probe is removed after a history was
+   * forgotten.
+   */
   #hasLostKeys = false;
 
   constructor(client: ArchiveClient, group: GroupAccess, deleteAfterMs = DELETE_AFTER_MS) {
@@ -56,7 +62,10 @@ export class EpochKeeper implements HistoryKeeper {
     return announcedAt === null || this.#client.ports.clock.now() < announcedAt + this.#deleteAfterMs;
   }
 
-  /** Returns the line of the applied entry: the log's epochs, continued by the archived ones. It is null if the log has none. */
+  /**
+   * Returns the line of the applied entry: the log's epochs, continued by the archived ones. It is null if
+   * the log has none.
+   */
   ownLine(ancestry: Ancestry | null = this.group.ancestry.current()): Line | null {
     const last = ancestry?.epochs.at(-1);
     if (ancestry === null || last === undefined) return null;
@@ -79,7 +88,10 @@ export class EpochKeeper implements HistoryKeeper {
     return listing;
   }
 
-  /** Stores the epochs that the archive lacks, parents first. The caller may then store any object on the returned line. */
+  /**
+   * Stores the epochs that the archive lacks, parents first. The caller may then store any object on the
+   * returned line.
+   */
   async storeEpochs(signal: AbortSignal): Promise<Line | null> {
     const { group } = this;
     const ancestry = group.ancestry.current();
@@ -98,8 +110,9 @@ export class EpochKeeper implements HistoryKeeper {
   }
 
   /**
-   * Shows other writers and `forget` that this history is alive. If another line continues from the applied entry, this logs an entry,
-   * which the caller must upload. That entry commits only if the other line is a copy, and not this leader's successor.
+   * Shows other writers and `forget` that this history is alive. If another line continues from the applied
+   * entry, this logs an entry, which the caller must upload. That entry commits only if the other line is a
+   * copy, and not this leader's successor.
    */
   async answerOthers(signal: AbortSignal): Promise<void> {
     const { probes } = await this.listEpochs(signal);
@@ -175,7 +188,10 @@ export class EpochKeeper implements HistoryKeeper {
     return this.#hasLostKeys || (hasSecondHistory && !this.#lastUpdate.hasSecondHistory);
   }
 
-  /** Returns the histories other than `own`. One that contains `own` belongs to a successor, or to a copy of an idle group. */
+  /**
+   * Returns the histories other than `own`. One that contains `own` belongs to a successor, or to a copy of
+   * an idle group.
+   */
   #otherLines(own: Line, objects: readonly Placed[] = []): Line[] {
     return findHistories([...this.#archived.values(), ...own.epochs], objects).filter(
       ({ tip }) => !own.contains(tip),

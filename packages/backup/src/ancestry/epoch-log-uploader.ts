@@ -27,7 +27,10 @@ export class EpochLogUploader {
   readonly #client: ArchiveClient;
   readonly #source: LogSource;
   readonly #keeper: EpochKeeper;
-  /** The archived checkpoints and segments of the own line that are not in cold storage. The checkpoints are in ascending order. */
+  /**
+   * The archived checkpoints and segments of the own line that are not in cold storage. The checkpoints are
+   * in ascending order.
+   */
   #checkpoints: readonly ArchivedCheckpoint[] = [];
   #segments: Segment[] = [];
   /** The archive has every entry after `from` up to `last`, where the next upload continues. */
@@ -35,8 +38,8 @@ export class EpochLogUploader {
   /** The request for a listing, with the checkpoints that serve its first attempt. */
   #refresh: { listed: readonly ArchivedCheckpoint[] | null } | null = { listed: null };
   /**
-   * Set if the last listing came before this leader had applied the earlier terms. It then cannot recognize the segments that lie ahead,
-   * and must not upload their entries again.
+   * Set if the last listing came before this leader had applied the earlier terms. It then cannot recognize
+   * the segments that lie ahead, and must not upload their entries again.
    */
   #earlyListing: { readonly isArchiveAhead: boolean } | null = null;
 
@@ -155,8 +158,8 @@ export class EpochLogUploader {
   }
 
   /**
-   * Continues from an archived checkpoint if the log allows it, because those entries can be restored at once. Otherwise it continues from
-   * a local one.
+   * Continues from an archived checkpoint if the log allows it, because those entries can be restored at
+   * once. Otherwise it continues from a local one.
    * @param known the segments that the archive has or once had.
    */
   #chooseRange(line: Line, known: readonly Segment[]): void {
@@ -181,7 +184,8 @@ export class EpochLogUploader {
       return;
     }
     const reached = archived[0]?.last ?? runs.at(-1)?.at(-1)?.last ?? run.from;
-    // Without an archived checkpoint, the log goes on from its end, because the upload of an earlier one may be running.
+    // Without an archived checkpoint, the log goes on from its end, because the upload of an earlier one may
+    // be running.
     this.#archivedRange =
       reached >= base && reached < run.from
         ? { from: (runs.at(-1)?.[0]?.first ?? 1) - 1, last: reached }
@@ -197,7 +201,9 @@ export class EpochLogUploader {
       this.#source.warn(`the archive has lost log entries after ${run.last}: uploading them again`);
   }
 
-  /** Returns the last index that cannot be uploaded, because its entry is compacted or its epoch is unknown. */
+  /**
+   * Returns the last index that cannot be uploaded, because its entry is compacted or its epoch is unknown.
+   */
   #lastUnavailableIndex(line: Line): number {
     return Math.max(this.#source.log.base, line.firstIndex - 1);
   }
@@ -209,7 +215,10 @@ export class EpochLogUploader {
   }
 }
 
-/** Returns the last entry to which the segments lead from `index` without a gap. They must be in ascending order of their first index. */
+/**
+ * Returns the last entry to which the segments lead from `index` without a gap. They must be in ascending
+ * order of their first index.
+ */
 function reachFrom(index: number, segments: readonly Segment[]): number {
   return segments.reduce(
     (reach, { first, last }) => (first <= reach + 1 ? Math.max(reach, last) : reach),

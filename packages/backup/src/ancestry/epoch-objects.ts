@@ -9,7 +9,8 @@
  *   epochs/probe-<random>                    asks each running leader for its position
  *   epochs/probe-<random>-<epoch>-<index>    a leader's answer
  *   bridges/<epoch>-<index>-<root>           a checkpoint that the log of layout 1 names too
- *   ends/<epoch>-<index>-<time>              the entry after which this history has written nothing in layout 1
+ *   ends/<epoch>-<index>-<time>              the entry after which this history has written nothing in layout
+ *   1
  */
 import { type ArchiveObject, type ClusterId, SmaltiError, textCodec } from '@smalti/core';
 import type { Epoch } from '@smalti/core/internal';
@@ -36,7 +37,10 @@ export interface ClusterOrigin {
   readonly cluster: ClusterId;
   /** The index of the old cluster's last entry that the new cluster's state includes. */
   readonly index: number;
-  /** The name of the archived history to which the old cluster's state belonged, or null if it belonged to none. */
+  /**
+   * The name of the archived history to which the old cluster's state belonged, or null if it belonged to
+   * none.
+   */
   readonly history: string | null;
 }
 
@@ -111,7 +115,10 @@ export function endKey(cluster: ClusterId, { epoch, index, time }: Required<Posi
   return `${clusterFolder(cluster)}ends/${epoch}-${index}-${time}`;
 }
 
-/** Callers list the epochs afterwards. A writer stores an epoch before its objects, so those epochs cover every listed object. */
+/**
+ * Callers list the epochs afterwards. A writer stores an epoch before its objects, so those epochs cover
+ * every listed object.
+ */
 export async function listObjects(
   client: ArchiveClient,
   cluster: ClusterId,
@@ -158,7 +165,10 @@ export function encodeLabels(labels: EpochLabels): Uint8Array {
   return textCodec.encode(JSON.stringify(labels, ['host', 'origin', 'cluster', 'index', 'history']));
 }
 
-/** Returns the labels of the last of `epochs` that has a host. Returns null if they are damaged, because no restore needs them. */
+/**
+ * Returns the labels of the last of `epochs` that has a host. Returns null if they are damaged, because no
+ * restore needs them.
+ */
 export async function readLabels(
   client: ArchiveClient,
   cluster: ClusterId,

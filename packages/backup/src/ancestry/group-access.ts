@@ -13,7 +13,10 @@ const ENTRY_TIMEOUT_MS = 10_000;
 export class GroupAccess {
   readonly source: LogSource;
   readonly ancestry: AncestryPort;
-  /** When the archive first had an epoch of this term, on the monotonic clock. Other writers can see this leader from then on. */
+  /**
+   * When the archive first had an epoch of this term, on the monotonic clock. Other writers can see this
+   * leader from then on.
+   */
   announcedAt: number | null = null;
   readonly #term: number;
   readonly #clock: Clock;
@@ -27,7 +30,10 @@ export class GroupAccess {
     this.#clock = clock;
   }
 
-  /** Returns true if the applied entry lies in this term, so that no earlier leader has committed anything after it. */
+  /**
+   * Returns true if the applied entry lies in this term, so that no earlier leader has committed anything
+   * after it.
+   */
   async isInTerm({ index }: Pick<Ancestry, 'index'>): Promise<boolean> {
     if (index >= this.#indexInTerm) return true;
     const [entry] = await this.source.log.read(index, 1);
@@ -36,7 +42,9 @@ export class GroupAccess {
     return true;
   }
 
-  /** Asks the group for an entry. Resolves with null once that is applied, or with the reason why it is not. */
+  /**
+   * Asks the group for an entry. Resolves with null once that is applied, or with the reason why it is not.
+   */
   async propose(method: 'appendEntry' | 'switchLayout', signal: AbortSignal): Promise<string | null> {
     const attempt = new AbortController();
     const unsubscribe = onAbort([signal], (reason) => attempt.abort(reason));

@@ -59,7 +59,10 @@ export class Line {
     return index <= this.tip.index && /* mark: epoch-matches */ isInEpoch;
   }
 
-  /** Returns true if this line contains the object, and none of the others contains it or may do so behind a lost epoch. */
+  /**
+   * Returns true if this line contains the object, and none of the others contains it or may do so behind a
+   * lost epoch.
+   */
   hasExclusively(object: Placed, others: readonly Line[]): boolean {
     const { index } = positionOf(object);
     const isExclusive = !others.some(
@@ -82,7 +85,10 @@ export function objectsOf({ checkpoints, segments, bridges, ends }: ObjectListin
   return [...checkpoints, ...segments, ...bridges, ...ends];
 }
 
-/** Returns the lines that no other line contains, in descending order of their last index. An epoch counts even without objects. */
+/**
+ * Returns the lines that no other line contains, in descending order of their last index. An epoch counts
+ * even without objects.
+ */
 export function findHistories(epochs: Iterable<ArchivedEpoch>, objects: readonly Placed[]): Line[] {
   const known = new Map([...epochs].map((each) => [each.id, each]));
   const tips = new Map([...known].map(([id, epoch]) => [id, startOf(epoch)]));
@@ -97,7 +103,10 @@ export function findHistories(epochs: Iterable<ArchivedEpoch>, objects: readonly
     .map((tip) => new Line(tip, known));
 }
 
-/** Divides the segments of one line into runs without a gap, in ascending order. Each segment of a run ends later than the one before. */
+/**
+ * Divides the segments of one line into runs without a gap, in ascending order. Each segment of a run ends
+ * later than the one before.
+ */
 export function joinSegments(segments: readonly Segment[]): Segment[][] {
   const runs: Segment[][] = [];
   for (const segment of segments.toSorted((a, b) => a.first - b.first || b.last - a.last)) {

@@ -76,8 +76,10 @@ export async function findCrossings(log: DatedLog, time: number): Promise<Crossi
 }
 
 /**
- * Returns the state at which the clock showed a time, or the one before the jump over it. Returns null if the archive lacks that moment.
- * @throws SmaltiError `BAD_OPTION` if the clock showed the time more than once; the error of a segment that cannot be read.
+ * Returns the state at which the clock showed a time, or the one before the jump over it. Returns null if the
+ * archive lacks that moment.
+ * @throws SmaltiError `BAD_OPTION` if the clock showed the time more than once; the error of a segment that
+ * cannot be read.
  */
 export function selectState({ showings, jumps, finalJump }: Crossings, time: number): StateAtTime | null {
   if (showings.length > 1)

@@ -15,16 +15,25 @@ import {
 import { isBytes } from '@smalti/core/internal';
 import { checkGetResult, checkListedObject, requireIterable } from './checked-results.ts';
 
-/** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */
+/**
+ * The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still
+ * finishes.
+ */
 const FIRST_TIMEOUT_MS = 30_000;
-/** A request fails when an attempt of this length has timed out without progress. A large object gets ten times its time until hanging. */
+/**
+ * A request fails when an attempt of this length has timed out without progress. A large object gets ten
+ * times its time until hanging.
+ */
 const MAX_TIMEOUT_MS = 60_000;
 const SLOWEST_LINK_FACTOR = 10;
 /** The average wait before the first retry. It doubles with each attempt. */
 const FIRST_BACKOFF_MS = 100;
 /** With this many attempts, a request outlasts an outage of about 12 seconds. */
 const DEFAULT_ATTEMPTS = 8;
-/** A request counts as hanging after this long, and a listing this long after its last object. Larger objects get as long as they need at `MIN_BYTES_PER_MS`. */
+/**
+ * A request counts as hanging after this long, and a listing this long after its last object. Larger objects
+ * get as long as they need at `MIN_BYTES_PER_MS`.
+ */
 const HANGING_AFTER_MS = 10_000;
 const MIN_BYTES_PER_MS = 100;
 /** The keys of the objects that are read with their exact size, and can take long. */
@@ -56,7 +65,10 @@ interface PendingRequest {
 /** Makes one attempt at a request. It may call `progress` whenever a part of the response has arrived. */
 type AttemptRequest<T> = (signal: AbortSignal, progress: () => void) => Promise<T>;
 
-/** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
+/**
+ * Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its
+ * signal.
+ */
 export class ArchiveClient {
   /** The archive's location, as shown in messages. */
   readonly location: string;
@@ -86,8 +98,8 @@ export class ArchiveClient {
   }
 
   /**
-   * Describes a request that is being retried or hangs, so that it can be reported long before its call rejects. Null if there is no such
-   * request.
+   * Describes a request that is being retried or hangs, so that it can be reported long before its call
+   * rejects. Null if there is no such request.
    */
   get trouble(): string | null {
     const now = this.ports.clock.now();
@@ -99,8 +111,8 @@ export class ArchiveClient {
   }
 
   /**
-   * Stores an object under `key`. If the store refuses the write but already has the object, as a write-once bucket may, the call
-   * succeeds.
+   * Stores an object under `key`. If the store refuses the write but already has the object, as a write-once
+   * bucket may, the call succeeds.
    */
   put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const send = async (attempt: AbortSignal): Promise<void> => {
@@ -126,7 +138,8 @@ export class ArchiveClient {
   }
 
   /**
-   * Returns true if the archive has the object, even if the object is in cold storage. It reads one byte, which costs less than a listing.
+   * Returns true if the archive has the object, even if the object is in cold storage. It reads one byte,
+   * which costs less than a listing.
    */
   async has(key: string, signal: AbortSignal): Promise<boolean> {
     try {
@@ -228,7 +241,10 @@ export class ArchiveClient {
   }
 }
 
-/** Runs `work` for each item, a few at a time. After a failure it starts no more, and rejects once the running ones have settled. */
+/**
+ * Runs `work` for each item, a few at a time. After a failure it starts no more, and rejects once the running
+ * ones have settled.
+ */
 export async function forEachConcurrently<T>(
   items: Iterable<T>,
   work: (item: T) => Promise<void>,

@@ -1,8 +1,13 @@
-/* Checks of the results of an archive plugin. Retention deletes by a listing, and a restore trusts an object's absence. */
+/*
+ * Checks of the results of an archive plugin. Retention deletes by a listing, and a restore trusts an
+ * object's absence.
+ */
 import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
 import { isBytes, isThenable, wrongResult } from '@smalti/core/internal';
 
-/** @throws SmaltiError `ARCHIVE_FAILED` unless the result of `get` is null, or bytes that can be the range. */
+/**
+ * @throws SmaltiError `ARCHIVE_FAILED` unless the result of `get` is null, or bytes that can be the range.
+ */
 export function checkGetResult(archive: CheckpointArchive, result: unknown, range: ByteRange | null): void {
   if (result === null) return;
   if (!isBytes(result)) throw pluginError(archive, 'get', result, 'a Uint8Array, or null for a missing key');

@@ -1,8 +1,8 @@
 import type { ChunkName } from '@smalti/core';
 
 /**
- * A row holds the chunk's name in eight 32-bit words, and then the pack's number, the offset and the length. A length of 0 marks a free
- * row.
+ * A row holds the chunk's name in eight 32-bit words, and then the pack's number, the offset and the length.
+ * A length of 0 marks a free row.
  */
 const NAME_WORDS = 8;
 const ROW_WORDS = NAME_WORDS + 3;
@@ -19,8 +19,8 @@ export interface ChunkLocation {
 }
 
 /**
- * A hash table from chunk names to chunk locations, at about 80 bytes per chunk. It stores whole names, because an upload trusts a match
- * without reading the chunk.
+ * A hash table from chunk names to chunk locations, at about 80 bytes per chunk. It stores whole names,
+ * because an upload trusts a match without reading the chunk.
  */
 export class ChunkTable {
   #rows = new Uint32Array(INITIAL_ROWS * ROW_WORDS);

@@ -1,12 +1,14 @@
 /*
- * The keys of an archive. Each object's content determines its key, so two writers never conflict, and a late retry changes nothing.
+ * The keys of an archive. Each object's content determines its key, so two writers never conflict, and a late
+ * retry changes nothing.
  *
  *   <generation>/packs/<id>       chunks, one after the other
  *               /indexes/<id>     the name and length of each chunk of that pack; <id> is the SHA-256 of the index
  *               /manifests/<log index>-<group time>-<root>-<checksum>-<epoch>-<offset>-<state size>
  *
- * Layout 2 has these keys under `v2/<cluster>/checkpoints/`. Layout 1 has them under `v1/<cluster>/`, and they end with the checksum.
- * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.
+ * Layout 2 has these keys under `v2/<cluster>/checkpoints/`. Layout 1 has them under `v1/<cluster>/`, and
+ * they end with the checksum. A generation is named by a 10-digit number and a random suffix. Its manifests
+ * refer only to its own packs.
  */
 import { type ArchiveObject, type ChunkName, type ClusterId, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
@@ -22,7 +24,10 @@ const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
 /** Layout 2 records the ancestry of each object. Releases 0.3.0 to 0.6.0 know only layout 1. */
 export type Layout = 1 | 2;
 
-/** A log index and its time in milliseconds. The property or method that provides the point determines whether that is group or calendar time. */
+/**
+ * A log index and its time in milliseconds. The property or method that provides the point determines whether
+ * that is group or calendar time.
+ */
 export interface LogPoint {
   readonly index: number;
   readonly time: number;
@@ -40,8 +45,8 @@ export interface ArchivedCheckpoint {
   /** The first 16 hex digits of the manifest's SHA-256. */
   readonly checksum: string;
   /**
-   * The id of the epoch (a section of the cluster's archived history) that contains `index`. Only a checkpoint in
-   * [layout 2](docs/reference/backups.md#layouts) has this field and the next two.
+   * The id of the epoch (a section of the cluster's archived history) that contains `index`. Only a
+   * checkpoint in [layout 2](docs/reference/backups.md#layouts) has this field and the next two.
    */
   readonly epoch?: string;
   /** How far group time was ahead of calendar time at that index, in milliseconds. */
@@ -59,9 +64,15 @@ export interface Generation extends GenerationName {
   /** The sizes of the packs and of the indexes, by pack id. */
   readonly packs: Map<string, number>;
   readonly indexes: Map<string, number>;
-  /** The generation's checkpoints, in ascending order of log index. A generation is complete once it has a checkpoint. */
+  /**
+   * The generation's checkpoints, in ascending order of log index. A generation is complete once it has a
+   * checkpoint.
+   */
   readonly checkpoints: ArchivedCheckpoint[];
-  /** When each checkpoint's manifest was last stored, on the store's clock, by key. It is empty if the store reports no timestamps. */
+  /**
+   * When each checkpoint's manifest was last stored, on the store's clock, by key. It is empty if the store
+   * reports no timestamps.
+   */
   readonly storedAt: Map<string, number>;
   /** The ids of the packs that are in cold storage, or whose index is. */
   readonly cold: Set<string>;
@@ -147,7 +158,8 @@ export async function listGenerations(
 }
 
 /**
- * Lists the checkpoints of all clusters in an archive, in ascending order of log index and then of generation.
+ * Lists the checkpoints of all clusters in an archive, in ascending order of log index and then of
+ * generation.
  *
  * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_VERSION` if a newer release has written to the archive.
  */
@@ -166,7 +178,10 @@ export async function listCheckpoints(
     .sort(byIndex);
 }
 
-/** Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never deleted. */
+/**
+ * Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never
+ * deleted.
+ */
 export function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
   const generations = new Map<string, Generation>();
   for (const { key, bytes, storedAt, isCold } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {

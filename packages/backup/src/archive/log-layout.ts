@@ -1,7 +1,9 @@
 /*
- * The keys of the archived log, under `v2/<cluster>/segments/` in layout 2 and under `log/<cluster>/segments-1/` in layout 1.
+ * The keys of the archived log, under `v2/<cluster>/segments/` in layout 2 and under
+ * `log/<cluster>/segments-1/` in layout 1.
  *
- *   <first>-<last>-<first time>-<last time>-<offset>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip][-start]
+ *   <first>-<last>-<first time>-<last
+ *   time>-<offset>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip][-start]
  */
 import type { ArchiveObject, ChunkName, ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
@@ -23,17 +25,25 @@ export interface Segment {
   readonly lastTime: number;
   /** How far group time was ahead of calendar time, in milliseconds. */
   readonly leadMs: number;
-  /** In layout 2, the id of the entries' epoch. In layout 1, the id of the previous segment, or the short name of the checkpoint at `first - 1`. */
+  /**
+   * In layout 2, the id of the entries' epoch. In layout 1, the id of the previous segment, or the short name
+   * of the checkpoint at `first - 1`.
+   */
   readonly parent: string;
   /** A hash of `parent` and the entries. */
   readonly id: string;
-  /** The CRC-32 of the object. Two runtimes can compress the same entries differently, and a key must never get other bytes. */
+  /**
+   * The CRC-32 of the object. Two runtimes can compress the same entries differently, and a key must never
+   * get other bytes.
+   */
   readonly checksum: string;
   /** The checkpoint on which the last entry agrees, or null. */
   readonly agreed: { readonly index: number; readonly name: string } | null;
   /** True if the segment contains a skip entry. */
   readonly hasSkip: boolean;
-  /** True if the log of layout 2 begins here, or resumes after a gap. Any other segment has had a predecessor. */
+  /**
+   * True if the log of layout 2 begins here, or resumes after a gap. Any other segment has had a predecessor.
+   */
   readonly isStart: boolean;
   /** The size of the object. */
   readonly bytes: number;
@@ -56,7 +66,8 @@ export function segmentKey(segment: Segment): string {
 
 /**
  * Lists the segments of a cluster, in ascending order of their first index.
- * @param firsts limits the listing to the segments that begin between these two indexes, and some of their neighbours.
+ * @param firsts limits the listing to the segments that begin between these two indexes, and some of their
+ * neighbours.
  */
 export async function listSegments(
   client: ArchiveClient,
@@ -100,8 +111,8 @@ function segmentFolder(layout: Layout, cluster: ClusterId): string {
 }
 
 /**
- * Returns a few prefixes that cover the padded indexes from `low` to `high`. They reach below `low` by no more than the length of that
- * range. The common prefix of 9,999 and 10,000 would cover the whole log.
+ * Returns a few prefixes that cover the padded indexes from `low` to `high`. They reach below `low` by no
+ * more than the length of that range. The common prefix of 9,999 and 10,000 would cover the whole log.
  */
 function coveringPrefixes(low: number, high: number): string[] {
   const prefixes: string[] = [];

@@ -2,7 +2,8 @@
  * The contents of an archive's objects. Numbers are varints, and names and ids have 32 bytes.
  *
  *   index      for each chunk of the pack, in order: its name and its length
- *   manifest   the checkpoint's manifest as in a backup file, preceded by its length; then the id of each pack that it may need
+ *   manifest   the checkpoint's manifest as in a backup file, preceded by its length; then the id of each
+ *   pack that it may need
  */
 import {
   ByteReader,
@@ -32,7 +33,9 @@ export interface IndexEntry {
 /** The content of a manifest object. */
 export interface ManifestObject {
   readonly manifest: Manifest;
-  /** The ids of the packs that hold the checkpoint's chunks. Some may hold only chunks of earlier checkpoints. */
+  /**
+   * The ids of the packs that hold the checkpoint's chunks. Some may hold only chunks of earlier checkpoints.
+   */
   readonly packs: readonly string[];
 }
 

@@ -5,7 +5,10 @@ import { type ChunkLocation, ChunkTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, nameOf, packKey } from './layout.ts';
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
 
-/** Chunks that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
+/**
+ * Chunks that are at most this far apart are fetched with one request, because a request costs more than the
+ * bytes between them.
+ */
 const MAX_GAP_BYTES = 64 * 1024;
 
 /** A pack whose index is loaded. */
@@ -35,7 +38,10 @@ export class PackSet implements ArchivedChunks {
     return this.packs[this.#table.get(name)?.pack ?? -1];
   }
 
-  /** Records that a chunk's subtree needs no further walk. Returns the chunk's pack, or undefined if the set lacks the chunk. */
+  /**
+   * Records that a chunk's subtree needs no further walk. Returns the chunk's pack, or undefined if the set
+   * lacks the chunk.
+   */
   markWhole(name: ChunkName): Pack | undefined {
     return this.packs[this.#table.mark(name) ?? -1];
   }
@@ -54,7 +60,10 @@ export class PackSet implements ArchivedChunks {
       this.#table.add(name, { pack: number, offset, length }, isWhole);
   }
 
-  /** Loads the indexes of these packs. A pack is skipped unless its index is intact and the pack is listed with the right size. */
+  /**
+   * Loads the indexes of these packs. A pack is skipped unless its index is intact and the pack is listed
+   * with the right size.
+   */
   async load(
     generation: Generation,
     ids: Iterable<string>,
@@ -88,7 +97,10 @@ export class PackSet implements ArchivedChunks {
     return true;
   }
 
-  /** Returns false if a pack or its index is gone. It reads one byte of each, which also fails if the store refuses to send it. */
+  /**
+   * Returns false if a pack or its index is gone. It reads one byte of each, which also fails if the store
+   * refuses to send it.
+   */
   async probe(packs: readonly Pack[], signal: AbortSignal): Promise<boolean> {
     let isPresent = true;
     const keys = packs.flatMap(({ generation, id }) => [packKey(generation, id), indexKey(generation, id)]);

@@ -63,7 +63,8 @@ export class PackWriter {
     this.#packs.add(pack, entries, { isWhole: true });
     this.written.push(pack);
     const upload = this.#upload(id, content, index);
-    // Prevent an unhandled rejection: the upload may fail before it is awaited. The error is thrown when it is awaited.
+    // Prevent an unhandled rejection: the upload may fail before it is awaited. The error is thrown when it
+    // is awaited.
     upload.catch(() => {});
     this.#pendingUploads.push(upload);
   }

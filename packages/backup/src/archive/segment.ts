@@ -1,4 +1,7 @@
-/* A segment's object is one byte for its codec, followed by the frames of its entries: 0 for plain frames, and 1 for frames in gzip. */
+/*
+ * A segment's object is one byte for its codec, followed by the frames of its entries: 0 for plain frames,
+ * and 1 for frames in gzip.
+ */
 import {
   type CompressorCallback,
   DecodeError,
@@ -67,7 +70,8 @@ export async function encodeSegment(
 
 /**
  * Reads the entries of a segment, and verifies them against its key.
- * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the segment's first index.
+ * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the segment's first
+ * index.
  */
 export async function readSegment(
   client: ArchiveClient,

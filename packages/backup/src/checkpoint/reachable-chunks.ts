@@ -1,7 +1,10 @@
 import { type ChunkName, type Hasher, type Manifest, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { DamagedChunk, type ReachStep, reach } from '@smalti/core/checkpoint';
 
-/** The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory of a Merkle tree walk. */
+/**
+ * The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory
+ * of a Merkle tree walk.
+ */
 const MAX_BATCH_CHUNKS = 64;
 
 /** How many names are remembered: about 2 MiB of them. */
@@ -9,7 +12,10 @@ const NAME_SLOTS = 16 * 1024;
 
 /** The source of a checkpoint's chunks, e.g. a `SnapshotStore` wrapped by {@link chunkSourceOf}. */
 export interface ChunkSource {
-  /** Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most 64 names. */
+  /**
+   * Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most
+   * 64 names.
+   */
   get(names: readonly ChunkName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
@@ -40,9 +46,9 @@ export function requireAgreed({ agreed, anchor }: Manifest): void {
 }
 
 /**
- * Yields the chunks reachable from the root, in batches. The root comes first, and every other chunk comes after a chunk that refers to it.
- * A chunk that `isWanted` rejects is left out, but its descendants are still visited. A chunk that `isKnown` accepts is left out
- * with its descendants. A batch may be empty.
+ * Yields the chunks reachable from the root, in batches. The root comes first, and every other chunk comes
+ * after a chunk that refers to it. A chunk that `isWanted` rejects is left out, but its descendants are still
+ * visited. A chunk that `isKnown` accepts is left out with its descendants. A batch may be empty.
  *
  * @throws SmaltiError `STORAGE_CORRUPT` with `details.part` if a chunk is missing or corrupt.
  */
@@ -98,8 +104,8 @@ function damageError(chunk: ChunkName, what: string, cause?: unknown): SmaltiErr
 }
 
 /**
- * A fixed-size cache of recently written chunk names. It has no false positives, and an evicted chunk is merely written again. Duplicate
- * chunks are usually close together or rare.
+ * A fixed-size cache of recently written chunk names. It has no false positives, and an evicted chunk is
+ * merely written again. Duplicate chunks are usually close together or rare.
  */
 class RecentNames {
   readonly #slots: (ChunkName | undefined)[] = new Array(NAME_SLOTS);

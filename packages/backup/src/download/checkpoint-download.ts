@@ -23,12 +23,16 @@ type Progress = (done: number, all: number) => void;
 
 const chunkSources = new WeakMap<CheckpointDownload, ChunkSource>();
 
-/** Returns a reader that fetches the checkpoint's chunks in any order. It throws as the download's methods do. */
+/**
+ * Returns a reader that fetches the checkpoint's chunks in any order. It throws as the download's methods do.
+ */
 export function chunksOfDownload(download: CheckpointDownload): ChunkSource {
   return chunkSources.get(download) as ChunkSource;
 }
 
-/** Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash. */
+/**
+ * Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash.
+ */
 export class CheckpointDownload {
   /** The number of chunks read so far. */
   parts = 0;
@@ -54,7 +58,8 @@ export class CheckpointDownload {
 
   /**
    * Reads the checkpoint's manifest, indexes and root.
-   * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_CORRUPT` if an object is missing or corrupt. The other methods throw the same errors.
+   * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_CORRUPT` if an object is missing or corrupt. The other
+   * methods throw the same errors.
    */
   static async open(
     client: ArchiveClient,
@@ -81,7 +86,10 @@ export class CheckpointDownload {
     for await (const _ of this.#readBatches(progress));
   }
 
-  /** Copies the checkpoint's chunks, except its root, into `target.store`, and then commits `target.checkpoint`. */
+  /**
+   * Copies the checkpoint's chunks, except its root, into `target.store`, and then commits
+   * `target.checkpoint`.
+   */
   restore(target: Target, progress: Progress = () => {}): Promise<void> {
     return fillTarget(target, this.#readBatches(progress));
   }
@@ -106,7 +114,10 @@ export class CheckpointDownload {
     }
   }
 
-  /** Loads the manifest's packs. One that is lost or in cold storage does no harm if the checkpoint does not need it. */
+  /**
+   * Loads the manifest's packs. One that is lost or in cold storage does no harm if the checkpoint does not
+   * need it.
+   */
   async #loadPacks(listed: Generation, ids: readonly string[]): Promise<void> {
     const usable = new UsablePacks(this.#client, listed, this.#signal);
     const { root } = this.#checkpoint;

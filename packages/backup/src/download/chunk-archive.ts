@@ -28,8 +28,8 @@ export function chunkArchive(client: ArchiveClient): ChunkArchive {
         await packs.load(holder, object.packs, signal, progress);
         return packs;
       }
-      // The checkpoint has not been uploaded yet, or has lost a pack. Look elsewhere for its chunks: the checkpoint shares chunks with
-      // the newest complete generation and with an upload in progress.
+      // The checkpoint has not been uploaded yet, or has lost a pack. Look elsewhere for its chunks: the
+      // checkpoint shares chunks with the newest complete generation and with an upload in progress.
       const complete = generations.findLast(({ checkpoints }) => checkpoints.length > 0);
       for (const generation of new Set([generations.at(-1), complete])) {
         if (generation !== undefined)

@@ -65,7 +65,9 @@ export interface StateAtTime {
   readonly skipped: readonly LogPoint[];
 }
 
-/** Returns the index and the calendar time of the last entry or checkpoint. The parts must not all be empty. */
+/**
+ * Returns the index and the calendar time of the last entry or checkpoint. The parts must not all be empty.
+ */
 export function endOfParts(parts: readonly HistoryPart[]): LogPoint {
   return parts
     .flatMap((part) => [...part.checkpoints.map((each) => part.pointOf(each)), ...part.segments.map(endOf)])

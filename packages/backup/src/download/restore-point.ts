@@ -16,11 +16,15 @@ export class RestorePoint {
   readonly checkpoint: ArchivedCheckpoint;
   /** The log index of the last entry that the restored state includes. */
   readonly index: number;
-  /** The calendar time of the last entry that `entries` has yielded so far. Before the first entry, it is the calendar time of the checkpoint. */
+  /**
+   * The calendar time of the last entry that `entries` has yielded so far. Before the first entry, it is the
+   * calendar time of the checkpoint.
+   */
   time: number;
   /**
-   * If this point was selected by a target time, the list has each log position after which the cluster's clock jumped over the target time.
-   * If the clock never showed the target time, this point is itself in the list.
+   * If this point was selected by a target time, the list has each log position after which the cluster's
+   * clock jumped over the target time. If the clock never showed the target time, this point is itself in the
+   * list.
    */
   skipped: readonly LogPoint[] = [];
   readonly #client: ArchiveClient;
@@ -51,13 +55,15 @@ export class RestorePoint {
 
   /**
    * Returns the entries that `smalti skip` has logged after the checkpoint, including those after `index`.
-   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the first index that cannot be read.
+   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the first index that
+   * cannot be read.
    */
   async skips(signal: AbortSignal): Promise<readonly Entry[]> {
     const skips = new Map<number, Entry>();
     for (const segment of this.index > this.checkpoint.index ? this.#skipSegments : []) {
       const entries = await readSegment(this.#client, segment, signal).catch((error) => {
-        // Damage after the point must not prevent its restore. The new node then stops at the command, and the operator skips it again.
+        // Damage after the point must not prevent its restore. The new node then stops at the command, and
+        // the operator skips it again.
         if (segment.first > this.index && error instanceof SmaltiError && !error.retryable) return [];
         throw error;
       });

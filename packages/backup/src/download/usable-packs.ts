@@ -8,8 +8,8 @@ import { PackSet } from '../archive/pack-set.ts';
 const MAX_READ_BYTES = 2 * 1024 * 1024;
 
 /**
- * The packs of a generation that are neither lost nor in cold storage. A manifest also names packs that only earlier checkpoints need, so
- * only a walk of its tree shows whether a loss concerns a checkpoint.
+ * The packs of a generation that are neither lost nor in cold storage. A manifest also names packs that only
+ * earlier checkpoints need, so only a walk of its tree shows whether a loss concerns a checkpoint.
  */
 export class UsablePacks {
   readonly set: PackSet;
@@ -26,7 +26,8 @@ export class UsablePacks {
   }
 
   /**
-   * Returns true if the packs have every chunk of a checkpoint. It reads the inner nodes, except below those that an earlier call has found whole.
+   * Returns true if the packs have every chunk of a checkpoint. It reads the inner nodes, except below those
+   * that an earlier call has found whole.
    * @throws SmaltiError `ARCHIVE_FAILED` if a retry may help.
    */
   async hasTree(root: ChunkName): Promise<boolean> {

@@ -67,7 +67,10 @@ export class BackupReader {
     return new BackupReader(buffer, source, hasher, head, MAGIC_LENGTH + RECORD_HEAD_BYTES + head.length);
   }
 
-  /** Yields all chunks in file order. After the last chunk, verifies that no chunk was lost, added or replaced. Call it once. */
+  /**
+   * Yields all chunks in file order. After the last chunk, verifies that no chunk was lost, added or
+   * replaced. Call it once.
+   */
   async *parts(): AsyncGenerator<BackupChunk, void> {
     let [records, bytes] = [0, 0];
     for (;;) {

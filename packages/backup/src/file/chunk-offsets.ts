@@ -1,18 +1,21 @@
 import type { ChunkName } from '@smalti/core';
 
-/** How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by reading the chunk. */
+/**
+ * How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by
+ * reading the chunk.
+ */
 const NAME_PREFIX_DIGITS = 13;
 const INITIAL_SLOTS = 1024;
 
 /**
- * A hash table from chunk names to file offsets, at about 24 bytes per chunk. It stores only a prefix of each name, so a lookup gives
- * candidates, which the caller must read and hash.
+ * A hash table from chunk names to file offsets, at about 24 bytes per chunk. It stores only a prefix of each
+ * name, so a lookup gives candidates, which the caller must read and hash.
  */
 export class ChunkOffsets {
   #namePrefixes = new Float64Array(INITIAL_SLOTS);
   /**
-   * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated once the chunk is marked
-   * as reachable.
+   * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated
+   * once the chunk is marked as reachable.
    */
   #offsets = new Float64Array(INITIAL_SLOTS);
   #size = 0;

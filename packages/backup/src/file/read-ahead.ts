@@ -13,7 +13,10 @@ export class ReadAhead {
     this.#readAheadBytes = ahead;
   }
 
-  /** Returns a view of the source's bytes that later calls do not overwrite. It is shorter than `length` only at the end. */
+  /**
+   * Returns a view of the source's bytes that later calls do not overwrite. It is shorter than `length` only
+   * at the end.
+   */
   async take(offset: number, length: number): Promise<Uint8Array> {
     const within = offset - this.#offset;
     if (within < 0 || within + length > this.#bytes.length) {

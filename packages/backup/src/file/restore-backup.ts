@@ -10,15 +10,19 @@ const BATCH_BYTES = 1024 * 1024;
 
 /** The options of `restoreBackup`. */
 export interface RestoreBackupOptions<T extends Target = Target> extends ReadOptions {
-  /** Creates the store, and the new cluster's checkpoint from the backup's root. Called once, after the backup is verified. */
+  /**
+   * Creates the store, and the new cluster's checkpoint from the backup's root. Called once, after the backup
+   * is verified.
+   */
   begin(root: CheckpointRoot): Promise<T>;
 }
 
 /**
- * Restores a backup into a store, as the first checkpoint of a new cluster. The backup is verified before anything else happens. The
- * manifest is written last, so a failed restore leaves no checkpoint in the store.
+ * Restores a backup into a store, as the first checkpoint of a new cluster. The backup is verified before
+ * anything else happens. The manifest is written last, so a failed restore leaves no checkpoint in the store.
  *
- * @throws SmaltiError as `verifyBackup` does, or a `STORAGE_*` error of the store. Errors of `begin` are passed on.
+ * @throws SmaltiError as `verifyBackup` does, or a `STORAGE_*` error of the store. Errors of `begin` are
+ * passed on.
  */
 export async function restoreBackup<T extends Target>(
   source: ByteSource,

@@ -24,11 +24,13 @@ const READ_AHEAD_BYTES = 64 * 1024;
 const PROGRESS_EVERY_CHUNKS = 256;
 
 /**
- * Verifies a backup offline. It must be complete and unmodified, and hold exactly one correctly chunked checkpoint. The backup is read
- * twice. Memory use is 1 MiB, plus the largest item, plus about 32 bytes per chunk (about 16 MiB for 1 GiB of state).
+ * Verifies a backup offline. It must be complete and unmodified, and hold exactly one correctly chunked
+ * checkpoint. The backup is read twice. Memory use is 1 MiB, plus the largest item, plus about 32 bytes per
+ * chunk (about 16 MiB for 1 GiB of state).
  *
- * @throws SmaltiError `STORAGE_CORRUPT` with the file and offset in `details`, `STORAGE_FOREIGN` if the source is not a backup, or
- *   `STORAGE_VERSION` if the backup or its checkpoint has an unknown version. Errors of the source are passed on.
+ * @throws SmaltiError `STORAGE_CORRUPT` with the file and offset in `details`, `STORAGE_FOREIGN` if the
+ *   source is not a backup, or `STORAGE_VERSION` if the backup or its checkpoint has an unknown version.
+ *   Errors of the source are passed on.
  *
  * @example
  * ```ts
@@ -46,7 +48,10 @@ export async function verifyBackup(source: ByteSource, options: ReadOptions): Pr
   return verified;
 }
 
-/** Verifies a backup like {@link verifyBackup}, and also returns a reader of its chunks, which stay in the source. */
+/**
+ * Verifies a backup like {@link verifyBackup}, and also returns a reader of its chunks, which stay in the
+ * source.
+ */
 export async function openBackup(
   source: ByteSource,
   options: ReadOptions,

@@ -6,11 +6,12 @@ import { encodeMagic, encodeRecordHead, encodeTrailer, HashChain } from './forma
 const PIECE_BYTES = 64 * 1024;
 
 /**
- * Streams a backup in pieces of about 64 KiB, which the caller owns. Chunks are read on demand, so the consumer sets the pace and memory
- * does not grow with the checkpoint.
+ * Streams a backup in pieces of about 64 KiB, which the caller owns. Chunks are read on demand, so the
+ * consumer sets the pace and memory does not grow with the checkpoint.
  *
- * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with `details.part` if a chunk is missing or
- *   corrupt. The output so far is then not a valid backup. Errors of `parts` are passed on.
+ * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with
+ *   `details.part` if a chunk is missing or corrupt. The output so far is then not a valid backup. Errors of
+ *   `parts` are passed on.
  */
 export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8Array, void> {
   const { manifest, hasher } = content;

@@ -23,7 +23,10 @@ import { UsablePacks } from '../download/usable-packs.ts';
 import { isSizeDrop } from '../upload/retention.ts';
 import { findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
 
-/** The state to restore: the state after the entry at `index`, or the state at the calendar time `time`. Null selects the newest restorable state. */
+/**
+ * The state to restore: the state after the entry at `index`, or the state at the calendar time `time`. Null
+ * selects the newest restorable state.
+ */
 export type RestoreTarget = { readonly index: number } | { readonly time: number } | null;
 
 /** Consecutive entries. The calendar time of each entry is its group time minus `leadMs`. */
@@ -33,8 +36,8 @@ export interface DatedEntries {
 }
 
 /**
- * One history of a cluster in an archive: an unbranched sequence of checkpoints and log entries. A cluster has several histories if its data
- * directories were copied or rolled back.
+ * One history of a cluster in an archive: an unbranched sequence of checkpoints and log entries. A cluster
+ * has several histories if its data directories were copied or rolled back.
  */
 export class ArchivedHistory {
   /** Eight hex digits that select this history. */
@@ -42,21 +45,25 @@ export class ArchivedHistory {
   /** The host of the last leader that wrote this history, or null if the archive does not record it. */
   readonly host: string | null;
   /**
-   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin,
-   * for example because the cluster began empty, or because the archive uses layout 1.
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if
+   * the archive records no origin, for example because the cluster began empty, or because the archive uses
+   * layout 1.
    */
   readonly origin: ClusterOrigin | null;
   /**
-   * The point at which this history branched off another one: the last index that both share, and the calendar time of this history's next
-   * entry. Null if this history is not a branch.
+   * The point at which this history branched off another one: the last index that both share, and the
+   * calendar time of this history's next entry. Null if this history is not a branch.
    */
   readonly branchedAt: LogPoint | null;
   /**
-   * The history that an older release went on writing in [layout 1](docs/reference/backups.md#layouts) after the archive had switched to
-   * layout 2; null if there is none.
+   * The history that an older release went on writing in [layout 1](docs/reference/backups.md#layouts) after
+   * the archive had switched to layout 2; null if there is none.
    */
   readonly lateOld: ArchivedHistory | null;
-  /** The checkpoints of this history, in ascending order of log index and then of [generation](docs/reference/backups.md#retention). */
+  /**
+   * The checkpoints of this history, in ascending order of log index and then of
+   * [generation](docs/reference/backups.md#retention).
+   */
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly #client: ArchiveClient;
   readonly #joined: JoinedHistory;
@@ -87,7 +94,8 @@ export class ArchivedHistory {
   }
 
   /**
-   * Lists those histories of a cluster that have a checkpoint. The history with the highest index comes first.
+   * Lists those histories of a cluster that have a checkpoint. The history with the highest index comes
+   * first.
    * @throws SmaltiError `ARCHIVE_FAILED`.
    */
   static async list(
@@ -105,9 +113,10 @@ export class ArchivedHistory {
   }
 
   /**
-   * Returns the position of the newest archived entry whose time is later than that of `end`, and whose history has no checkpoint. Returns
-   * null if there is none.
-   * @param scope with `cluster`, only this cluster's logs are searched. With `archive`, so are the logs of clusters that have no checkpoint.
+   * Returns the position of the newest archived entry whose time is later than that of `end`, and whose
+   * history has no checkpoint. Returns null if there is none.
+   * @param scope with `cluster`, only this cluster's logs are searched. With `archive`, so are the logs of
+   * clusters that have no checkpoint.
    * @throws SmaltiError `ARCHIVE_FAILED`.
    */
   async newerLogWithoutCheckpoint(
@@ -123,7 +132,8 @@ export class ArchivedHistory {
           parseSegments(await client.list(prefix, signal)).filter(({ cluster }) => !restorable.has(cluster)),
         );
     }
-    // Indexes do not compare across histories: a cluster that was rolled back has newer entries at lower ones.
+    // Indexes do not compare across histories: a cluster that was rolled back has newer entries at lower
+    // ones.
     const ends = logs.flat().map((each) => ({ ...endOf(each), cluster: each.cluster }));
     const newest = ends.sort((a, b) => a.time - b.time).at(-1);
     return newest !== undefined && newest.time > this.end.time ? newest : null;
@@ -136,8 +146,8 @@ export class ArchivedHistory {
   }
 
   /**
-   * The index and calendar time of this history's last archived entry or checkpoint. The state at that point cannot be restored if entries
-   * that lead to it are missing.
+   * The index and calendar time of this history's last archived entry or checkpoint. The state at that point
+   * cannot be restored if entries that lead to it are missing.
    */
   get end(): LogPoint {
     return endOfParts(this.#parts);
@@ -149,8 +159,8 @@ export class ArchivedHistory {
   }
 
   /**
-   * Returns true if a segment (an object that holds log entries) after `index` was lost. A gap does not count as a loss if the log resumes at
-   * a checkpoint whose upload never finished.
+   * Returns true if a segment (an object that holds log entries) after `index` was lost. A gap does not count
+   * as a loss if the log resumes at a checkpoint whose upload never finished.
    */
   hasLostSegmentAfter(index: number): boolean {
     return this.#parts.some((part) => part.hasLostSegmentAfter(index));
@@ -164,8 +174,8 @@ export class ArchivedHistory {
   }
 
   /**
-   * Reads the manifests, and returns the size of each usable checkpoint. A checkpoint is usable if none of its objects is lost or in cold
-   * storage.
+   * Reads the manifests, and returns the size of each usable checkpoint. A checkpoint is usable if none of
+   * its objects is lost or in cold storage.
    */
   async wholeCheckpoints(signal: AbortSignal): Promise<ReadonlyMap<ArchivedCheckpoint, number>> {
     const sizes = new Map<ArchivedCheckpoint, number>();
@@ -193,7 +203,10 @@ export class ArchivedHistory {
     return sizes;
   }
 
-  /** Returns the pairs of consecutive checkpoints, among those in `sizes`, in which the second is over 25% smaller than the first. */
+  /**
+   * Returns the pairs of consecutive checkpoints, among those in `sizes`, in which the second is over 25%
+   * smaller than the first.
+   */
   drops(
     sizes: ReadonlyMap<ArchivedCheckpoint, number>,
   ): (readonly [ArchivedCheckpoint, ArchivedCheckpoint])[] {
@@ -207,8 +220,10 @@ export class ArchivedHistory {
   }
 
   /**
-   * Reads the archived entries after the first checkpoint, once each and in ascending order. It skips segments in cold storage.
-   * @param damaged receives the error of each segment that is missing or corrupt, or that the store refuses to return.
+   * Reads the archived entries after the first checkpoint, once each and in ascending order. It skips
+   * segments in cold storage.
+   * @param damaged receives the error of each segment that is missing or corrupt, or that the store refuses
+   * to return.
    * @throws SmaltiError `ARCHIVE_FAILED`.
    */
   async *log(signal: AbortSignal, damaged: (error: SmaltiError) => void): AsyncGenerator<DatedEntries, void> {
@@ -223,16 +238,18 @@ export class ArchivedHistory {
     }
   }
 
-  /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
+  /**
+   * Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order.
+   */
   ranges(checkpoints = this.checkpoints): RestorableRange[] {
     return mergeRanges(this.#unmergedRanges(checkpoints, 'warm'));
   }
 
   /**
-   * Finds the checkpoint, among the given ones, and the log entries from which the wanted state can be restored. Returns null if the state
-   * lies outside all restorable ranges.
-   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set back, so that the target's time
-   * matches several states. `details.points` lists those states.
+   * Finds the checkpoint, among the given ones, and the log entries from which the wanted state can be
+   * restored. Returns null if the state lies outside all restorable ranges.
+   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`; `BAD_OPTION` if the cluster's clock was set
+   * back, so that the target's time matches several states. `details.points` lists those states.
    */
   async find(
     target: RestoreTarget,
@@ -288,18 +305,23 @@ export class ArchivedHistory {
 export interface ArchivedCluster {
   readonly cluster: ClusterId;
   readonly time: number;
-  /** The hosts that last wrote the cluster's histories, without duplicates. This field and `origin` are absent if the archive records neither. */
+  /**
+   * The hosts that last wrote the cluster's histories, without duplicates. This field and `origin` are absent
+   * if the archive records neither.
+   */
   readonly hosts?: readonly string[];
   /**
-   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if the archive records no origin,
-   * for example because the cluster began empty, or because the archive uses layout 1.
+   * Identifies the cluster and the log index from which this cluster was restored or recovered. It is null if
+   * the archive records no origin, for example because the cluster began empty, or because the archive uses
+   * layout 1.
    */
   readonly origin?: ClusterOrigin | null;
 }
 
 /**
- * Lists the clusters that have a checkpoint. They are ordered by the time of their last archived entry or checkpoint, with the newest
- * last. Entries count too, because a restored cluster begins with an old checkpoint.
+ * Lists the clusters that have a checkpoint. They are ordered by the time of their last archived entry or
+ * checkpoint, with the newest last. Entries count too, because a restored cluster begins with an old
+ * checkpoint.
  * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`.
  */
 export async function listClusters(client: ArchiveClient, signal: AbortSignal): Promise<ArchivedCluster[]> {

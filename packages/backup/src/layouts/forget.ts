@@ -42,7 +42,10 @@ import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluste
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
 const PROBE_WAIT_MS = 150_000;
 const PROBE_POLL_MS = 10_000;
-/** An idle writer of layout 1 shows itself only once per `--archive-every`. The archive does not record that setting, whose maximum is seven days. */
+/**
+ * An idle writer of layout 1 shows itself only once per `--archive-every`. The archive does not record that
+ * setting, whose maximum is seven days.
+ */
 const MIN_OLD_SILENCE_DAYS = 8;
 
 type ForgetTarget = { readonly history: string } | 'old-layout';
@@ -58,7 +61,8 @@ export interface ForgetPlan {
   /** The consequences that the target's name does not suggest. */
   readonly warnings: readonly string[];
   /**
-   * Deletes those of `keys` that still belong to the target alone. For a history in layout 2, it first waits 150 seconds for a writer.
+   * Deletes those of `keys` that still belong to the target alone. For a history in layout 2, it first waits
+   * 150 seconds for a writer.
    * @throws SmaltiError `BAD_OPTION` if the history is still written; `ARCHIVE_FAILED`.
    */
   run(signal: AbortSignal): Promise<void>;
@@ -67,15 +71,24 @@ export interface ForgetPlan {
 /** The objects of a target in one listing. */
 interface Selection {
   readonly parts: readonly HistoryPart[];
-  /** The keys to delete. Each step ends before the next begins, in an order that lets a second run finish an interrupted one. */
+  /**
+   * The keys to delete. Each step ends before the next begins, in an order that lets a second run finish an
+   * interrupted one.
+   */
   readonly steps: readonly (readonly string[])[];
   /** The target, if it is a history in layout 2. */
   readonly current?: EpochHistory;
-  /** For a history in layout 1, whose writer answers no probe: the time of its last upload, or null if the store has no timestamps. */
+  /**
+   * For a history in layout 1, whose writer answers no probe: the time of its last upload, or null if the
+   * store has no timestamps.
+   */
   readonly writtenAt?: number | null;
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the archive lacks the target or still needs all its objects; `ARCHIVE_FAILED`. */
+/**
+ * @throws SmaltiError `BAD_OPTION` if the archive lacks the target or still needs all its objects;
+ * `ARCHIVE_FAILED`.
+ */
 export async function planForget(
   client: ArchiveClient,
   cluster: ClusterId,
@@ -138,7 +151,10 @@ export async function planForget(
   };
 }
 
-/** The archive cannot tell a stopped original from its copy's past, so the operator must see whose backups a plan deletes. */
+/**
+ * The archive cannot tell a stopped original from its copy's past, so the operator must see whose backups a
+ * plan deletes.
+ */
 async function findWarnings(
   client: ArchiveClient,
   cluster: ClusterId,
@@ -175,7 +191,10 @@ async function findWarnings(
   return warnings;
 }
 
-/** Asks the running leaders for their positions. Unless one of them writes the history, this calls `work` with a new listing of it. */
+/**
+ * Asks the running leaders for their positions. Unless one of them writes the history, this calls `work` with
+ * a new listing of it.
+ */
 async function whenUnwritten(
   client: ArchiveClient,
   cluster: ClusterId,
@@ -211,7 +230,8 @@ async function whenUnwritten(
     await work(unchanged);
     isDone = true;
   } finally {
-    // A finished run also removes the probes of interrupted ones. Their answers would keep the history in the listing.
+    // A finished run also removes the probes of interrupted ones. Their answers would keep the history in the
+    // listing.
     const { probes, answers } = await listEpochs(client, cluster, signal);
     for (const key of [...probes, ...answers.map((each) => each.key)])
       if (isDone || key.startsWith(probe)) await client.delete(key, signal);
@@ -226,7 +246,8 @@ async function select(
   signal: AbortSignal,
 ): Promise<Selection> {
   if (target === 'old-layout') return await selectOldLayout(client, survey, signal);
-  // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has branched from it.
+  // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has
+  // branched from it.
   const current = survey.current.find(({ name }) => name === target.history);
   if (current !== undefined) return selectCurrent(cluster, current, survey.answers);
   const separate = survey.old.filter(({ history }) =>

@@ -56,8 +56,8 @@ export class Handover {
   }
 
   /**
-   * Finds out from the archive whether a handover is needed. Returns false if the leader must first apply more of its log, which shows
-   * whether a recorded end is its own or a copy's.
+   * Finds out from the archive whether a handover is needed. Returns false if the leader must first apply
+   * more of its log, which shows whether a recorded end is its own or a copy's.
    */
   async inspect(signal: AbortSignal): Promise<boolean> {
     const [client, { cluster }] = [this.#client, this.#group.source];
@@ -109,7 +109,8 @@ export class Handover {
   }
 
   /**
-   * Stops the old log once layout 2 can replace it, and records the end once layout 2 has all its entries. No upload of the old log may be running.
+   * Stops the old log once layout 2 can replace it, and records the end once layout 2 has all its entries. No
+   * upload of the old log may be running.
    * @param restorableIndex the last entry that a restore from layout 2 reaches.
    */
   async advance(restorableIndex: number | null, signal: AbortSignal): Promise<void> {
@@ -126,7 +127,9 @@ export class Handover {
     this.#noteEnd(end);
   }
 
-  /** Updates `mayForgetOld`. The end must be older than `retentionMs` by this node's clock and by the store's. */
+  /**
+   * Updates `mayForgetOld`. The end must be older than `retentionMs` by this node's clock and by the store's.
+   */
   async checkOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
     try {
       await this.#surveyOldObjects(retentionMs, signal);

@@ -32,7 +32,10 @@ export function requireRefusal(error: unknown): SmaltiError {
   return error;
 }
 
-/** Throws unless `error` is a refusal that spares the cluster's folders of layout 1. Such narrow credentials must not stop its backups. */
+/**
+ * Throws unless `error` is a refusal that spares the cluster's folders of layout 1. Such narrow credentials
+ * must not stop its backups.
+ */
 export async function requireOldAccess(
   client: ArchiveClient,
   cluster: ClusterId,
@@ -44,9 +47,10 @@ export async function requireOldAccess(
 }
 
 /**
- * Lists the cluster's folder, and writes and reads an object under `v2/`. Returns the store's refusal or null. Backups need no right to delete, so that object may stay.
- * @param isRequested true if the operator has given up the older releases. Only then does the object lie in the cluster's folder, to which
- * credentials can be limited. Those releases ignore it outside that folder.
+ * Lists the cluster's folder, and writes and reads an object under `v2/`. Returns the store's refusal or
+ * null. Backups need no right to delete, so that object may stay.
+ * @param isRequested true if the operator has given up the older releases. Only then does the object lie in
+ * the cluster's folder, to which credentials can be limited. Those releases ignore it outside that folder.
  */
 export async function findRefusalOfNewLayout(
   client: ArchiveClient,
@@ -66,7 +70,8 @@ export async function findRefusalOfNewLayout(
 }
 
 /**
- * Describes another writer that may still use layout 1 in this location. Returns null if the location is open to layout 2.
+ * Describes another writer that may still use layout 1 in this location. Returns null if the location is open
+ * to layout 2.
  * @param everyMs the longest time between two uploads of a running cluster.
  */
 export async function findOtherWriter(
@@ -102,7 +107,10 @@ export async function findOtherWriter(
   }
 }
 
-/** Returns true if layout 1 has a recent history that is not this node's, as when an upgrade is rehearsed on a copy of a volume. */
+/**
+ * Returns true if layout 1 has a recent history that is not this node's, as when an upgrade is rehearsed on a
+ * copy of a volume.
+ */
 async function hasActiveCopy(
   client: ArchiveClient,
   { cluster, log }: LogSource,
@@ -121,7 +129,10 @@ async function hasActiveCopy(
   return entry.index === index ? entry.stamp !== time : entry.stamp < time;
 }
 
-/** Returns the first committed entry from `index` on that the log still has, even if a compaction overtakes the read. */
+/**
+ * Returns the first committed entry from `index` on that the log still has, even if a compaction overtakes
+ * the read.
+ */
 async function readFirstFrom(log: LogSource['log'], index: number): Promise<Entry | undefined> {
   const first = Math.max(index, log.base + 1);
   const [entry] = await log.read(first, 1);

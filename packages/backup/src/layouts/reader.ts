@@ -33,7 +33,10 @@ export interface OldHistory {
   readonly history: InferredHistory;
   /** The histories of layout 2 that continue this one, as their bridges show. */
   readonly heirs: readonly EpochHistory[];
-  /** The bridges on it that belong to no heir. They would make it a history's past once its rivals are deleted. */
+  /**
+   * The bridges on it that belong to no heir. They would make it a history's past once its rivals are
+   * deleted.
+   */
   readonly strayBridges: readonly Bridge[];
   /** True if an heir has recorded the end of layout 1, and this history has no later object. */
   readonly hasEnded: boolean;
@@ -99,7 +102,8 @@ export function precedesEnd({ index, time }: LogPoint, { ends }: EpochHistory): 
 }
 
 /**
- * Returns the state at a calendar time, or null if the archive lacks that moment. The rules of layout 1 apply up to the first epoch.
+ * Returns the state at a calendar time, or null if the archive lacks that moment. The rules of layout 1 apply
+ * up to the first epoch.
  * @throws SmaltiError `BAD_OPTION` if the time is ambiguous; `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
  */
 export async function findStateAt(
@@ -170,8 +174,9 @@ async function findOldCrossings(
 }
 
 /**
- * Returns the old histories that are the past of `current`. After a gap, the old log with a bridge can fit several histories with different
- * pasts. Only a further bridge decides between those. Without one, none is returned.
+ * Returns the old histories that are the past of `current`. After a gap, the old log with a bridge can fit
+ * several histories with different pasts. Only a further bridge decides between those. Without one, none is
+ * returned.
  */
 function findAncestors(current: EpochHistory, histories: readonly InferredHistory[]): InferredHistory[] {
   const candidates = histories.flatMap((history) => {
@@ -198,8 +203,9 @@ function haveSameObjects(a: HistoryPart, b: HistoryPart): boolean {
 }
 
 /**
- * A bridge proves that both layouts have the same entries up to its checkpoint. The old log serves beyond that only during a handover,
- * when it may be the only copy, and only if no second history could have written it.
+ * A bridge proves that both layouts have the same entries up to its checkpoint. The old log serves beyond
+ * that only during a handover, when it may be the only copy, and only if no second history could have written
+ * it.
  */
 function join(
   current: EpochHistory,

@@ -13,7 +13,10 @@ import type { LogSource } from '../upload/segment-upload.ts';
 import { Handover } from './handover.ts';
 import { findOtherWriter, findRefusalOfNewLayout, listOldObjects, requireOldAccess } from './location.ts';
 
-/** A new leader waits this long for the switch to become possible, so that a new cluster writes no object of layout 1. */
+/**
+ * A new leader waits this long for the switch to become possible, so that a new cluster writes no object of
+ * layout 1.
+ */
 const SWITCH_WAIT_MS = 10_000;
 /** How often a leader inspects a location that another writer or a refusal keeps in layout 1. */
 const INSPECT_EVERY_MS = 3_600_000;
@@ -100,7 +103,8 @@ export class ArchiveWriter {
   }
 
   /**
-   * Chooses the layout, and logs the switch once that is possible. Call it before the first upload, and regularly between uploads.
+   * Chooses the layout, and logs the switch once that is possible. Call it before the first upload, and
+   * regularly between uploads.
    * @param mayWait false if the node is stopping, and must choose a layout now.
    * @returns true if the layout has changed, so that the caller must take and upload a checkpoint.
    * @throws SmaltiError `ARCHIVE_FAILED`.
@@ -284,7 +288,10 @@ export class ArchiveWriter {
   }
 }
 
-/** Hides the entries of later terms. In the last upload of a deposed leader, they could pass the end of layout 1 that its successor records. */
+/**
+ * Hides the entries of later terms. In the last upload of a deposed leader, they could pass the end of layout
+ * 1 that its successor records.
+ */
 function upToTerm(log: CommittedLog, term: number): CommittedLog {
   return {
     get base() {

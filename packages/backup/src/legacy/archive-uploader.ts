@@ -14,13 +14,17 @@ import { listCluster, pointOf } from './claims.ts';
 import { encodeRecord, listRecordKeys } from './history-record.ts';
 import { OwnHistory } from './own-history.ts';
 
-/** A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a record can date it. */
+/**
+ * A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a
+ * record can date it.
+ */
 const MAX_UNLISTED_CHECKPOINTS = 8;
 
 /**
- * Uploads checkpoints to an archive, sending only the chunks that the newest [generation](docs/reference/backups.md#retention) lacks, and
- * applies the retention policy. It needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader
- * runs one upload at a time. It writes [layout 1](docs/reference/backups.md#layouts), which releases from 0.3.0 on can read.
+ * Uploads checkpoints to an archive, sending only the chunks that the newest
+ * [generation](docs/reference/backups.md#retention) lacks, and applies the retention policy. It needs no lock
+ * and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at
+ * a time. It writes [layout 1](docs/reference/backups.md#layouts), which releases from 0.3.0 on can read.
  */
 export class ArchiveUploader extends CheckpointUploader {
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
@@ -43,7 +47,10 @@ class RecordKeeper implements HistoryKeeper {
     this.#client = client;
   }
 
-  /** Lists the archive, finds the history of `pending` in it, and writes that history's record unless the archive has it. */
+  /**
+   * Lists the archive, finds the history of `pending` in it, and writes that history's record unless the
+   * archive has it.
+   */
   async update(
     pending: PendingCheckpoint,
     onListed: (history: ListedHistory) => void,
@@ -62,7 +69,8 @@ class RecordKeeper implements HistoryKeeper {
     );
     await forEachConcurrently(own, async ([name, checkpoint]) => {
       if (known.has(name)) return;
-      // Release 0.3.0 has uploaded this checkpoint. Its size only guides retention, so an unreadable manifest is no reason to fail.
+      // Release 0.3.0 has uploaded this checkpoint. Its size only guides retention, so an unreadable manifest
+      // is no reason to fail.
       const object = await readManifestObject(client, checkpoint, signal).catch(() => null);
       known.set(name, { ...pointOf(checkpoint), leadMs: 0, bytes: object?.manifest.bytes ?? 0 });
     });
@@ -101,7 +109,8 @@ class RecordKeeper implements HistoryKeeper {
   }
 
   /**
-   * Returns true if the last record is gone, or an unknown writer has added a record or one of `segments`. It costs one short listing.
+   * Returns true if the last record is gone, or an unknown writer has added a record or one of `segments`. It
+   * costs one short listing.
    * @param segments the ids of archived segments that the caller has not written.
    */
   async hasChanged(signal: AbortSignal, segments: readonly string[]): Promise<boolean> {

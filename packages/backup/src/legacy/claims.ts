@@ -1,6 +1,6 @@
 /*
- * A copy of a data directory has the same cluster id, and can reach the same terms and indexes. So the objects of one cluster can belong to
- * several histories, which only their content tells apart.
+ * A copy of a data directory has the same cluster id, and can reach the same terms and indexes. So the
+ * objects of one cluster can belong to several histories, which only their content tells apart.
  */
 import type { ClusterId } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
@@ -37,7 +37,8 @@ export interface ClusterListing {
 }
 
 /**
- * Lists the manifests first. A writer stores its record before its manifest, so the records then cover every listed manifest.
+ * Lists the manifests first. A writer stores its record before its manifest, so the records then cover every
+ * listed manifest.
  * @param earlier a previous listing, whose segments need not be compared again.
  */
 export async function listCluster(
@@ -76,7 +77,9 @@ export class Claim {
   /** The checkpoints and the ends of the segments, in ascending order. */
   readonly states: readonly NamedPoint[];
   readonly names: ReadonlySet<string>;
-  /** The states, and the checkpoints and the parent that the path names although the archive may lack them. */
+  /**
+   * The states, and the checkpoints and the parent that the path names although the archive may lack them.
+   */
   readonly mentions: readonly StateReference[];
   readonly #foreignNames: readonly string[];
   readonly #stateIndexes: ReadonlySet<number>;
@@ -105,7 +108,10 @@ export class Claim {
     return this.states.at(-1) as NamedPoint;
   }
 
-  /** Returns an index at which the histories of the two claims certainly differ, or null if they can be one history. */
+  /**
+   * Returns an index at which the histories of the two claims certainly differ, or null if they can be one
+   * history.
+   */
   forkWith(other: Claim): number | null {
     // Each change of leader can leave a short branch on a long path, so the common segments are not compared.
     const from = lastCommonIndex(this.path ?? [], other.path ?? []) + 1;
@@ -124,8 +130,9 @@ export class Claim {
   }
 
   /**
-   * Returns those of `others` that this record names as foreign, but that can share all its checkpoints. A copy writes such a record when it
-   * uploads a checkpoint from before the fork. Having that checkpoint does not put a history on the copy's side.
+   * Returns those of `others` that this record names as foreign, but that can share all its checkpoints. A
+   * copy writes such a record when it uploads a checkpoint from before the fork. Having that checkpoint does
+   * not put a history on the copy's side.
    */
   laterRivalsAmong(others: readonly Claim[]): Claim[] {
     if (!this.record?.foreign.length) return [];
@@ -196,8 +203,8 @@ export class Lineage {
   }
 
   /**
-   * Returns those of the `open` claims that may belong to another history, although they conflict with no member: they conflict with each
-   * other, or have a state that only `foreign` or disputed claims have.
+   * Returns those of the `open` claims that may belong to another history, although they conflict with no
+   * member: they conflict with each other, or have a state that only `foreign` or disputed claims have.
    */
   disputedAmong(open: readonly Claim[], foreign: readonly Claim[]): Set<Claim> {
     const others = [...new Set([...foreign, ...conflictingAmong(open)])];
@@ -220,7 +227,10 @@ export class Lineage {
     return new Set(open.filter((each) => others.includes(each)));
   }
 
-  /** Rules out a claim's states from an index on. A claim that shares one of them follows, although it may conflict with nothing itself. */
+  /**
+   * Rules out a claim's states from an index on. A claim that shares one of them follows, although it may
+   * conflict with nothing itself.
+   */
   #exclude(excluded: Claim, from: number): void {
     this.#excludedClaims.add(excluded);
     const added = excluded.states.filter(({ index, name }) => index >= from && !this.#outsideNames.has(name));
@@ -276,7 +286,10 @@ function lastCommonIndex(a: SegmentPath, b: SegmentPath): number {
   return a[low - 1]?.last ?? 0;
 }
 
-/** Within one history, group time never falls as the log index rises. `a` must not have a higher index than `b`. */
+/**
+ * Within one history, group time never falls as the log index rises. `a` must not have a higher index than
+ * `b`.
+ */
 function precedes(a: LogPoint, b: LogPoint): boolean {
   return a.index === b.index ? a.time === b.time : a.time <= b.time;
 }

@@ -6,7 +6,10 @@ import { readManifestObject } from '../archive/objects.ts';
 import { readSegment } from '../archive/segment.ts';
 import { endsOf, type SegmentPath } from './paths.ts';
 
-/** Only the newest overlaps and gaps are read. By the time of the older ones, checkpoints and records show a fork. */
+/**
+ * Only the newest overlaps and gaps are read. By the time of the older ones, checkpoints and records show a
+ * fork.
+ */
 const MAX_COMPARISONS = 16;
 
 /** The result of reading the last segment of a path, and another segment or a checkpoint. */
@@ -18,8 +21,9 @@ export interface Comparison {
 }
 
 /**
- * Compares the end of each path with the segments of other paths that cover it. Keys do not show a fork in the middle of a segment: after a
- * change of leader, one history also has overlapping segments. A segment that cannot be read proves nothing, and is left out.
+ * Compares the end of each path with the segments of other paths that cover it. Keys do not show a fork in
+ * the middle of a segment: after a change of leader, one history also has overlapping segments. A segment
+ * that cannot be read proves nothing, and is left out.
  *
  * @param paths in descending order of their last index.
  * @param earlier results that need not be read again.
@@ -56,8 +60,9 @@ export async function compareOverlaps(
 }
 
 /**
- * Compares the end of each path before a gap with the next checkpoint. Terms never fall within one history, but a copy of a data directory
- * begins a new term, which the original need not have reached. An object that cannot be read proves nothing, and is left out.
+ * Compares the end of each path before a gap with the next checkpoint. Terms never fall within one history,
+ * but a copy of a data directory begins a new term, which the original need not have reached. An object that
+ * cannot be read proves nothing, and is left out.
  *
  * @param paths in descending order of their last index.
  * @param checkpoints in ascending order.

@@ -1,8 +1,9 @@
 /*
- * A history record, under `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8 bytes.
+ * A history record, under `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8
+ * bytes.
  *
- *   the number of checkpoints; for each, in ascending order: its index, group time, calendar offset, size and short name
- *   then the name of each checkpoint or segment that belongs to another history
+ *   the number of checkpoints; for each, in ascending order: its index, group time, calendar offset, size and
+ *   short name then the name of each checkpoint or segment that belongs to another history
  */
 import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
@@ -11,7 +12,10 @@ import { computeChecksum, decodeOrNull, MAX_OBJECT_BYTES } from '../archive/obje
 
 const RECORD_NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
 const NAME_BYTES = 8;
-/** Records accumulate in a store that refuses deletions. Each repeats its predecessors, so only this many of the newest are read. */
+/**
+ * Records accumulate in a store that refuses deletions. Each repeats its predecessors, so only this many of
+ * the newest are read.
+ */
 const MAX_RECORDS_READ = 32;
 const MAX_LISTINGS = 3;
 
@@ -48,7 +52,10 @@ export function encodeRecord(
   return { key: recordKey(cluster, checkpoints.at(-1)?.index ?? 0, computeChecksum(object, hasher)), object };
 }
 
-/** Returns the keys of a cluster's records, and the records that can be read. The checkpoints of the others are judged without them. */
+/**
+ * Returns the keys of a cluster's records, and the records that can be read. The checkpoints of the others
+ * are judged without them.
+ */
 export async function readRecords(
   client: ArchiveClient,
   cluster: ClusterId,

@@ -121,7 +121,10 @@ export async function listInferredHistories(
   return { listing, histories };
 }
 
-/** Returns the claims that form one history with `first`. Of two that conflict, neither joins unless a shared state proves its place. */
+/**
+ * Returns the claims that form one history with `first`. Of two that conflict, neither joins unless a shared
+ * state proves its place.
+ */
 function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   const lineage = new Lineage(claims, first);
   const { members } = lineage;
@@ -139,7 +142,8 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   }
   const open = openClaims();
   const excluded = claims.filter((each) => lineage.excludes(each));
-  // A leader that could not tell which history it continues records only their common past. Its later states then fit both, and belong to one at most.
+  // A leader that could not tell which history it continues records only their common past. Its later states
+  // then fit both, and belong to one at most.
   const end = Math.max(...members.map(({ tip }) => tip.index));
   const isAmong = (some: readonly Claim[], name: string): boolean =>
     some.some(({ names }) => names.has(name));

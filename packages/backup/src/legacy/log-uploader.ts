@@ -16,8 +16,8 @@ import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from './paths.ts'
 type Tip = Pick<Segment, 'last' | 'id'>;
 
 /**
- * Uploads committed entries to an archive. Like the upload of a checkpoint, this needs no proof of leadership. The caller runs one
- * upload at a time. It writes layout 1.
+ * Uploads committed entries to an archive. Like the upload of a checkpoint, this needs no proof of
+ * leadership. The caller runs one upload at a time. It writes layout 1.
  */
 export class LogUploader {
   /** The number of segments (objects that hold log entries) that this uploader has sent. */
@@ -25,8 +25,8 @@ export class LogUploader {
   /** The size in bytes of the entries that this uploader has sent, before compression. */
   uploadedEntryBytes = 0;
   /**
-   * A message about entries that the archive lacks and will not get. It is null if there are none, and again once the archive has a
-   * checkpoint after those entries.
+   * A message about entries that the archive lacks and will not get. It is null if there are none, and again
+   * once the archive has a checkpoint after those entries.
    */
   gap: string | null = null;
   readonly #client: ArchiveClient;
@@ -35,7 +35,9 @@ export class LogUploader {
   #path: Segment[] = [];
   /** The archive's checkpoints at the last listing; null if the next upload must list the archive. */
   #checkpoints: readonly ArchivedCheckpoint[] | null = null;
-  /** The argument of the last `refresh`. It serves one attempt, because it may be outdated after a failure. */
+  /**
+   * The argument of the last `refresh`. It serves one attempt, because it may be outdated after a failure.
+   */
   #givenCheckpoints: readonly ArchivedCheckpoint[] | null = null;
   /** Counts the calls of `refresh`, which may come during a listing. */
   #refreshCount = 0;
@@ -46,7 +48,10 @@ export class LogUploader {
     this.#source = source;
   }
 
-  /** The index of the last entry that a restore can reach, or null if no archived checkpoint is known to lead to the uploaded entries. */
+  /**
+   * The index of the last entry that a restore can reach, or null if no archived checkpoint is known to lead
+   * to the uploaded entries.
+   */
   get restorableIndex(): number | null {
     return this.#isRestorable ? (this.#tip?.last ?? null) : null;
   }
@@ -62,7 +67,8 @@ export class LogUploader {
   }
 
   /**
-   * Uploads the entries that are committed now. It does nothing while the node has no agreed checkpoint to begin with.
+   * Uploads the entries that are committed now. It does nothing while the node has no agreed checkpoint to
+   * begin with.
    * @throws SmaltiError `ARCHIVE_FAILED`, or the errors of the log.
    */
   async upload(signal: AbortSignal): Promise<void> {
@@ -85,9 +91,9 @@ export class LogUploader {
   }
 
   /**
-   * Checks that the archive still has the newest checkpoint from which this uploader's log can be restored, and the log segments after
-   * that checkpoint. It uploads lost segments again. It lists only the end of the archived log, and returns the ids of the listed segments
-   * that another writer has uploaded.
+   * Checks that the archive still has the newest checkpoint from which this uploader's log can be restored,
+   * and the log segments after that checkpoint. It uploads lost segments again. It lists only the end of the
+   * archived log, and returns the ids of the listed segments that another writer has uploaded.
    * @throws as `upload` does.
    */
   async check(signal: AbortSignal): Promise<readonly string[]> {
@@ -136,7 +142,8 @@ export class LogUploader {
       .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
       .sort((a, b) => endsOf(b).tip.last - endsOf(a).tip.last);
     const start = this.#chooseStart(checkpoints)?.anchor.index ?? 0;
-    // The archive may have skipped the checkpoint at `start`, so a path from an archived checkpoint is better than a longer one.
+    // The archive may have skipped the checkpoint at `start`, so a path from an archived checkpoint is better
+    // than a longer one.
     const restorable = paths.filter((path) => isRestorable(path, checkpoints));
     // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
     const whole = paths.filter(
@@ -164,7 +171,10 @@ export class LogUploader {
     return checkpoints;
   }
 
-  /** Returns the path up to the last segment that this node recognizes. A copy of the cluster may have continued it from there. */
+  /**
+   * Returns the path up to the last segment that this node recognizes. A copy of the cluster may have
+   * continued it from there.
+   */
   #findKnownPrefix(path: SegmentPath): SegmentPath {
     const known = new Set([...this.#path.map(({ id }) => id), ...this.#source.checkpoints().map(shortName)]);
     return path.slice(
@@ -174,8 +184,9 @@ export class LogUploader {
   }
 
   /**
-   * Compares a path with this node's log. A copy of the cluster can write an identical segment, such as a single tick. So the comparison
-   * goes back to a checkpoint that the path names, whose root covers all earlier entries.
+   * Compares a path with this node's log. A copy of the cluster can write an identical segment, such as a
+   * single tick. So the comparison goes back to a checkpoint that the path names, whose root covers all
+   * earlier entries.
    */
   async #isOwnPath(path: SegmentPath): Promise<boolean> {
     const { log } = this.#source;
@@ -218,7 +229,10 @@ export class LogUploader {
     this.#source.warn(this.gap);
   }
 
-  /** Reports a segment that was lost between the newest archived checkpoint and the later local one at index `start`. */
+  /**
+   * Reports a segment that was lost between the newest archived checkpoint and the later local one at index
+   * `start`.
+   */
   #noteLostSegment(
     listed: readonly Segment[],
     checkpoints: readonly ArchivedCheckpoint[],
@@ -240,7 +254,10 @@ export class LogUploader {
   }
 }
 
-/** Returns true if a restore can follow the path to its end from one of the checkpoints, without a segment in cold storage. */
+/**
+ * Returns true if a restore can follow the path to its end from one of the checkpoints, without a segment in
+ * cold storage.
+ */
 function isRestorable(path: SegmentPath, checkpoints: readonly ArchivedCheckpoint[]): boolean {
   const lastCold = path.findLast(({ isCold }) => isCold)?.last ?? 0;
   return checkpointsOn(path, checkpoints).some(({ index }) => index >= /* mark: cold-breaks-log */ lastCold);

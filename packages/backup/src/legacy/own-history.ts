@@ -26,7 +26,10 @@ export class OwnHistory {
   readonly #undecided: readonly Claim[];
   readonly #forkNames: ReadonlySet<string>;
 
-  /** @param undecided claims that may be of this history, such as those that a successor of this leader has made. */
+  /**
+   * @param undecided claims that may be of this history, such as those that a successor of this leader has
+   * made.
+   */
   private constructor(listing: ClusterListing, adopted: Claim[], foreign: Claim[], undecided: Claim[]) {
     this.listing = listing;
     this.adopted = adopted;
@@ -82,8 +85,9 @@ export class OwnHistory {
     const endsAtKnownEntry = ({ tip }: Claim): boolean =>
       [uploaded, ...entries].some(({ index }) => index === tip.index);
     confirm(possible.filter(endsAtKnownEntry));
-    // The log may be compacted beyond the end of a record. A confirmed claim that has this checkpoint then stands in for the log.
-    // A sequence of checkpoints without a record can mix two histories, so its end proves nothing about the rest.
+    // The log may be compacted beyond the end of a record. A confirmed claim that has this checkpoint then
+    // stands in for the log. A sequence of checkpoints without a record can mix two histories, so its end
+    // proves nothing about the rest.
     const isContinuedRecord = ({ record, tip }: Claim): boolean =>
       record !== null && lineage.members.some(({ names }) => names.has(tip.name));
     confirm(possible.filter((each) => !endsAtKnownEntry(each) && isContinuedRecord(each)));
@@ -94,13 +98,15 @@ export class OwnHistory {
     // This node knows nothing about the open claims, and must not guess which of them are its past.
     const disputed = lineage.disputedAmong(open, [...foreign, ...ahead]);
     for (const claim of open) (disputed.has(claim) ? undecided : adopted).push(claim);
-    // A copy may have replaced the record of the common past with its own. Up to a checkpoint of this history, its claims are shared.
+    // A copy may have replaced the record of the common past with its own. Up to a checkpoint of this
+    // history, its claims are shared.
     const agreed = new Set(adopted.flatMap(({ path }) => (path === null ? [] : checkpointNamesOn(path))));
     const isOwn = ({ index, time, name }: NamedPoint): boolean =>
       agreed.has(name) ||
       adopted.some(({ names }) => names.has(name)) ||
       entries.some((each) => each.index === index && each.time === time);
-    // A record precedes its manifest. If a shared checkpoint were named as foreign meanwhile, this history would contradict itself.
+    // A record precedes its manifest. If a shared checkpoint were named as foreign meanwhile, this history
+    // would contradict itself.
     const recorded = /* mark: recorded-past */ foreign.flatMap(({ record }) => record?.checkpoints ?? []);
     const known = new Set(
       [...listing.checkpoints.map(pointOf), ...recorded].filter(isOwn).map(({ name }) => name),
@@ -119,7 +125,10 @@ export class OwnHistory {
     return this.#ownNames.has(shortName(checkpoint));
   }
 
-  /** Returns true if the checkpoint belongs to this history and to no other, and is not needed to tell them apart. */
+  /**
+   * Returns true if the checkpoint belongs to this history and to no other, and is not needed to tell them
+   * apart.
+   */
   mayDelete(checkpoint: ArchivedCheckpoint): boolean {
     return (
       this.has(checkpoint) &&
@@ -131,7 +140,8 @@ export class OwnHistory {
   /** The segments that belong to this history and to no other, in ascending order. */
   get deletableSegments(): Segment[] {
     const { paths, checkpoints, segments } = this.listing;
-    // Either history may have written a path whose last archived checkpoint is shared, even if it fits into a gap of this one.
+    // Either history may have written a path whose last archived checkpoint is shared, even if it fits into a
+    // gap of this one.
     const ambiguous = paths.filter((path) => {
       const newest = checkpointsOn(path, checkpoints).at(-1);
       return newest !== undefined && newest.index <= this.sharedIndex;
@@ -142,7 +152,10 @@ export class OwnHistory {
     );
   }
 
-  /** The names that this history's record lists as foreign: the ends of the foreign claims, now and at earlier uploads. */
+  /**
+   * The names that this history's record lists as foreign: the ends of the foreign claims, now and at earlier
+   * uploads.
+   */
   get foreignNames(): string[] {
     const earlier = this.adopted.flatMap(({ record }) => record?.foreign ?? []);
     const ends = this.foreign.map(({ tip }) => tip).filter((tip) => !this.#precedesOwnState(tip));
@@ -161,8 +174,9 @@ export class OwnHistory {
   }
 
   /**
-   * Returns true if an undecided record or path leads from `state` to a state of this history. A copy's record can end at a shared
-   * checkpoint, and a deposed leader that named it as foreign would contradict its successor.
+   * Returns true if an undecided record or path leads from `state` to a state of this history. A copy's
+   * record can end at a shared checkpoint, and a deposed leader that named it as foreign would contradict its
+   * successor.
    */
   #precedesOwnState(state: NamedPoint): boolean {
     return this.#undecided.some(
@@ -175,8 +189,9 @@ export class OwnHistory {
 }
 
 /**
- * Returns the name of the first unshared checkpoint on each path from a shared one, and those of the segments up to its outcome. Only that
- * checkpoint shows who wrote the entries before it. Without it, any of them that remain could fit the other history too.
+ * Returns the name of the first unshared checkpoint on each path from a shared one, and those of the segments
+ * up to its outcome. Only that checkpoint shows who wrote the entries before it. Without it, any of them that
+ * remain could fit the other history too.
  */
 function namesAcrossFork({ paths, checkpoints }: ClusterListing, sharedIndex: number): string[] {
   return paths.flatMap((path) => {

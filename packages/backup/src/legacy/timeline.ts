@@ -1,13 +1,17 @@
 /*
- * Finds the state at a calendar time. Calendar time falls when the clocks are set back, so a history can pass one time several times, and
- * can jump over it. Only a pass during which the clock showed that time is certain.
+ * Finds the state at a calendar time. Calendar time falls when the clocks are set back, so a history can pass
+ * one time several times, and can jump over it. Only a pass during which the clock showed that time is
+ * certain.
  */
 import { type Entry, EntryKind, payloadOf, readSafeInteger, SmaltiError } from '@smalti/core';
 import { byIndex, type LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
 import { ambiguousTimeError, type StateAtTime } from '../download/history-part.ts';
 
-/** A period counts as stale once the clock has been set forward again by this share of the step by which it was set back. */
+/**
+ * A period counts as stale once the clock has been set forward again by this share of the step by which it
+ * was set back.
+ */
 const CORRECTED_SHARE = 0.9;
 /** Calendar time follows the clocks to within this many milliseconds. */
 const CLOCK_TOLERANCE_MS = 1_000;
@@ -29,13 +33,21 @@ interface TimeCrossing {
   readonly before: LogPoint;
   /** False if the entries that follow `before` are not archived, so the state at the time is unknown. */
   readonly isKnown: boolean;
-  /** True if the clock showed the time. Otherwise it may have jumped over it, as it also does in an outage. */
+  /**
+   * True if the clock showed the time. Otherwise it may have jumped over it, as it also does in an outage.
+   */
   readonly isShown: boolean;
-  /** True if a logged jump is too small to explain the pass, so the clock may have run on to the time before it jumped. */
+  /**
+   * True if a logged jump is too small to explain the pass, so the clock may have run on to the time before
+   * it jumped.
+   */
   readonly mayPrecedeJump?: boolean;
   /** The term of the first entry after the time, if that was read. */
   readonly term?: number;
-  /** The error of a segment that cannot be read. Such a pass counts as shown, so that no other is taken in its place. */
+  /**
+   * The error of a segment that cannot be read. Such a pass counts as shown, so that no other is taken in its
+   * place.
+   */
   readonly damage?: SmaltiError;
 }
 
@@ -71,7 +83,8 @@ export class Timeline {
 
   /**
    * Returns the last entry up to a calendar time, or null if the archive does not have that moment.
-   * @throws SmaltiError `BAD_OPTION` if the time is ambiguous, with the states that it may mean in `details.points`; the errors of `read`.
+   * @throws SmaltiError `BAD_OPTION` if the time is ambiguous, with the states that it may mean in
+   * `details.points`; the errors of `read`.
    */
   async momentAt(time: number): Promise<StateAtTime | null> {
     const passes = await this.passesOf(time);
@@ -102,7 +115,10 @@ export class Timeline {
     throw ambiguousTimeError(time, meant);
   }
 
-  /** Returns the steps in which the calendar reached a time. The last point counts as one for every later time. */
+  /**
+   * Returns the steps in which the calendar reached a time. The last point counts as one for every later
+   * time.
+   */
   async passesOf(time: number): Promise<TimeCrossing[]> {
     const passes: TimeCrossing[] = [];
     for (const [at, point] of this.#points.entries()) {
@@ -115,13 +131,17 @@ export class Timeline {
     return passes;
   }
 
-  /** Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a gap after a position. */
+  /**
+   * Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a
+   * gap after a position.
+   */
   #mayRepeatInGap(at: number, time: number): boolean {
     const [point, next] = [this.#pointAt(at), this.#points[at + 1]];
     if (next === undefined || next.index === point.index + 1) return false;
     if (time < point.time - next.leadMs || time >= dateOf(next)) return false;
     if (this.#segmentWith(point.index + 1, next.index) !== undefined) return false;
-    // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within the gap.
+    // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within
+    // the gap.
     const stepMs = next.leadMs - point.leadMs;
     const isJump = (from: DatedPoint, i: number): boolean =>
       dateOf(from) <= time && dateOf(this.#pointAt(i + 1)) - dateOf(from) >= CORRECTED_SHARE * stepMs;
@@ -165,7 +185,10 @@ export class Timeline {
     return { at, before, isKnown: true, isShown, mayPrecedeJump, term: after.term };
   }
 
-  /** Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the same. */
+  /**
+   * Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the
+   * same.
+   */
   async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
     if (pass.isShown || /* mark: precedes-jump */ pass.mayPrecedeJump) return false;
     const period = this.#findStalePeriod(pass, time);
@@ -204,8 +227,9 @@ export class Timeline {
   }
 
   /**
-   * Returns the position of a step back before `pass`, if the same term later sets the clock forward by a part of it, as when a first
-   * correction has missed. The clock may be stale by that part. A suspension looks the same, so this never rules out a pass.
+   * Returns the position of a step back before `pass`, if the same term later sets the clock forward by a
+   * part of it, as when a first correction has missed. The clock may be stale by that part. A suspension
+   * looks the same, so this never rules out a pass.
    */
   async #findReadjustedStep({ at, isShown }: TimeCrossing, time: number): Promise<number | undefined> {
     const point = this.#pointAt(at);
@@ -229,7 +253,10 @@ export class Timeline {
     return undefined;
   }
 
-  /** Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back to before that jump. */
+  /**
+   * Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back
+   * to before that jump.
+   */
   #isJumpAhead(pass: TimeCrossing, later: TimeCrossing): boolean {
     const between = this.#points.slice(pass.at + 1, later.at + 1);
     return !pass.isShown && between.every((each) => dateOf(each) >= pass.before.time - CLOCK_TOLERANCE_MS);

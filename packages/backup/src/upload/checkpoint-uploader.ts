@@ -31,8 +31,9 @@ import {
 
 const PACK_BYTES = 8 * 1024 * 1024;
 /**
- * A generation is full when its size exceeds both `MAX_GROWTH_FACTOR` times the checkpoint's size and the size of two packs. A generation is
- * also full when it reaches the maximum age or the maximum number of checkpoints (the next two constants).
+ * A generation is full when its size exceeds both `MAX_GROWTH_FACTOR` times the checkpoint's size and the
+ * size of two packs. A generation is also full when it reaches the maximum age or the maximum number of
+ * checkpoints (the next two constants).
  */
 const MAX_GROWTH_FACTOR = 3;
 const MAX_GENERATION_MS = 7 * DAY_MS;
@@ -42,8 +43,8 @@ const MIN_BUDGET_PACKS = 128;
 /** An upload gives up after it has had to move to another generation this many times. */
 const MAX_GENERATION_SWITCHES = 4;
 /**
- * The minimum interval between full uploads that are triggered by damage. Without it, an archive that corrupts or freezes every pack would
- * fill up quickly.
+ * The minimum interval between full uploads that are triggered by damage. Without it, an archive that
+ * corrupts or freezes every pack would fill up quickly.
  */
 const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
@@ -52,11 +53,14 @@ export interface UploaderOptions {
   /** Decides which older checkpoints stay in the archive. Default: `DEFAULT_RETENTION`. */
   readonly retention?: Retention;
   /**
-   * The longest normal interval between two checkpoints, in milliseconds. A longer interval may mean that a wrong clock has jumped, so for
-   * a day afterwards no backup is deleted because of its age. Default: a day.
+   * The longest normal interval between two checkpoints, in milliseconds. A longer interval may mean that a
+   * wrong clock has jumped, so for a day afterwards no backup is deleted because of its age. Default: a day.
    */
   readonly maxGapMs?: number;
-  /** The maximum size in bytes of a pack, which is an archived object that holds chunks. Default and maximum: 8 MiB. */
+  /**
+   * The maximum size in bytes of a pack, which is an archived object that holds chunks. Default and maximum:
+   * 8 MiB.
+   */
   readonly packBytes?: number;
   /** Called with each problem that did not fail the upload. */
   readonly warn?: (message: string) => void;
@@ -70,23 +74,29 @@ export interface Upload {
   readonly parts: ChunkSource;
   /** Aborts the upload. */
   readonly signal: AbortSignal;
-  /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps the backups that are recent in calendar time. Default: 0. */
+  /**
+   * How far group time is ahead of calendar time, in milliseconds. Retention also keeps the backups that are
+   * recent in calendar time. Default: 0.
+   */
   readonly leadMs?: number;
   /**
-   * Returns how far group time was ahead of calendar time at the checkpoint's entry. The result determines the checkpoint's date. Default:
-   * `leadMs`.
+   * Returns how far group time was ahead of calendar time at the checkpoint's entry. The result determines
+   * the checkpoint's date. Default: `leadMs`.
    */
   readonly leadAt?: (checkpoint: LogPoint) => Promise<number>;
-  /** Called and awaited after each small step of the upload. In it, the caller can renew its lease on the checkpoint and yield to other work. */
+  /**
+   * Called and awaited after each small step of the upload. In it, the caller can renew its lease on the
+   * checkpoint and yield to other work.
+   */
   readonly pace?: () => Promise<void>;
   /**
-   * Lets the uploader recognize the backups of a copied data directory. Without this evidence, the uploader detects a second history only
-   * if the keys of the archived objects reveal it.
+   * Lets the uploader recognize the backups of a copied data directory. Without this evidence, the uploader
+   * detects a second history only if the keys of the archived objects reveal it.
    */
   readonly evidence?: HistoryEvidence | undefined;
   /**
-   * True if an earlier upload of this cluster to this archive has succeeded. If the archive is empty nevertheless, the uploader then reports
-   * a warning.
+   * True if an earlier upload of this cluster to this archive has succeeded. If the archive is empty
+   * nevertheless, the uploader then reports a warning.
    */
   readonly expectsBackups?: boolean;
 }
@@ -97,23 +107,23 @@ type ResolvedUpload = Upload &
   Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointOffsetMs: number };
 
 /**
- * Uploads checkpoints in either [archive layout](docs/reference/backups.md#layouts), one at a time, and applies the retention policy.
- * Programs use {@link ArchiveUploader}.
+ * Uploads checkpoints in either [archive layout](docs/reference/backups.md#layouts), one at a time, and
+ * applies the retention policy. Programs use {@link ArchiveUploader}.
  */
 export class CheckpointUploader {
   /**
-   * The total size in bytes of the packs (objects that hold chunks) that this uploader has sent. An upload's packs count only once all of
-   * them have been sent.
+   * The total size in bytes of the packs (objects that hold chunks) that this uploader has sent. An upload's
+   * packs count only once all of them have been sent.
    */
   uploadedBytes = 0;
   /**
-   * The cluster's newest usable checkpoint and the size of the cluster's archived objects, according to the last listing. Null before the first
-   * listing.
+   * The cluster's newest usable checkpoint and the size of the cluster's archived objects, according to the
+   * last listing. Null before the first listing.
    */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
   /**
-   * The checkpoints that the last successful upload found in the archive, for {@link LogUploader.refresh}. Null before the first upload, and
-   * if some of them had expired under the retention policy.
+   * The checkpoints that the last successful upload found in the archive, for {@link LogUploader.refresh}.
+   * Null before the first upload, and if some of them had expired under the retention policy.
    */
   listedCheckpoints: readonly ArchivedCheckpoint[] | null = null;
   readonly #client: ArchiveClient;
@@ -148,14 +158,17 @@ export class CheckpointUploader {
     return [...this.#warnings.values()];
   }
 
-  /** True if the last upload found backups that a copy of this cluster, such as a cloned volume, has written to the same archive. */
+  /**
+   * True if the last upload found backups that a copy of this cluster, such as a cloned volume, has written
+   * to the same archive.
+   */
   get hasSecondWriter(): boolean {
     return this.#warnings.has('second writer');
   }
 
   /**
-   * Returns true if the archive was emptied or has a new writer since the last upload. Upload again in that case: the upload refills the
-   * archive, or reports the new writer.
+   * Returns true if the archive was emptied or has a new writer since the last upload. Upload again in that
+   * case: the upload refills the archive, or reports the new writer.
    * @param segments the result of {@link LogUploader.check}.
    */
   hasChanged(signal: AbortSignal, segments: readonly string[] = []): Promise<boolean> {
@@ -163,14 +176,16 @@ export class CheckpointUploader {
     return this.#historyKeeper.hasChanged(signal, segments);
   }
 
-  /** Returns true if the archive was emptied since the last upload. Unlike `hasChanged`, it needs no listing. */
+  /**
+   * Returns true if the archive was emptied since the last upload. Unlike `hasChanged`, it needs no listing.
+   */
   isEmptied(signal: AbortSignal): Promise<boolean> {
     return this.#historyKeeper.isEmptied(signal);
   }
 
   /**
-   * Returns true if an object of the last uploaded checkpoint is gone or in cold storage. The next upload then replaces that object. The
-   * check costs one listing, and is meant for the time between uploads.
+   * Returns true if an object of the last uploaded checkpoint is gone or in cold storage. The next upload
+   * then replaces that object. The check costs one listing, and is meant for the time between uploads.
    */
   async hasLostObjects(signal: AbortSignal): Promise<boolean> {
     if (this.#base === null) return false;
@@ -187,11 +202,12 @@ export class CheckpointUploader {
   }
 
   /**
-   * Resolves when the checkpoint is in the archive. From then on the archive always holds this checkpoint or one with a higher index.
-   * Uploading an archived checkpoint again checks that it is still complete, and sends only its manifest.
+   * Resolves when the checkpoint is in the archive. From then on the archive always holds this checkpoint or
+   * one with a higher index. Uploading an archived checkpoint again checks that it is still complete, and
+   * sends only its manifest.
    *
-   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT` if a local chunk is missing.
-   * The next upload reuses the packs that a failed upload has sent.
+   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT`
+   * if a local chunk is missing. The next upload reuses the packs that a failed upload has sent.
    */
   async upload(given: Upload): Promise<ArchivedCheckpoint> {
     requireAgreed(given.manifest);
@@ -223,8 +239,8 @@ export class CheckpointUploader {
         { ...root, keyFields: recorded.keyFields },
         upload,
       );
-      // List the generations again. Another uploader that has started a higher generation may delete our generation without ever having
-      // seen the new manifest.
+      // List the generations again. Another uploader that has started a higher generation may delete our
+      // generation without ever having seen the new manifest.
       recorded = await this.#listHistory(root, upload);
       ({ history } = recorded);
       const { generations } = history.listing;
@@ -244,7 +260,10 @@ export class CheckpointUploader {
     throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
   }
 
-  /** Writes a checkpoint into a generation, and checks that it can be read. `result` is null if the generation has some `damage`. */
+  /**
+   * Writes a checkpoint into a generation, and checks that it can be read. `result` is null if the generation
+   * has some `damage`.
+   */
   async #storeCheckpoint(
     generation: Generation,
     root: KeyedRoot,
@@ -342,8 +361,8 @@ export class CheckpointUploader {
   }
 
   /**
-   * Chooses the generation to upload into. Reuses the highest generation unless it is full or damaged. A generation without a checkpoint
-   * never counts as full, because otherwise a slow upload would never end.
+   * Chooses the generation to upload into. Reuses the highest generation unless it is full or damaged. A
+   * generation without a checkpoint never counts as full, because otherwise a slow upload would never end.
    */
   #chooseGeneration(
     { history, foreignStates }: RecordedHistory,
@@ -359,7 +378,8 @@ export class CheckpointUploader {
       this.#abandonGeneration(highest, 'an object in cold storage');
     if (highest !== undefined && highest.generation !== this.#damagedGeneration?.generation) {
       const { checkpoints, bytes } = highest;
-      // All writers share the highest generation. One with a small state must not make another send its large state again and again.
+      // All writers share the highest generation. One with a small state must not make another send its large
+      // state again and again.
       const stateBytes =
         manifest.bytes +
         totalBytes(
@@ -403,8 +423,8 @@ export class CheckpointUploader {
   }
 
   /**
-   * Returns the packs of a manifest that the generation has for this checkpoint, if they are usable and include those of the tree. With
-   * a list of its own, each new leader would add a second manifest.
+   * Returns the packs of a manifest that the generation has for this checkpoint, if they are usable and
+   * include those of the tree. With a list of its own, each new leader would add a second manifest.
    */
   async #findArchivedPacks(
     { checkpoints }: Generation,
@@ -441,7 +461,10 @@ export class CheckpointUploader {
     return checkpoint;
   }
 
-  /** Loads the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */
+  /**
+   * Loads the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are
+   * in this listing.
+   */
   async #loadPacks(generation: Generation, signal: AbortSignal): Promise<void> {
     if (/* mark: packs-are-foreign */ !this.#packs.packs.every((pack) => isPackListed(pack, generation)))
       this.#packs = new PackSet(this.#client);
@@ -450,7 +473,10 @@ export class CheckpointUploader {
     await this.#packs.load(generation, others, signal);
   }
 
-  /** Reads one random pack back, or all of them, because a corrupt pack would spoil every later checkpoint of its generation. */
+  /**
+   * Reads one random pack back, or all of them, because a corrupt pack would spoil every later checkpoint of
+   * its generation.
+   */
   async #verifyPacks(packs: readonly Pack[], { signal, pace }: ResolvedUpload): Promise<boolean> {
     const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
     for (const each of this.#historyKeeper.replacesOldLayout ? packs : [pack])
@@ -458,7 +484,9 @@ export class CheckpointUploader {
     return true;
   }
 
-  /** Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest. */
+  /**
+   * Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest.
+   */
   async #sweep(
     { history, supersededKeys, delaysDeletion, sizeOf }: RecordedHistory,
     uploaded: ArchivedCheckpoint,

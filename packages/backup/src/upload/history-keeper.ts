@@ -1,4 +1,7 @@
-/* What the upload of a checkpoint needs to know about histories. Each layout has its own way to tell them apart. */
+/*
+ * What the upload of a checkpoint needs to know about histories. Each layout has its own way to tell them
+ * apart.
+ */
 import type { ChunkName, ClusterId, CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint, Generation, Layout, LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
@@ -9,7 +12,9 @@ export interface HistoryEvidence {
   readonly log: CommittedLog;
   /** Committed entries that the node remembers, although its log may have compacted them. */
   readonly remembered: readonly LogPoint[];
-  /** Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum. */
+  /**
+   * Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum.
+   */
   readBarrier(signal: AbortSignal): Promise<unknown>;
 }
 
@@ -56,7 +61,10 @@ export interface RecordedHistory {
 /** Describes an uploader's history in the archive, and notices when the archive changes. */
 export interface HistoryKeeper {
   readonly layout: Layout;
-  /** True if the next checkpoint replaces the backups of another layout, so that its upload must read every pack back. */
+  /**
+   * True if the next checkpoint replaces the backups of another layout, so that its upload must read every
+   * pack back.
+   */
   readonly replacesOldLayout?: boolean;
   /** True while another writer may not have shown itself yet. */
   readonly delaysDeletion: boolean;

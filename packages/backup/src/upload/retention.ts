@@ -11,11 +11,14 @@ export const DAY_MS = 86_400_000;
 /** After a jump of time, ages are frozen for this long. */
 const AGE_FREEZE_MS = DAY_MS;
 /**
- * Later jumps alone also end the hold, or a group that writes only once a day would never delete anything. Each counts as at most this
- * much, so that a second jump of a wrong clock does not end it.
+ * Later jumps alone also end the hold, or a group that writes only once a day would never delete anything.
+ * Each counts as at most this much, so that a second jump of a wrong clock does not end it.
  */
 const MAX_JUMP_CREDIT_MS = AGE_FREEZE_MS / 2;
-/** The last day's generations, and its log, are thinned out to these multiples of the largest state of that day. */
+/**
+ * The last day's generations, and its log, are thinned out to these multiples of the largest state of that
+ * day.
+ */
 const MAX_RECENT_GENERATION_FACTOR = 30;
 const LOG_BUDGET_FACTOR = 10;
 /** A checkpoint shows a large drop if it has less than this share of its predecessor's size. */
@@ -24,21 +27,23 @@ const SIZE_DROP_RATIO = 0.75;
 const CLOCK_TOLERANCE_MS = 3_600_000;
 
 /**
- * These rules decide which generations an archive keeps. A generation is a full copy of the state, with the later checkpoints that were
- * uploaded as increments to that copy. A generation is deleted only if no rule keeps it.
+ * These rules decide which generations an archive keeps. A generation is a full copy of the state, with the
+ * later checkpoints that were uploaded as increments to that copy. A generation is deleted only if no rule
+ * keeps it.
  */
 export interface Retention {
   /** How many of the newest complete generations are kept; at least 1. */
   readonly generations: number;
   /**
-   * The retention window, in days (UTC) before the newest checkpoint. The last checkpoint of each day in the window is kept, with its
-   * generation.
+   * The retention window, in days (UTC) before the newest checkpoint. The last checkpoint of each day in the
+   * window is kept, with its generation.
    */
   readonly days: number;
   /**
-   * If true, the generations of the last 24 hours are kept too. Some of them are deleted if together they exceed 30 times the state's size.
-   * The generations just before and after a sharp drop in the state's size are also kept. That applies to two drops within `days`: the newest
-   * and the largest. The option has no effect if `days` is 0. Default: false.
+   * If true, the generations of the last 24 hours are kept too. Some of them are deleted if together they
+   * exceed 30 times the state's size. The generations just before and after a sharp drop in the state's size
+   * are also kept. That applies to two drops within `days`: the newest and the largest. The option has no
+   * effect if `days` is 0. Default: false.
    */
   readonly keepsLastDay?: boolean;
 }
@@ -46,7 +51,10 @@ export interface Retention {
 export const DEFAULT_RETENTION: Retention = Object.freeze({ generations: 2, days: 7, keepsLastDay: true });
 
 interface Timing {
-  /** The present by each clock that can be corrected: the uploader's wall clock, and the group's calendar time. */
+  /**
+   * The present by each clock that can be corrected: the uploader's wall clock, and the group's calendar
+   * time.
+   */
   readonly dates: readonly number[];
   /** See {@link trustedTime}. */
   readonly maxGapMs: number;
@@ -55,9 +63,9 @@ interface Timing {
 /** The objects of one history, as a listing shows them. */
 export interface HistoryObjects {
   /**
-   * The result of a listing that began after `uploaded` was written. It must contain no generation higher than that of `uploaded`. Every
-   * upload that has succeeded or will succeed in a lower generation is then in that listing: otherwise the upload would see the higher
-   * generation and move there.
+   * The result of a listing that began after `uploaded` was written. It must contain no generation higher
+   * than that of `uploaded`. Every upload that has succeeded or will succeed in a lower generation is then in
+   * that listing: otherwise the upload would see the higher generation and move there.
    */
   readonly generations: readonly Generation[];
   readonly uploaded: ArchivedCheckpoint;
@@ -84,12 +92,14 @@ type SizeDrop = readonly [ArchivedCheckpoint, ArchivedCheckpoint];
 type DatedCheckpoint = Pick<ArchivedCheckpoint, 'cluster' | 'generation' | 'index' | 'time'>;
 
 /**
- * Returns the time from which ages are measured: that of `newest`, or the earliest time from which the clock has jumped in the last day. A
- * jump is a long gap between two checkpoints, in either direction; an outage cannot be distinguished from a wrong clock. The result depends
- * only on the listing, so it is the same after a restart and on a new leader.
+ * Returns the time from which ages are measured: that of `newest`, or the earliest time from which the clock
+ * has jumped in the last day. A jump is a long gap between two checkpoints, in either direction; an outage
+ * cannot be distinguished from a wrong clock. The result depends only on the listing, so it is the same after
+ * a restart and on a new leader.
  *
  * @param maxGapMs the longest gap between two checkpoints that is not a jump.
- * @returns also `aroundJumps`, the checkpoints on both sides of the last day's jumps. Later listings show a jump only if these are kept.
+ * @returns also `aroundJumps`, the checkpoints on both sides of the last day's jumps. Later listings show a
+ * jump only if these are kept.
  */
 export function trustedTime(
   checkpoints: readonly DatedCheckpoint[],
@@ -116,8 +126,8 @@ export function trustedTime(
 }
 
 /**
- * Returns the generations and segments that may be deleted. Any node may act on the result at any later time, also after it has lost
- * leadership. A checkpoint is too old only if all clocks agree.
+ * Returns the generations and segments that may be deleted. Any node may act on the result at any later time,
+ * also after it has lost leadership. A checkpoint is too old only if all clocks agree.
  */
 export function expiredObjects(
   holdings: HistoryObjects,
@@ -125,7 +135,8 @@ export function expiredObjects(
   timing: Timing,
 ): { readonly generations: readonly Generation[]; readonly segments: readonly Segment[] } {
   const { generations, uploaded, sizeOf, minBudgetBytes } = holdings;
-  // A manifest can arrive after another writer has deleted its generation's packs. It must not displace a checkpoint that can be restored.
+  // A manifest can arrive after another writer has deleted its generation's packs. It must not displace a
+  // checkpoint that can be restored.
   const complete = generations.filter(
     ({ checkpoints, packs }) => checkpoints.length > 0 && /* mark: has-packs */ packs.size > 0,
   );
@@ -154,7 +165,8 @@ export function expiredObjects(
   const expired = generations.filter(
     (each) =>
       each.generation < uploaded.generation &&
-      // Compare the log indexes too: a deposed leader may have uploaded a checkpoint that is older than one in a lower generation.
+      // Compare the log indexes too: a deposed leader may have uploaded a checkpoint that is older than one
+      // in a lower generation.
       each.checkpoints.every(({ index }) => index <= /* mark: uploaded-index */ uploaded.index) &&
       /* mark: is-expired */ !kept.has(each.generation),
   );
@@ -163,7 +175,8 @@ export function expiredObjects(
     ({ generation, index }) => !gone.has(generation) && index <= uploaded.index,
   );
   const recentStarts = starts.slice(Math.max(0, /* mark: log-start */ lastBefore(starts, since(DAY_MS))));
-  // A drop's log goes on to the segment that names its second checkpoint. Without that name, it could fit the history of a copy too.
+  // A drop's log goes on to the segment that names its second checkpoint. Without that name, it could fit the
+  // history of a copy too.
   const keptRanges = drops.map(([before, after]) => {
     const outcome = /* mark: drop-outcome */ holdings.segments.findLast(
       ({ agreed }) => agreed?.index === after.index,
@@ -188,7 +201,8 @@ function clockViews(
   const group = trustedTime(inGroupTime, uploaded, maxGapMs);
   const views: ClockView[] = [
     { checkpoints: inGroupTime, now: group.time, isOpenEnded: true },
-    // Group time stays ahead after a wrong clock is corrected, but the checkpoints from before the jump have true dates.
+    // Group time stays ahead after a wrong clock is corrected, but the checkpoints from before the jump have
+    // true dates.
     ...dates.map((now) => ({ checkpoints: inGroupTime, now, isOpenEnded: false })),
   ];
   const storedAt = new Map(complete.flatMap((each) => [...each.storedAt]));
@@ -198,8 +212,9 @@ function clockViews(
   };
   const [newest] = dated(uploaded);
   if (newest === undefined) return { views, aroundJumps: group.aroundJumps };
-  // The store's clock can jump too: a local directory has the node's. Either side of a jump may be the true time, so each has a window.
-  // The days between the windows are not kept, or a clock that is wrong at every start would stop all deletion.
+  // The store's clock can jump too: a local directory has the node's. Either side of a jump may be the true
+  // time, so each has a window. The days between the windows are not kept, or a clock that is wrong at every
+  // start would stop all deletion.
   const inStoreTime = inGroupTime.flatMap(dated);
   const presents = [newest, ...trustedTime(inStoreTime, newest, maxGapMs).aroundJumps];
   for (const { time } of presents) views.push({ checkpoints: inStoreTime, now: time, isOpenEnded: false });
@@ -235,7 +250,10 @@ export function isSizeDrop(beforeBytes: number, afterBytes: number): boolean {
   return afterBytes > 0 && afterBytes < SIZE_DROP_RATIO * beforeBytes;
 }
 
-/** Returns the newest and the largest drop in size from an index on. A later small drop must not displace a mistaken `FLUSHALL`. */
+/**
+ * Returns the newest and the largest drop in size from an index on. A later small drop must not displace a
+ * mistaken `FLUSHALL`.
+ */
 function findSizeDrops(
   checkpoints: readonly ArchivedCheckpoint[],
   sizeOf: HistoryObjects['sizeOf'],
@@ -251,7 +269,10 @@ function findSizeDrops(
   return [...drops.slice(-1), ...drops.toSorted((a, b) => lossOf(a) - lossOf(b)).slice(-1)];
 }
 
-/** Removes generations until those outside `kept` fit the budget. Each time it takes the one that leaves the smallest hole for its age. */
+/**
+ * Removes generations until those outside `kept` fit the budget. Each time it takes the one that leaves the
+ * smallest hole for its age.
+ */
 function thinToBudget(
   generations: readonly Generation[],
   kept: ReadonlySet<string>,
@@ -270,7 +291,10 @@ function thinToBudget(
   }
 }
 
-/** Returns the segments before the first of `starts` whose log fits the budget. The log after the last one always stays. */
+/**
+ * Returns the segments before the first of `starts` whose log fits the budget. The log after the last one
+ * always stays.
+ */
 function expiredSegments(
   segments: readonly Segment[],
   starts: readonly ArchivedCheckpoint[],

@@ -30,7 +30,9 @@ export interface LogSource {
   warn(message: string): void;
 }
 
-/** Uploads as many of the consecutive entries as fit into one segment, and checks that the store returns it. */
+/**
+ * Uploads as many of the consecutive entries as fit into one segment, and checks that the store returns it.
+ */
 export async function uploadSegment(
   client: ArchiveClient,
   source: LogSource,

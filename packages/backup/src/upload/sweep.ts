@@ -4,7 +4,10 @@ import { type Generation, indexKey, manifestKey, packKey, totalBytes } from '../
 import { type Segment, segmentKey } from '../archive/log-layout.ts';
 import type { ListedHistory } from './history-keeper.ts';
 
-/** The objects that retention has given up. The generations list only the checkpoints of the uploader's history. */
+/**
+ * The objects that retention has given up. The generations list only the checkpoints of the uploader's
+ * history.
+ */
 interface ExpiredObjects {
   readonly generations: readonly Generation[];
   readonly segments: readonly Segment[];
@@ -12,8 +15,8 @@ interface ExpiredObjects {
 }
 
 /**
- * Deletes expired objects, except those that another history needs. A generation that the store refuses to delete does not hold up the
- * others. Returns the deleted bytes, and the message of a failure or null.
+ * Deletes expired objects, except those that another history needs. A generation that the store refuses to
+ * delete does not hold up the others. Returns the deleted bytes, and the message of a failure or null.
  */
 export async function sweep(
   client: ArchiveClient,

@@ -5,8 +5,9 @@ import type { PackWriter } from '../archive/pack-writer.ts';
 import { type BackupContent, reachableChunks } from '../checkpoint/reachable-chunks.ts';
 
 /**
- * The whole tree is walked again once this share of the state has been written or deleted. Only such a walk removes obsolete packs from
- * the manifest, and release 0.5.0 restores no checkpoint that has lost a pack of its manifest.
+ * The whole tree is walked again once this share of the state has been written or deleted. Only such a walk
+ * removes obsolete packs from the manifest, and release 0.5.0 restores no checkpoint that has lost a pack of
+ * its manifest.
  */
 const MAX_CHANGED_SHARE = 0.25;
 
@@ -26,7 +27,9 @@ export interface UploadBase extends UploadedTree {
   readonly checkpoint: ArchivedCheckpoint;
 }
 
-/** Returns true if a listing shows the checkpoint's manifest, and no object of its generation in cold storage. */
+/**
+ * Returns true if a listing shows the checkpoint's manifest, and no object of its generation in cold storage.
+ */
 export function isCheckpointListed(checkpoint: ArchivedCheckpoint, listing: Generation): boolean {
   const key = manifestKey(checkpoint);
   return listing.cold.size === 0 && listing.checkpoints.some((each) => manifestKey(each) === key);
@@ -38,7 +41,10 @@ export function isPackListed({ generation, id, bytes }: Pack, listing: Generatio
   );
 }
 
-/** Returns true if an upload into the generation may build on `base`. The uploader replaces its `set` when a pack is lost. */
+/**
+ * Returns true if an upload into the generation may build on `base`. The uploader replaces its `set` when a
+ * pack is lost.
+ */
 export function canBuildOn(
   base: UploadBase,
   set: PackSet,
@@ -55,8 +61,9 @@ export function canBuildOn(
 }
 
 /**
- * Writes the chunks that `set` lacks. Without a base it walks the whole tree, because an interrupted upload may have stored inner nodes
- * without their leaves. A chunk is marked as whole before its subtree is written, so the call after a failure must have no base.
+ * Writes the chunks that `set` lacks. Without a base it walks the whole tree, because an interrupted upload
+ * may have stored inner nodes without their leaves. A chunk is marked as whole before its subtree is written,
+ * so the call after a failure must have no base.
  */
 export async function uploadTree(
   content: BackupContent,

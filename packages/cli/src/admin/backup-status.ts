@@ -7,7 +7,10 @@ import {
 import type { Body } from '../requests/http-request.ts';
 import { printable, showDuration } from '../terminal/format.ts';
 
-/** Describes the backups in one line, followed by a line for each note and warning. Returns an empty string if no node is known to have an archive. */
+/**
+ * Describes the backups in one line, followed by a line for each note and warning. Returns an empty string if
+ * no node is known to have an archive.
+ */
 export function showBackupStatus(statuses: readonly Body[]): string {
   const report = summarizeBackups(statuses);
   if (report === null) return '';
@@ -20,9 +23,13 @@ export function showBackupStatus(statuses: readonly Body[]): string {
   return `\n${lines.map(printable).join('\n')}\n`;
 }
 
-/** Returns the state of the backups according to the statuses of some nodes; null if no node is known to have an archive. */
+/**
+ * Returns the state of the backups according to the statuses of some nodes; null if no node is known to have
+ * an archive.
+ */
 function summarizeBackups(statuses: readonly Body[]): BackupReport | null {
-  // A deposed leader may not know its successor yet, so the highest term comes first, and within it the leader.
+  // A deposed leader may not know its successor yet, so the highest term comes first, and within it the
+  // leader.
   const sorted = statuses.toSorted(
     (a, b) => Number(b.term) - Number(a.term) || Number(b.role === 'leader') - Number(a.role === 'leader'),
   );

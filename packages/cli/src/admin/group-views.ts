@@ -33,8 +33,8 @@ const REACHABLE_LABELS: Readonly<Record<string, string>> = { true: 'yes', false:
 const ROLE_ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
 /**
- * Formats a row for each queried node, then the nodes' resources and plugins, the backups, and the membership problems. The problems come from
- * the leader's response if there is one, and otherwise from another node's.
+ * Formats a row for each queried node, then the nodes' resources and plugins, the backups, and the membership
+ * problems. The problems come from the leader's response if there is one, and otherwise from another node's.
  */
 export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]): string {
   const rows = answers.map(([address, answer]) => {
@@ -83,7 +83,10 @@ export function bestInformedStatus(statuses: readonly Body[]): Body | undefined 
   );
 }
 
-/** The divergence alarm and failing backups can last for days, so they do not replace `online` or `offline` as other trouble does. */
+/**
+ * The divergence alarm and failing backups can last for days, so they do not replace `online` or `offline` as
+ * other trouble does.
+ */
 function formatState({ online, trouble, checkpoints }: Body): string {
   const state = online === true ? 'online' : 'offline';
   if (trouble == null) return state;
@@ -93,7 +96,10 @@ function formatState({ online, trouble, checkpoints }: Body): string {
     : cell(trouble);
 }
 
-/** Formats the memory, the disk and the plugins of the nodes. Nodes of older releases do not report all of them. */
+/**
+ * Formats the memory, the disk and the plugins of the nodes. Nodes of older releases do not report all of
+ * them.
+ */
 function showResources(statuses: readonly Body[]): string {
   if (statuses.length === 0) return '';
   const size = (use: unknown, field: string): string =>

@@ -356,7 +356,10 @@ function showLocks({ locks, time }: LockListing): string {
   );
 }
 
-/** Every cell of a listing passes through this function, so no control character in user text reaches the terminal. */
+/**
+ * Every cell of a listing passes through this function, so no control character in user text reaches the
+ * terminal.
+ */
 export function formatTable(
   subject: string,
   head: readonly string[],

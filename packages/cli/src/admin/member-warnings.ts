@@ -1,15 +1,21 @@
 import { asList, type Body } from '../requests/http-request.ts';
 import { cell } from '../terminal/format.ts';
 
-/** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
+/**
+ * Returns whether the reporting node considers the member reachable; null if the response has no such
+ * information.
+ */
 export function isReachable(member: Body, { id }: Body): boolean | null {
   if (typeof member.heard === 'boolean') return member.heard;
-  // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false for the reporting node
-  // itself.
+  // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false
+  // for the reporting node itself.
   return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
 }
 
-/** Returns a line for each membership problem: stalled members, voters that are down, and ids that two running nodes share. */
+/**
+ * Returns a line for each membership problem: stalled members, voters that are down, and ids that two running
+ * nodes share.
+ */
 export function memberWarnings(body: Body): string {
   const members = asList(body.members);
   const twice = members.flatMap((member, i) => {
@@ -44,7 +50,9 @@ function describeDownVoters(body: Body): string[] {
   return [`${up} of ${voters.length} voters are up (down: ${names}): ${rest}`];
 }
 
-/** Describes two nodes that were started with the same id. The node that started later is usually not a voter. */
+/**
+ * Describes two nodes that were started with the same id. The node that started later is usually not a voter.
+ */
 function duplicateIdLine(one: Body, other: Body): string {
   const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
   const { id, incarnation, address } = goes;

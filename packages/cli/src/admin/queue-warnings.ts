@@ -31,7 +31,10 @@ export async function fetchQueueWarnings(
   }
 }
 
-/** Formats the queues with the addresses of their pages in the node's dashboard. Returns an empty string if there are none. */
+/**
+ * Formats the queues with the addresses of their pages in the node's dashboard. Returns an empty string if
+ * there are none.
+ */
 export function showQueueWarnings(warnings: QueueWarnings, address: string, { tls }: AdminSettings): string {
   if ('failure' in warnings)
     return `\nthe state of the queues is unknown: ${printable(warnings.failure.message)}\n`;

@@ -27,7 +27,10 @@ class RequestFailed extends Error {
   }
 }
 
-/** Runs a command on queues, jobs, batches, schedules, tasks or locks, and prints the outcome. Returns the exit code. */
+/**
+ * Runs a command on queues, jobs, batches, schedules, tasks or locks, and prints the outcome. Returns the
+ * exit code.
+ */
 export async function runJobCommand(
   command: JobCommand,
   settings: AdminSettings,
@@ -77,8 +80,8 @@ async function list(command: ListCommand, settings: AdminSettings, output: Outpu
 }
 
 /**
- * Fetches the pages of a listing up to the command's limit, and concatenates them. Each page has its rows in the field that is named
- * after the command.
+ * Fetches the pages of a listing up to the command's limit, and concatenates them. Each page has its rows in
+ * the field that is named after the command.
  */
 async function readPages(command: ListCommand, settings: AdminSettings): Promise<Listing> {
   const rows: Body[] = [];
@@ -105,7 +108,10 @@ async function readPages(command: ListCommand, settings: AdminSettings): Promise
   }
 }
 
-/** Returns the pagination cursor that continues after this queue, lock or schedule. Schedules are sorted by queue. */
+/**
+ * Returns the pagination cursor that continues after this queue, lock or schedule. Schedules are sorted by
+ * queue.
+ */
 function cursorOf(row: Body = {}): string {
   return String(((row.queue ?? row) as Body).encodedName);
 }

@@ -11,7 +11,9 @@ import { formatTable } from './job-views.ts';
 import { encodeQuery, MAX_ROWS_PER_REQUEST } from './run-job-command.ts';
 import { sendToAny } from './send-to-any.ts';
 
-/** A listing ends with the page that takes its JSON beyond this length, because all of it is held in memory. */
+/**
+ * A listing ends with the page that takes its JSON beyond this length, because all of it is held in memory.
+ */
 const MAX_LISTING_CHARACTERS = 32 * 1024 * 1024;
 /** Tags and escapes can make a value 20 times as large as it is stored. */
 const MAX_TAGGED_BYTES = 128 * 1024 * 1024;
@@ -22,7 +24,9 @@ const OPERATOR_READ = {
   maxAnswerBytes: MAX_TAGGED_BYTES,
 } as const;
 
-/** Reads the rows of a service or calls one of its handlers, and prints the outcome. Returns the exit code. */
+/**
+ * Reads the rows of a service or calls one of its handlers, and prints the outcome. Returns the exit code.
+ */
 export function runServiceCommand(
   command: ServiceCommand,
   settings: AdminSettings,

@@ -13,8 +13,8 @@ const TRY_NEXT_NODE_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node certainly did nothing.
- * Most requests are safe to repeat, but an operator should inspect an unknown outcome.
+ * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node
+ * certainly did nothing. Most requests are safe to repeat, but an operator should inspect an unknown outcome.
  */
 export async function sendToAny(settings: AdminSettings, request: AdminRequest): Promise<NodeAnswer> {
   let last: NodeAnswer | null = null;
@@ -33,7 +33,10 @@ export async function sendToAny(settings: AdminSettings, request: AdminRequest):
   return last;
 }
 
-/** A `skip` command must go to the leader, because only the leader knows at which log entry the other nodes' state machines have failed. */
+/**
+ * A `skip` command must go to the leader, because only the leader knows at which log entry the other nodes'
+ * state machines have failed.
+ */
 function shouldTryNextNode({ code, reason }: Failure): boolean {
   return TRY_NEXT_NODE_CODES.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
 }

@@ -12,7 +12,10 @@ const PIECE_BYTES = 1024 * 1024;
 /** The standard input of the process. */
 export type Stdin = AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
 
-/** An open file that holds a backup. Verifying needs random access, so a backup that passes through a pipe is kept in a temporary file. */
+/**
+ * An open file that holds a backup. Verifying needs random access, so a backup that passes through a pipe is
+ * kept in a temporary file.
+ */
 export class BackupFile implements ByteSource {
   readonly name: string;
   length: number;

@@ -18,11 +18,14 @@ export interface BackupSummary {
   /** The number of items and bytes in each section of the state. */
   readonly sections: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>;
   /**
-   * Present if `--to` has selected the state. `index`, `term`, `time` and `machine` then describe that state, whereas `bytes`, `parts` and
-   * `sections` belong to this checkpoint, from which the log leads there.
+   * Present if `--to` has selected the state. `index`, `term`, `time` and `machine` then describe that state,
+   * whereas `bytes`, `parts` and `sections` belong to this checkpoint, from which the log leads there.
    */
   readonly checkpoint?: { readonly index: number; readonly term: number; readonly time: number };
-  /** The last archived entry that was read after the checkpoint, its calendar time, and the size of those entries in the archive. */
+  /**
+   * The last archived entry that was read after the checkpoint, its calendar time, and the size of those
+   * entries in the archive.
+   */
   readonly log?: { readonly index: number; readonly time: number; readonly bytes: number };
   /** Present if `backup` had to use an older checkpoint, which may lack acknowledged writes. */
   readonly stale?: boolean;

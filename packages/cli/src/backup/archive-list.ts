@@ -7,8 +7,8 @@ import { type ArchiveSource, formatTime, showPoint, signal, withLateOld } from '
 import { type Flush, findFlushes, findSizeDrops, type SizeDrop } from './losses.ts';
 
 /**
- * Formats the output of `smalti verify --list`. The JSON is an array of checkpoints, each with its range and the labels of its history,
- * and with the `flushes` and the `drop` between it and the next checkpoint.
+ * Formats the output of `smalti verify --list`. The JSON is an array of checkpoints, each with its range and
+ * the labels of its history, and with the `flushes` and the `drop` between it and the next checkpoint.
  */
 export async function showList(source: ArchiveSource, json: boolean, output: Output): Promise<string> {
   const listed = [];

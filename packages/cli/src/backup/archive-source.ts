@@ -69,7 +69,8 @@ export class ArchiveSource {
   /**
    * Lists the archive that `source` specifies. Returns null if `source` specifies a backup file.
    * @param warn receives a message while the store does not answer, and for each surprise in the selection.
-   * @throws UsageError; SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`, or `STORAGE_ACCESS` if there is no checkpoint.
+   * @throws UsageError; SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`, or `STORAGE_ACCESS` if there is no
+   * checkpoint.
    */
   static async open(source: BackupSource, warn: (message: string) => void): Promise<ArchiveSource | null> {
     const client = await openArchiveClient(source, warn);
@@ -115,7 +116,9 @@ export class ArchiveSource {
     throw new UsageError('--history', name, `is not in the archive; use ${flags}`);
   }
 
-  /** Returns the signature of the state machine in the newest of `checkpoints` that can be opened, or null. */
+  /**
+   * Returns the signature of the state machine in the newest of `checkpoints` that can be opened, or null.
+   */
   async readMachineSignature(checkpoints: readonly ArchivedCheckpoint[]): Promise<string | null> {
     for (const checkpoint of checkpoints.toSorted((a, b) => b.index - a.index)) {
       try {
@@ -128,8 +131,10 @@ export class ArchiveSource {
   }
 
   /**
-   * Passes the selected state to `use`. If that state is damaged, the error suggests others, but this method never falls back to one.
-   * @throws UsageError if the selection is ambiguous or empty; SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
+   * Passes the selected state to `use`. If that state is damaged, the error suggests others, but this method
+   * never falls back to one.
+   * @throws UsageError if the selection is ambiguous or empty; SmaltiError `ARCHIVE_FAILED`,
+   * `STORAGE_CORRUPT`.
    */
   async read<T>(use: (state: ArchivedState) => Promise<T>): Promise<T> {
     const { history, point, checkpoints } = await this.#select();
@@ -183,7 +188,10 @@ export class ArchiveSource {
     );
   }
 
-  /** If the checkpoint cannot be opened, another manifest of it, or an older checkpoint with a longer log, gives the same state. */
+  /**
+   * If the checkpoint cannot be opened, another manifest of it, or an older checkpoint with a longer log,
+   * gives the same state.
+   */
   async #open(
     history: ArchivedHistory,
     selected: RestorePoint,
@@ -315,7 +323,10 @@ export function showRange({ from, to }: RestorableRange): string {
   return from.index === to.index ? showPoint(to) : `${showPoint(from)} to ${showPoint(to)}`;
 }
 
-/** Adds the histories in layout 1 that were written after the switch to layout 2. Only their names select those. */
+/**
+ * Adds the histories in layout 1 that were written after the switch to layout 2. Only their names select
+ * those.
+ */
 export function withLateOld(histories: readonly ArchivedHistory[]): ArchivedHistory[] {
   return [...histories, ...lateOldOf(histories)];
 }
@@ -326,7 +337,10 @@ function lateOldOf(histories: readonly ArchivedHistory[]): ArchivedHistory[] {
   return [...new Map(late.map((each) => [each.name, each])).values()];
 }
 
-/** A number of ten digits can be a log index too, so it counts as a time only if the history has no such index. */
+/**
+ * A number of ten digits can be a log index too, so it counts as a time only if the history has no such
+ * index.
+ */
 function withUnixTime(to: NonNullable<RestoreTarget>, history: ArchivedHistory): NonNullable<RestoreTarget> {
   const time = 'index' in to && to.index > history.end.index ? parseUnixTime(String(to.index)) : null;
   return time === null ? to : { time };
@@ -374,7 +388,10 @@ async function defaultCluster(
   return newest;
 }
 
-/** Returns the cluster that has made backups from a data directory, or that was restored into it. A node may be running there. */
+/**
+ * Returns the cluster that has made backups from a data directory, or that was restored into it. A node may
+ * be running there.
+ */
 async function readClusterId(data: string): Promise<string | undefined> {
   const marker = await RestoreMarker.open(data, silentLogger).catch(() => null);
   return marker?.cluster ?? (await ArchiveMemory.open(data)).cluster;
@@ -388,7 +405,8 @@ function adviceOnDamage(
 ): string | null {
   if (typeof details.segment === 'number') return `--to ${details.segment - 1} selects the state before them`;
   if (details.generation === undefined) return null;
-  // The checkpoints of one generation share their packs, so only the last checkpoint of each generation is suggested.
+  // The checkpoints of one generation share their packs, so only the last checkpoint of each generation is
+  // suggested.
   const rest = history.checkpoints.filter((each) => each !== checkpoint);
   const others = [...new Map(rest.map((each) => [each.generation, each])).values()];
   if (others.length === 0) return 'the archive has no other checkpoint';

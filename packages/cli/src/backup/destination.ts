@@ -15,8 +15,8 @@ const PIPE_READER_POLL_MS = 50;
 export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
 
 /**
- * The destination of a backup. The backup is downloaded to a staging file and verified there, so the destination never receives a corrupt
- * backup.
+ * The destination of a backup. The backup is downloaded to a staging file and verified there, so the
+ * destination never receives a corrupt backup.
  */
 export interface Destination {
   /** Returns the staging file. A stream creates it on the first call. */
@@ -35,7 +35,8 @@ export interface Destination {
 }
 
 /**
- * Opens the destination that the user named. A file is replaced atomically, a link is followed, and a pipe or a device is written to.
+ * Opens the destination that the user named. A file is replaced atomically, a link is followed, and a pipe or
+ * a device is written to.
  *
  * @throws UsageError if the destination must not be written; SmaltiError `STORAGE_ACCESS`.
  */
@@ -158,7 +159,10 @@ async function openPipe(name: string): Promise<FileHandle> {
   throw new UsageError('FILE', name, 'is a pipe without a reader; start the reader first');
 }
 
-/** Returns the path that a chain of links ends at, even if nothing exists there yet. `statOrNull` has already refused a loop. */
+/**
+ * Returns the path that a chain of links ends at, even if nothing exists there yet. `statOrNull` has already
+ * refused a loop.
+ */
 async function followLinks(name: string): Promise<string> {
   const target = await readlink(name).catch(() => null);
   return target === null ? name : await followLinks(resolve(await realpath(dirname(name)), target));

@@ -46,7 +46,10 @@ interface CheckpointsStatus {
   readonly cutting?: CheckpointSize | null;
 }
 
-/** Returns a node's newest agreed checkpoint, the one that it is writing, and its trouble. Returns null if the node does not respond. */
+/**
+ * Returns a node's newest agreed checkpoint, the one that it is writing, and its trouble. Returns null if the
+ * node does not respond.
+ */
 export async function fetchCheckpointStatus(
   address: string,
   credentials: Credentials,
@@ -109,7 +112,10 @@ export async function fetchBackup(
   return await receiveBackup(address, begun, into, progress);
 }
 
-/** Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the total. */
+/**
+ * Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the
+ * total.
+ */
 async function showCheckpointProgress(
   address: string,
   { credentials, timeoutMs, progress }: BackupRequest,

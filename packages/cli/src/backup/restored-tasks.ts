@@ -42,8 +42,10 @@ export async function checkHoldFlag(settings: RestoreSettings): Promise<void> {
 }
 
 /**
- * Reads the tasks from the new node's checkpoint and log. A failure only causes a warning, because the restore itself has succeeded.
- * @throws UsageError for `--hold-tasks` if the service does not log writes yet. The hold is a logged write, and would force that switch.
+ * Reads the tasks from the new node's checkpoint and log. A failure only causes a warning, because the
+ * restore itself has succeeded.
+ * @throws UsageError for `--hold-tasks` if the service does not log writes yet. The hold is a logged write,
+ * and would force that switch.
  */
 export async function inspectTasks(
   settings: RestoreSettings,

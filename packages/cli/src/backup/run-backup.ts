@@ -15,7 +15,10 @@ import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
 import { openDestination, type Stdout } from './destination.ts';
 import { type BackupRequest, fetchBackup, fetchCheckpointStatus } from './fetch-backup.ts';
 
-/** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
+/**
+ * How long each node waits for a majority before an older checkpoint is considered. That is enough for an
+ * election.
+ */
 const QUORUM_WAIT_MS = 5_000;
 /** Failures caused by the command-line arguments, for which asking another node does not help. */
 const USAGE_FAILURES: ReadonlySet<string> = new Set([
@@ -29,10 +32,12 @@ const USAGE_FAILURES: ReadonlySet<string> = new Set([
 const TRANSFER_FAILURES: ReadonlySet<string> = new Set(['UNREACHABLE', 'NO_ANSWER', 'OVERLOADED']);
 
 /**
- * Downloads a backup, verifies it and delivers it. The backup holds everything that was acknowledged before the call. If no node can take such a
- * checkpoint and `fresh` is not set, the newest existing checkpoint is used, with a warning. Returns the exit code.
+ * Downloads a backup, verifies it and delivers it. The backup holds everything that was acknowledged before
+ * the call. If no node can take such a checkpoint and `fresh` is not set, the newest existing checkpoint is
+ * used, with a warning. Returns the exit code.
  *
- * @throws SmaltiError if the destination cannot be written, or the download is corrupt; no backup file is left in that case.
+ * @throws SmaltiError if the destination cannot be written, or the download is corrupt; no backup file is
+ * left in that case.
  */
 export async function runBackup(
   settings: BackupSettings,
@@ -71,7 +76,8 @@ export async function runBackup(
 /**
  * Verifies every byte of a backup. Returns the exit code.
  *
- * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`, `ARCHIVE_FAILED`.
+ * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`,
+ * `ARCHIVE_FAILED`.
  */
 export async function runVerify(settings: VerifySettings, output: Output, stdin?: Stdin): Promise<number> {
   const { file, json } = settings;
@@ -99,7 +105,10 @@ interface DownloadResult {
   readonly address: string;
 }
 
-/** Asks every node for a current backup before it accepts an older one: the first node may merely be partitioned from the others. */
+/**
+ * Asks every node for a current backup before it accepts an older one: the first node may merely be
+ * partitioned from the others.
+ */
 export async function download(
   settings: BackupSettings,
   into: BackupFile,

@@ -39,7 +39,8 @@ interface DumpSummary extends DumpHeader {
 
 /**
  * Writes the rows of a service or a defined machine as JSON lines. Returns the exit code.
- * @throws UsageError; SmaltiError `STORAGE_*`, `ARCHIVE_FAILED`, `MACHINE_FAILED`. No file is left, and a stream lacks its end line.
+ * @throws UsageError; SmaltiError `STORAGE_*`, `ARCHIVE_FAILED`, `MACHINE_FAILED`. No file is left, and a
+ * stream lacks its end line.
  */
 export async function runDump(
   settings: DumpSettings,

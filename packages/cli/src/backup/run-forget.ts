@@ -7,8 +7,10 @@ import { ExitCode, type Output } from '../terminal/output.ts';
 import { openArchiveClient, showRange, signal } from './archive-source.ts';
 
 /**
- * Shows which objects belong only to one history of a cluster, or to its layout 1, and deletes them if `yes` is set. Returns the exit code.
- * @throws UsageError; SmaltiError `BAD_OPTION` if the history is not found or still written, `ARCHIVE_FAILED`, `STORAGE_VERSION`.
+ * Shows which objects belong only to one history of a cluster, or to its layout 1, and deletes them if `yes`
+ * is set. Returns the exit code.
+ * @throws UsageError; SmaltiError `BAD_OPTION` if the history is not found or still written,
+ * `ARCHIVE_FAILED`, `STORAGE_VERSION`.
  */
 export async function runForget(settings: ForgetSettings, output: Output): Promise<number> {
   const { file, cluster, history, yes, json } = settings;

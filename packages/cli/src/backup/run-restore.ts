@@ -61,11 +61,13 @@ interface RestoreJob {
 }
 
 /**
- * Restores a backup or a dump as the first node of a new cluster. A backup file is verified before anything is written. An archive is verified while
- * it is read. No node can start in the directory until the restore is complete. Returns the exit code.
- * @param watchInterrupts is called before a dump is stored. An interrupt, like any failure of a dump, removes what the command has created.
- * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
- * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
+ * Restores a backup or a dump as the first node of a new cluster. A backup file is verified before anything
+ * is written. An archive is verified while it is read. No node can start in the directory until the restore
+ * is complete. Returns the exit code.
+ * @param watchInterrupts is called before a dump is stored. An interrupt, like any failure of a dump, removes
+ * what the command has created.
+ * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or
+ * the backup belongs to another state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
  */
 export async function runRestore(
   settings: RestoreSettings,
@@ -206,7 +208,10 @@ function hasEntriesToReplay(point: RestorePoint | null): point is RestorePoint {
   return point !== null && point.index > point.checkpoint.index;
 }
 
-/** Starts the log where the committed checkpoint ends, copies the archived entries into it, and adds the hold on tasks. */
+/**
+ * Starts the log where the committed checkpoint ends, copies the archived entries into it, and adds the hold
+ * on tasks.
+ */
 async function writeLog(
   { settings, warn }: RestoreJob,
   target: RestoredNode,
@@ -242,7 +247,10 @@ async function writeLog(
   return { ...target, tasks };
 }
 
-/** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
+/**
+ * Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the
+ * node starts.
+ */
 export async function checkMachine(
   settings: Pick<RestoreSettings, 'file' | 'machine'>,
   { signature, version }: CheckpointRoot['machine'],
@@ -258,7 +266,10 @@ export async function checkMachine(
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }
 
-/** A program without a key can open only a directory that was restored without one. A forgotten key must not create such a directory. */
+/**
+ * A program without a key can open only a directory that was restored without one. A forgotten key must not
+ * create such a directory.
+ */
 function checkKey(
   { keyFile, network }: RestoreSettings,
   old: CheckpointRoot,

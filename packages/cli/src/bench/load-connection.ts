@@ -4,8 +4,8 @@ import { encodeCommand, openSocket, type RedisAccess } from '../requests/redis-s
 const LF = 10;
 
 /**
- * A Redis connection for generating load. It sends pre-encoded commands, and keeps only the first line of each reply, such as `+OK`, `$100`
- * or `-OOM …`.
+ * A Redis connection for generating load. It sends pre-encoded commands, and keeps only the first line of
+ * each reply, such as `+OK`, `$100` or `-OOM …`.
  */
 export class LoadConnection {
   readonly #socket: Socket;
@@ -44,7 +44,10 @@ export class LoadConnection {
     return this.#isLost;
   }
 
-  /** Sends `count` commands at once. `onReply` is called for each reply, or with null if the connection is lost before it arrives. */
+  /**
+   * Sends `count` commands at once. `onReply` is called for each reply, or with null if the connection is
+   * lost before it arrives.
+   */
   send(commands: string, count: number, onReply: (line: string | null) => void): void {
     if (this.#isLost) {
       for (let i = 0; i < count; i++) onReply(null);

@@ -31,7 +31,9 @@ export interface TrialResult extends Trial {
 /** How long a client waits before it reconnects. */
 const RECONNECT_DELAY_MS = 100;
 
-/** Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early. */
+/**
+ * Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early.
+ */
 export async function runTrial(
   trial: Trial,
   addresses: readonly string[],
@@ -61,7 +63,10 @@ export async function runTrial(
   return { ...trial, done: latencies.count, perSecond: latencies.count / seconds, p50, p99, errors };
 }
 
-/** Called for each command with the first line of its reply, or null if the connection was lost, and with its latency. */
+/**
+ * Called for each command with the first line of its reply, or null if the connection was lost, and with its
+ * latency.
+ */
 type OnReply = (line: string | null, ms: number) => void;
 
 /** One closed-loop client. If its connection is lost, it continues on the next node. */

@@ -5,7 +5,10 @@ import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.t
 
 /** The number of keys that one SCAN examines. The keys of one SCAN are copied concurrently. */
 const BATCH_KEYS = 256;
-/** Keys above this size are copied one at a time, because a string or a page of elements is held in memory whole. */
+/**
+ * Keys above this size are copied one at a time, because a string or a page of elements is held in memory
+ * whole.
+ */
 const LARGE_KEY_BYTES = 1024 * 1024;
 /** The number of databases that a node has. */
 const DATABASE_COUNT = 16;
@@ -13,7 +16,10 @@ const DATABASE_COUNT = 16;
 /** The facts about a server that `INFO` gives. */
 export interface ServerInfo {
   readonly runId: string;
-  /** Identifies the server. The value is the same for all connections to one Redis server or one Smalti cluster. */
+  /**
+   * Identifies the server. The value is the same for all connections to one Redis server or one Smalti
+   * cluster.
+   */
   readonly identity: string;
   readonly majorVersion: number;
   readonly isSmalti: boolean;
@@ -52,7 +58,8 @@ export interface CopyContext {
 
 /** @param only the number of the only database to include, or null for all. */
 export async function fetchServerInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
-  // A node answers INFO from its local state. DBSIZE is a linearizable read, and brings that state up to date first.
+  // A node answers INFO from its local state. DBSIZE is a linearizable read, and brings that state up to date
+  // first.
   await connection.call('DBSIZE');
   const text = await connection.call<string>('INFO');
   const databases = [...text.matchAll(/^db(\d+):keys=(\d+)(.*)/gm)].map(([, db, keys, rest = '']) => ({
@@ -194,8 +201,8 @@ async function fetchKeySize(source: RedisConnection, key: string): Promise<numbe
 }
 
 /**
- * Like `Promise.all`, but if one key fails, this function rejects only after every other key has been either completely copied or
- * deleted.
+ * Like `Promise.all`, but if one key fails, this function rejects only after every other key has been either
+ * completely copied or deleted.
  */
 async function awaitAllKeys(copies: readonly Promise<KeyOutcome>[]): Promise<KeyOutcome[]> {
   await Promise.allSettled(copies);

@@ -8,9 +8,15 @@ export interface KeyCopy extends SourceKey {
   readonly signal: AbortSignal;
   readonly isFromSmalti: boolean;
   readonly isToSmalti: boolean;
-  /** True if `INFO` reports hash fields with a TTL in the source's database. Not every server that has such fields reports them. */
+  /**
+   * True if `INFO` reports hash fields with a TTL in the source's database. Not every server that has such
+   * fields reports them.
+   */
   readonly reportsFieldTtls: boolean;
-  /** The keys of a database share this object, so that a source without `HPTTL` is not asked again for each hash. */
+  /**
+   * The keys of a database share this object, so that a source without `HPTTL` is not asked again for each
+   * hash.
+   */
   readonly learned: { lacksHpttl: boolean };
 }
 
@@ -20,16 +26,21 @@ export interface KeyOutcome {
   readonly problem: string | null;
 }
 
-/** While a key is being copied, the sender waits for the target's replies after this many commands or bytes. */
+/**
+ * While a key is being copied, the sender waits for the target's replies after this many commands or bytes.
+ */
 const MAX_UNANSWERED_COMMANDS = 256;
 const MAX_UNANSWERED_BYTES = 1024 * 1024;
 /**
- * While a key with a TTL is being copied, the target key gets the source's TTL plus this grace period, so that an interrupted copy does
- * not leave the key without a TTL.
+ * While a key with a TTL is being copied, the target key gets the source's TTL plus this grace period, so
+ * that an interrupted copy does not leave the key without a TTL.
  */
 const PARTIAL_KEY_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
-/** The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is always safe. */
+/**
+ * The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is
+ * always safe.
+ */
 const TRANSIENT_ERRORS = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
 
 /** The problem of a hash whose source reports the TTLs of fields only for a whole database. */
@@ -38,8 +49,10 @@ export const UNKNOWN_FIELD_TTLS_TEXT =
 const LOST_FIELD_TTLS_TEXT = 'copied, except for the TTLs of hash fields';
 
 /**
- * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is deleted from the target.
- * @throws Error if the copy as a whole cannot go on, as when a connection is lost or the target is out of memory.
+ * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is
+ * deleted from the target.
+ * @throws Error if the copy as a whole cannot go on, as when a connection is lost or the target is out of
+ * memory.
  */
 export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
   let isTouched = false;

@@ -1,7 +1,10 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { UsageError } from '@smalti/node/internal';
 
-/** Something that is missing or unusable in the target. `key` is null if the omission does not concern a single key. */
+/**
+ * Something that is missing or unusable in the target. `key` is null if the omission does not concern a
+ * single key.
+ */
 export interface Omission {
   readonly db: number | null;
   readonly key: string | null;
@@ -10,9 +13,15 @@ export interface Omission {
 
 /** The progress of a copy. The databases below `db`, and the keys of `db` before `cursor`, are done. */
 export interface CopyState {
-  /** Names the direction, the Redis server and the selection of keys, so that a different copy operation does not resume from this state. */
+  /**
+   * Names the direction, the Redis server and the selection of keys, so that a different copy operation does
+   * not resume from this state.
+   */
   readonly copy: string;
-  /** The identity of the target. Another cluster, or a Redis that has restarted, may lack the keys that were copied. */
+  /**
+   * The identity of the target. Another cluster, or a Redis that has restarted, may lack the keys that were
+   * copied.
+   */
   readonly target: string;
   db: number;
   cursor: string;

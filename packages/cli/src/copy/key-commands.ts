@@ -20,8 +20,8 @@ type Strings = readonly string[];
 /** The number of elements that one read asks for. */
 const PAGE_SIZE = 256;
 /**
- * A string is copied in pieces of this size. A command that carries collection elements is also limited to about this size. The
- * remaining elements go into the next command.
+ * A string is copied in pieces of this size. A command that carries collection elements is also limited to
+ * about this size. The remaining elements go into the next command.
  */
 const PIECE_BYTES = 256 * 1024;
 /** `HPTTL` returns these for a field without a TTL, and for a field that has expired since the scan. */
@@ -29,8 +29,8 @@ const [NO_TTL, NO_FIELD] = [-1, -2];
 const MAX_STREAM_SEQUENCE = 2n ** 64n - 1n;
 
 /**
- * For each type, a generator of the commands that recreate a key on a target where the key does not exist. Each generator reads the
- * source in pages.
+ * For each type, a generator of the commands that recreate a key on a target where the key does not exist.
+ * Each generator reads the source in pages.
  */
 export const READERS: ReadonlyMap<string, KeyReader> = new Map(
   Object.entries<KeyReader>({

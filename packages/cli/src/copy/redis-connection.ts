@@ -7,7 +7,10 @@ export type Reply = string | number | null | readonly Reply[];
 /** An error reply. Its message starts with a code such as `ERR`. */
 export class ReplyError extends Error {}
 
-/** Returns true for an error reply that a retry would get too: the server lacks the command, forbids it, or rejects its arguments. */
+/**
+ * Returns true for an error reply that a retry would get too: the server lacks the command, forbids it, or
+ * rejects its arguments.
+ */
 export function isRefusal(error: unknown): error is ReplyError {
   return error instanceof ReplyError && /^(?:ERR|NOPERM)/.test(error.message);
 }
@@ -63,7 +66,10 @@ export class RedisConnection {
     }
   }
 
-  /** Sends a command, whose words are latin1 strings. Rejects with a {@link ReplyError}, or with an `Error` if the connection is lost. */
+  /**
+   * Sends a command, whose words are latin1 strings. Rejects with a {@link ReplyError}, or with an `Error` if
+   * the connection is lost.
+   */
   call<Result extends Reply = Reply>(...words: readonly string[]): Promise<Result> {
     if (this.#connectionError !== null) return Promise.reject(this.#connectionError);
     if (this.#socket.writableCorked === 0) {

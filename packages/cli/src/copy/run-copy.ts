@@ -99,7 +99,10 @@ function totalKeys({ info }: CopySide): number {
   return info.databases.reduce((sum, { keys }) => sum + keys, 0);
 }
 
-/** @throws UsageError if the copy would overwrite data without permission, or if the target is the source itself. */
+/**
+ * @throws UsageError if the copy would overwrite data without permission, or if the target is the source
+ * itself.
+ */
 function checkTarget(source: CopySide, target: CopySide, mayReplace: boolean): void {
   const { address } = target.connection;
   if (source.info.identity !== '' && source.info.identity === target.info.identity)

@@ -15,8 +15,9 @@ interface NodePaths {
 }
 
 /**
- * Runs a command that fills a data directory. If it runs as root, the result goes to the user that will run the node, who could not open
- * root's private files. That user owns the directory or its predecessor, or else is the only one who can read the key file.
+ * Runs a command that fills a data directory. If it runs as root, the result goes to the user that will run
+ * the node, who could not open root's private files. That user owns the directory or its predecessor, or else
+ * is the only one who can read the key file.
  */
 export async function forNodeUser<T>(place: NodePaths, output: Output, fill: () => Promise<T>): Promise<T> {
   const { data } = place;
@@ -38,7 +39,8 @@ export async function forNodeUser<T>(place: NodePaths, output: Output, fill: () 
     isDone = true;
     return result;
   } finally {
-    // The user may repeat a failed attempt, and needs its leftovers too. Data that made the command refuse keeps its owner.
+    // The user may repeat a failed attempt, and needs its leftovers too. Data that made the command refuse
+    // keeps its owner.
     if (isDone || (await isUnfinished(data))) {
       try {
         await giveAll(data, [NODE_FOLDERS.lostAndFound]);

@@ -35,7 +35,10 @@ export interface NewNodeSettings extends NodeConfig {
   readonly network: string;
 }
 
-/** The data directory of a node under construction. The node is the only member of a new cluster, and has no data yet. */
+/**
+ * The data directory of a node under construction. The node is the only member of a new cluster, and has no
+ * data yet.
+ */
 export class NewNode {
   readonly founder: Founder;
   readonly store: SnapshotStore;
@@ -94,7 +97,8 @@ export class NewNode {
   }
 
   /**
-   * Opens the empty log, lets `work` initialize it, appends the cluster's origin and the additions that `work` returns, and closes the log.
+   * Opens the empty log, lets `work` initialize it, appends the cluster's origin and the additions that
+   * `work` returns, and closes the log.
    * @param baseTime the group time of the state, if `work` writes no entry.
    */
   async writeLog(

@@ -21,7 +21,10 @@ export interface CreatedNode {
   /** Set if the node runs a custom state machine, and therefore has no Redis port. */
   readonly machine?: unknown;
   readonly usual?: ConfiguredSettings | undefined;
-  /** The location of the archive that the node was restored from, or undefined if it was restored from something else. */
+  /**
+   * The location of the archive that the node was restored from, or undefined if it was restored from
+   * something else.
+   */
   readonly fromArchive?: string | undefined;
 }
 
@@ -39,7 +42,10 @@ export function startInstructions(node: CreatedNode): string {
     : nodeInstructions(node);
 }
 
-/** Returns true if `smalti start` would run the node with the id, the key and the network that it was created with. */
+/**
+ * Returns true if `smalti start` would run the node with the id, the key and the network that it was created
+ * with.
+ */
 function belongsTo(layout: Layout, { id, data, keyFile, network, usual }: CreatedNode): boolean {
   return (
     layout.nodes.some((node) => node.id === id && resolve(node.data) === resolve(data)) &&

@@ -45,7 +45,10 @@ export interface NodeReport {
   readonly usedBy: string | null;
   readonly groups: readonly GroupReport[];
   readonly checkpoints: readonly CheckpointReport[];
-  /** The new cluster that was recovered from this directory, if the directory's original cluster was abandoned. */
+  /**
+   * The new cluster that was recovered from this directory, if the directory's original cluster was
+   * abandoned.
+   */
   readonly successor: Successor | null;
   readonly space: DiskUsage;
   readonly findings: readonly Finding[];
@@ -55,8 +58,8 @@ export interface NodeReport {
 const LOG_READ_PASSES = 2;
 
 /**
- * Reports the contents and the integrity of a node's directory. It only reads and takes no lock, so a node may run, start or stop
- * meanwhile.
+ * Reports the contents and the integrity of a node's directory. It only reads and takes no lock, so a node
+ * may run, start or stop meanwhile.
  * @throws the system's error if the directory cannot be read.
  */
 export async function examineNode(
@@ -150,7 +153,10 @@ function abandonedFinding(directory: string, { cluster, data }: Successor): Find
   return noteFinding('STORAGE_FOREIGN', text);
 }
 
-/** Without a checkpoint, the name of a custom state machine is known only from the record in the data directory. */
+/**
+ * Without a checkpoint, the name of a custom state machine is known only from the record in the data
+ * directory.
+ */
 function withRecordedMachine(report: GroupReport, directory: string): GroupReport {
   const signature = report.machine.signature ?? recordedMachine(directory);
   return signature === KEYSPACE_SIGNATURE ? report : { ...report, machine: { ...report.machine, signature } };

@@ -14,7 +14,10 @@ import type { ProgressCallback } from '../terminal/progress.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
 import { type Finding, toDamageFinding } from './finding.ts';
 
-/** Runs one phase of the examination, such as the check of one node, and shows its progress under the label `what`. */
+/**
+ * Runs one phase of the examination, such as the check of one node, and shows its progress under the label
+ * `what`.
+ */
 export type RunPhase = <T>(what: string, work: (onProgress: ProgressCallback) => Promise<T>) => Promise<T>;
 
 /** The result of examining a path. */
@@ -28,8 +31,8 @@ export interface Report {
 
 /**
  * Examines the data directory of one or several nodes, or backups, without changing anything.
- * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS` if it cannot be
- * read.
+ * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError
+ * `STORAGE_ACCESS` if it cannot be read.
  */
 export async function examine(path: string, section: RunPhase, plugins?: Plugins): Promise<Report> {
   const found = await explainReadErrors(path, () => stat(path));

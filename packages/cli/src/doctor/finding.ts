@@ -14,7 +14,10 @@ export interface Finding {
 /** Stores report a lack of file descriptors as `STORAGE_FULL`. */
 const READ_FAILURE_CODES: ReadonlySet<string> = new Set(['STORAGE_ACCESS', 'STORAGE_FAILED', 'STORAGE_FULL']);
 
-/** Returns true if a file could not be read. Its data may be intact, so nothing may be concluded from the absence of that data. */
+/**
+ * Returns true if a file could not be read. Its data may be intact, so nothing may be concluded from the
+ * absence of that data.
+ */
 export function isReadFailure({ code }: Finding): boolean {
   return READ_FAILURE_CODES.has(code);
 }

@@ -40,8 +40,8 @@ export const explainLogWarning: ExplainWarning = (message, { tail }, where) => {
 };
 
 /**
- * Explains the warnings of the checkpoint store. A missing chunk that a checkpoint needs is reported separately, for each such
- * checkpoint.
+ * Explains the warnings of the checkpoint store. A missing chunk that a checkpoint needs is reported
+ * separately, for each such checkpoint.
  */
 export const explainCheckpointWarning: ExplainWarning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;

@@ -42,8 +42,8 @@ export interface OpenedCheckpoints {
 }
 
 /**
- * Opens the checkpoints in a node's directory read-only, and checks that each is complete. Returns null if there are no readable
- * checkpoints.
+ * Opens the checkpoints in a node's directory read-only, and checks that each is complete. Returns null if
+ * there are no readable checkpoints.
  * @param node the owner of the directory; null if it is unknown.
  * @param groups the groups in the node's log.
  */

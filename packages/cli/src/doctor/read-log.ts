@@ -40,7 +40,9 @@ export interface GroupReport {
   readonly committed: number;
   /** The highest term that the node has seen. */
   readonly term: number;
-  /** The group's state machine. For the built-in keyspace, `signature` is null until there is a checkpoint. */
+  /**
+   * The group's state machine. For the built-in keyspace, `signature` is null until there is a checkpoint.
+   */
   readonly machine: { readonly signature: string | null; readonly version: number };
 }
 
@@ -54,7 +56,10 @@ export async function readOwner(directory: string, findings: Finding[]): Promise
   }
 }
 
-/** Opens a node's log read-only, which reads and verifies all of it. Returns null if the store refuses to open. */
+/**
+ * Opens a node's log read-only, which reads and verifies all of it. Returns null if the store refuses to
+ * open.
+ */
 export async function readLog(
   directory: string,
   { node }: StoreIdentity,
@@ -70,7 +75,10 @@ export async function readLog(
   }
 }
 
-/** Summarizes a group's log, and verifies each entry. Returns null if the log is empty or cannot be interpreted. */
+/**
+ * Summarizes a group's log, and verifies each entry. Returns null if the log is empty or cannot be
+ * interpreted.
+ */
 export async function readGroup(
   store: LogStore,
   group: GroupId,
@@ -144,7 +152,10 @@ function membersOf({
   ];
 }
 
-/** Verifies each entry as a node does before applying it. Returns the highest machine version in the entries, or 0. */
+/**
+ * Verifies each entry as a node does before applying it. Returns the highest machine version in the entries,
+ * or 0.
+ */
 async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): Promise<number> {
   const framer = new Framer(cluster, hasher);
   let newest = 0;

@@ -7,7 +7,10 @@ import { type Finding, isReadFailure } from './finding.ts';
 import type { CheckpointReport } from './read-checkpoints.ts';
 import type { GroupReport } from './read-log.ts';
 
-/** The highest machine version and checkpoint format that each release knows, oldest first. Logs still have the format of the first. */
+/**
+ * The highest machine version and checkpoint format that each release knows, oldest first. Logs still have
+ * the format of the first.
+ */
 const RELEASES = [
   { name: '0.1.0', machine: 1, checkpoints: 1 },
   { name: '0.2.0', machine: 3, checkpoints: 1 },

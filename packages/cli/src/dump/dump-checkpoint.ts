@@ -12,7 +12,10 @@ import type { DumpHeader } from './dump-format.ts';
 /** Chunks are written to the store once they have this size together. */
 const BATCH_BYTES = 1024 * 1024;
 
-/** Describes a dump as a checkpoint without sections. Every store supports its format, and a paged group converts it by itself. */
+/**
+ * Describes a dump as a checkpoint without sections. Every store supports its format, and a paged group
+ * converts it by itself.
+ */
 export function rootOfDump({ name, version, cluster, group, index, time }: DumpHeader): CheckpointRoot {
   return {
     format: NODE_CHECKPOINT_FORMAT,

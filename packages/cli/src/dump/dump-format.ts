@@ -1,4 +1,6 @@
-/** Writes and checks the three kinds of line in a dump: the header, a row, and the end line with the counts. */
+/**
+ * Writes and checks the three kinds of line in a dump: the header, a row, and the end line with the counts.
+ */
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
 import { isOptionsObject } from '@smalti/core/internal';
 import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/offline';
@@ -46,7 +48,10 @@ const END_FIELDS: Record<string, Field> = {
   ],
 };
 
-/** Writes a dump in pieces, and returns the number of rows in each map. `write` also receives the number of rows so far. */
+/**
+ * Writes a dump in pieces, and returns the number of rows in each map. `write` also receives the number of
+ * rows so far.
+ */
 export async function writeDump(
   header: DumpHeader,
   rows: AsyncIterable<StoredRow>,

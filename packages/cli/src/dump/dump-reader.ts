@@ -33,7 +33,10 @@ const ENCODED_FILES: readonly (readonly [hex: RegExp, cause: string])[] = [
   ],
 ];
 
-/** Reads, checks and sorts a dump. Call `readHeader`, `readRows` and `sortedRows` in this order. Their errors name the line. */
+/**
+ * Reads, checks and sorts a dump. Call `readHeader`, `readRows` and `sortedRows` in this order. Their errors
+ * name the line.
+ */
 export class DumpReader {
   readonly #file: BackupFile;
   readonly #progress: ProgressCallback;

@@ -4,7 +4,10 @@ import { BackupFile } from '../backup-file/backup-file.ts';
 const RUN_BYTES = 16 * 1024 * 1024;
 /** The merge buffers this much of each run, which is 0.2 % of all rows. */
 const READ_BYTES = 32 * 1024;
-/** An encoded row starts with the lengths of its key and value as two u32, and its sequence number as a double. */
+/**
+ * An encoded row starts with the lengths of its key and value as two u32, and its sequence number as a
+ * double.
+ */
 const ROW_HEAD_BYTES = 16;
 
 /** The key and the value are binary strings. */
@@ -15,14 +18,20 @@ export interface SequencedRow {
 }
 type SortKey = Omit<SequencedRow, 'value'>;
 
-/** Sorts rows by key and sequence number with an external merge sort. Rows that fit into one run need no temporary file. */
+/**
+ * Sorts rows by key and sequence number with an external merge sort. Rows that fit into one run need no
+ * temporary file.
+ */
 export class RowSorter {
   /** The number of rows added. */
   size = 0;
   readonly #runBytes: number;
   readonly #runs: [from: number, to: number][] = [];
   #file: BackupFile | null = null;
-  /** The open run is encoded in this reused buffer. As objects, its rows would make the heap grow to many times their size. */
+  /**
+   * The open run is encoded in this reused buffer. As objects, its rows would make the heap grow to many
+   * times their size.
+   */
   #buffer = Buffer.alloc(0);
   #offsets: number[] = [];
   #bytes = 0;
@@ -89,7 +98,9 @@ export class RowSorter {
   }
 }
 
-/** Reads one run. A value stays on disk until its row is due, because every run could begin with a large one. */
+/**
+ * Reads one run. A value stays on disk until its row is due, because every run could begin with a large one.
+ */
 class RunReader implements SortKey {
   key = '';
   sequence = 0;

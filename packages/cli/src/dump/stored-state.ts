@@ -36,11 +36,17 @@ export interface ReplayedState {
   readonly version: number;
   /** The rows come in the order of their keys, and can be read once. */
   readonly rows: AsyncIterable<StoredRow>;
-  /** The first command in the form of `defineMachine` that needs its handler, or null. After one, only a replay of the hidden maps is complete. */
+  /**
+   * The first command in the form of `defineMachine` that needs its handler, or null. After one, only a
+   * replay of the hidden maps is complete.
+   */
   readonly unappliedCommand: string | null;
 }
 
-/** Passes the rows whose keys start with `prefix` to `use`. This needs no handlers, and its memory does not grow with the state. */
+/**
+ * Passes the rows whose keys start with `prefix` to `use`. This needs no handlers, and its memory does not
+ * grow with the state.
+ */
 export async function replayWrites<T>(
   state: StoredState,
   prefix: string,
@@ -105,7 +111,10 @@ async function replay(state: StoredState, machine: AnyStateMachine, afterBatch?:
   return replica.position;
 }
 
-/** Yields the last version of each key, unless that is a deletion or was cleared. The checkpoint's rows have the sequence number 0. */
+/**
+ * Yields the last version of each key, unless that is a deletion or was cleared. The checkpoint's rows have
+ * the sequence number 0.
+ */
 async function* mergeWrites(
   checkpoint: AsyncIterator<StoredRow, undefined>,
   sorter: RowSorter,

@@ -37,7 +37,10 @@ export const FileName = Object.freeze({
   lock: 'start.lock',
 });
 
-/** Assigns the ports of node i, counted from 1: Redis on base + i, HTTP on base + 1000 + i, and peers on base + 2000 + i. */
+/**
+ * Assigns the ports of node i, counted from 1: Redis on base + i, HTTP on base + 1000 + i, and peers on
+ * base + 2000 + i.
+ */
 export function createLayout(data: string, nodes: number, basePort: number): Layout {
   return {
     directory: data,
@@ -71,7 +74,10 @@ export function logName(id: string): string {
   return `${id}.log`;
 }
 
-/** Returns true if the file exists and is not empty. A process that is killed while creating a file leaves it empty. */
+/**
+ * Returns true if the file exists and is not empty. A process that is killed while creating a file leaves it
+ * empty.
+ */
 export async function isNonEmptyFile(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => null);
   return found !== null && found.size > 0;

@@ -28,8 +28,8 @@ const MAX_NODES = 1_000;
 
 /**
  * Returns the directory's marker file, or null if the directory is empty or missing.
- * @throws SmaltiError `STORAGE_FOREIGN` if `start` did not create the directory, `STORAGE_VERSION` if its format is unknown,
- * `STORAGE_ACCESS`.
+ * @throws SmaltiError `STORAGE_FOREIGN` if `start` did not create the directory, `STORAGE_VERSION` if its
+ * format is unknown, `STORAGE_ACCESS`.
  */
 export async function readMarker(directory: string): Promise<Marker | null> {
   let content: string;
@@ -119,8 +119,8 @@ export function createdLayout(data: string): Layout | null {
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
     return areNumbers ? createLayout(data, Number(nodes), Number(basePort)) : null;
   } catch {
-    // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start` reports the problem, and other
-    // commands can still contact other nodes.
+    // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start`
+    // reports the problem, and other commands can still contact other nodes.
     return null;
   }
 }

@@ -14,7 +14,10 @@ const KEY_TTL_MS = 600_000;
 const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 const PADDING = 'smalti '.repeat(1_000);
 
-/** Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB stored at a time. */
+/**
+ * Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB
+ * stored at a time.
+ */
 export class DemoLoad {
   readonly #service: KvService;
   /** The prefix is random, so it cannot collide with a user's keys. */

@@ -11,8 +11,8 @@ import { type ParentMessage, sendToParent } from '../local-cluster/ipc-messages.
 import { DemoLoad } from './demo-load.ts';
 
 /**
- * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out the parent's instructions on
- * this node.
+ * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out
+ * the parent's instructions on this node.
  */
 export class DemoMode implements KvDemoMode {
   view: DemoView | null = null;

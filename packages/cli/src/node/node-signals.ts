@@ -2,7 +2,10 @@ import { isatty } from 'node:tty';
 import { onAbort } from '@smalti/core';
 import { takeOverSignals } from '../terminal/startup-signals.ts';
 
-/** How long to wait after SIGHUP before checking for the terminal. A closing terminal may send SIGHUP shortly before it goes away. */
+/**
+ * How long to wait after SIGHUP before checking for the terminal. A closing terminal may send SIGHUP shortly
+ * before it goes away.
+ */
 const TERMINAL_CHECK_MS = 1_000;
 
 /** Handles the signals of a node process, from before the node starts. */
@@ -26,7 +29,8 @@ export class NodeSignals {
     process.on('disconnect', stopOrphan);
     if (process.connected === false) stopOrphan();
 
-    // SIGHUP asks for a reload, unless the terminal was closed. On Windows it only ever means that the terminal was closed.
+    // SIGHUP asks for a reload, unless the terminal was closed. On Windows it only ever means that the
+    // terminal was closed.
     const hadTerminal = isatty(0);
     process.on('SIGHUP', () => {
       if (process.platform === 'win32') return stop('the terminal was closed');

@@ -23,16 +23,22 @@ import { DemoMode } from './demo-mode.ts';
 import { NodeSignals } from './node-signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
-/** How long a shutdown may take before the process exits anyway. It covers the default wait for actions, and the drain of the servers. */
+/**
+ * How long a shutdown may take before the process exits anyway. It covers the default wait for actions, and
+ * the drain of the servers.
+ */
 const STOP_TIMEOUT_MS = 9_000;
 /**
- * The same limit for an ephemeral node, whose vote is lost if the process exits too early. Its group waits for the handover for up to a
- * minute with the default timing.
+ * The same limit for an ephemeral node, whose vote is lost if the process exits too early. Its group waits
+ * for the handover for up to a minute with the default timing.
  */
 const EPHEMERAL_STOP_MS = 60_000 + STOP_TIMEOUT_MS;
 /** How often an offline node reports why it is offline. */
 const OFFLINE_REPORT_MS = 5_000;
-/** How long a node that bootstraps waits for the archive's listing, before it reports that it could not check for earlier backups. */
+/**
+ * How long a node that bootstraps waits for the archive's listing, before it reports that it could not check
+ * for earlier backups.
+ */
 const ARCHIVE_CHECK_MS = 10_000;
 
 type LineWriter = Pick<LogOutput, 'write'>;
@@ -46,7 +52,8 @@ export async function runNodeProcess(
   const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
   const warnings = checkEnvironment(process.env, hasPassword);
   const output = standardOutput(2, (count, because) => {
-    // Log this as an error whatever the log level is, because the lost lines had already passed the log level filter.
+    // Log this as an error whatever the log level is, because the lost lines had already passed the log level
+    // filter.
     logger.error('log lines were dropped', { count, because });
   });
   const statusLine = openStatusLine((text) => output.write(text));
@@ -64,7 +71,8 @@ export async function runNodeProcess(
   let node: KvNode<AnyStateMachine> | null;
   try {
     const events: NodeEvents<AnyStateMachine> = {
-      // A changed V8 flag invalidates the code cache of Node.js's own modules, so the flag is set after they have been loaded.
+      // A changed V8 flag invalidates the code cache of Node.js's own modules, so the flag is set after they
+      // have been loaded.
       listening: () => paceCollector(processHeap, process.execArgv),
       online: (each, online) => reportOnline(each, logger, online),
       reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
@@ -145,7 +153,9 @@ async function runNode(
   return closed ? ExitCode.done : ExitCode.failed;
 }
 
-/** A node that is asked to stop during startup finishes starting first. This timeout covers a disk that hangs. */
+/**
+ * A node that is asked to stop during startup finishes starting first. This timeout covers a disk that hangs.
+ */
 function stopDeadline(): Promise<null> {
   return new Promise((resolve) => setTimeout(resolve, STOP_TIMEOUT_MS, null).unref());
 }

@@ -12,7 +12,9 @@ export const CONFIG_FLAG = [
   "the node's config file or module, which supplies its plugins and any omitted flags",
 ] as const;
 
-/** Adds the commands that create, verify and delete backups, and that bootstrap a cluster from existing data. */
+/**
+ * Adds the commands that create, verify and delete backups, and that bootstrap a cluster from existing data.
+ */
 export function addBackupCommands(program: Command, run: RunBackupCommand): void {
   const define = (name: BackupCommand, text: string, argument = '<file>'): Command => {
     const command = program.command(`${name} ${argument}`).description(text);

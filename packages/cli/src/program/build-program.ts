@@ -49,7 +49,8 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
           .replace(/^error: /, '')
           .replace(/\.$/, '')
           .replace(/\s*\n\s*/g, ' ');
-        // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
+        // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see
+        // characters.
         const odd = findMistypedArgument(args);
         const hint = odd === null ? '' : `; in ${JSON.stringify(odd.word)}: ${odd.why}`;
         const command = program.commands.some((each) => each.name() === args[0]) ? `${args[0]} ` : '';
@@ -58,7 +59,8 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
     })
     .exitOverride();
 
-  // Commander only collects the values. They are checked later, together with the environment and the config file.
+  // Commander only collects the values. They are checked later, together with the environment and the config
+  // file.
   const node = program
     .command('node')
     .description(
@@ -115,7 +117,10 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
   return program;
 }
 
-/** Unlike lists of addresses, these lists are not combined: a command that overrides the origins must not admit the earlier ones too. */
+/**
+ * Unlike lists of addresses, these lists are not combined: a command that overrides the origins must not
+ * admit the earlier ones too.
+ */
 function repeatedFlagWarnings(args: readonly string[]): string[] {
   return [SETTINGS.allowedOrigins, SETTINGS.sentinelNames]
     .filter(({ flag }) => args.filter((arg) => arg.split('=')[0] === `--${flag}`).length > 1)
@@ -146,7 +151,10 @@ function addSettingFlags(command: Command, keys: readonly SettingKey[]): Command
   return command;
 }
 
-/** Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in the config file. */
+/**
+ * Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in
+ * the config file.
+ */
 function toFlagNames(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [toKebabCase(name), value]));
 }

@@ -51,8 +51,8 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
     "Skip the command in a log entry at which every replica's state machine has failed.",
   ).option('--reason <text>', 'the reason, which is recorded in the log (required)');
 
-  // These commands accept the admin token, because listings can need it: a node that has no password requires the token if the request
-  // addresses the node by a DNS name.
+  // These commands accept the admin token, because listings can need it: a node that has no password requires
+  // the token if the request addresses the node by a DNS name.
   const list = (
     name: AdminCommand['name'],
     usage: string,

@@ -2,7 +2,9 @@ import { membersOf } from '@smalti/core/internal';
 import type { Successor } from '@smalti/node/internal';
 import type { SurvivingReplica } from '@smalti/raft';
 
-/** A machine-readable account of the cluster data that a node's directory holds, and of what may be missing. */
+/**
+ * A machine-readable account of the cluster data that a node's directory holds, and of what may be missing.
+ */
 export interface Findings {
   readonly directory: string;
   readonly id: string;
@@ -17,7 +19,9 @@ export interface Findings {
   readonly committed: number;
   /** The number of entries at the end of the log that may or may not have been committed. */
   readonly uncertain: number;
-  /** The number of entries that are known to have been committed, but lie beyond the last entry of this log. */
+  /**
+   * The number of entries that are known to have been committed, but lie beyond the last entry of this log.
+   */
   readonly lost: number;
   /** The highest term that the node has seen. */
   readonly term: number;

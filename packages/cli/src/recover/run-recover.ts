@@ -25,10 +25,11 @@ import { SurvivingNode } from './surviving-node.ts';
 export type Prompt = ((question: string) => Promise<string>) | null;
 
 /**
- * Creates the first node of a new cluster from one node's data, after showing the possible data loss and getting confirmation. The old
- * directory is unchanged, except for a file that prevents nodes from starting in it. Returns the exit code.
- * @throws UsageError if the confirmation is missing or wrong; SmaltiError `ALREADY_BORN` if a member is running, `STORAGE_*`. The command
- * can then be run again, because the old directory still has all its data.
+ * Creates the first node of a new cluster from one node's data, after showing the possible data loss and
+ * getting confirmation. The old directory is unchanged, except for a file that prevents nodes from starting
+ * in it. Returns the exit code.
+ * @throws UsageError if the confirmation is missing or wrong; SmaltiError `ALREADY_BORN` if a member is
+ * running, `STORAGE_*`. The command can then be run again, because the old directory still has all its data.
  */
 export async function runRecover(
   settings: RecoverSettings,
@@ -67,7 +68,9 @@ export async function runRecover(
   }
 }
 
-/** Refuses nested directories, because deleting or reinitializing one directory later would destroy the other. */
+/**
+ * Refuses nested directories, because deleting or reinitializing one directory later would destroy the other.
+ */
 async function refuseNestedDirectories(old: string, made: string): Promise<void> {
   const [from, to] = [await realPath(old), await realPath(made)];
   if (!isWithin(from, to) && !isWithin(to, from)) return;
@@ -132,7 +135,8 @@ async function makeNode(
     } finally {
       await node.close();
     }
-    // Mark the old directory as abandoned first, so that nodes can never start in both the old and the new directory.
+    // Mark the old directory as abandoned first, so that nodes can never start in both the old and the new
+    // directory.
     await markAbandoned(from, { cluster: node.founder.cluster, data });
     await finishRestore(data);
     const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;

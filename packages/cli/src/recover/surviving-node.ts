@@ -23,7 +23,10 @@ import type { GroupStores } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
 import type { NodeConfig } from '../settings/config-module.ts';
 
-/** The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other processes. */
+/**
+ * The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other
+ * processes.
+ */
 export class SurvivingNode implements GroupStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore | null;
@@ -44,8 +47,8 @@ export class SurvivingNode implements GroupStores {
 
   /**
    * @param settings `data` is the directory, and `id` is the id of the node that owns it.
-   * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it belongs to another node or group;
-   * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
+   * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it belongs to
+   * another node or group; `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */
   static async open(
     settings: Omit<GroupNaming, 'signature'> &

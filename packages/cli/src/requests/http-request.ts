@@ -15,8 +15,8 @@ export interface AdminRequest {
   /** True for a read-only request that still needs the admin token. */
   readonly isForOperator?: boolean;
   /**
-   * The command to suggest if a change request gets no response, so that the operator can check whether the change was applied. Default:
-   * `members`.
+   * The command to suggest if a change request gets no response, so that the operator can check whether the
+   * change was applied. Default: `members`.
    */
   readonly checkWith?: string;
   /** True if sending the request twice has twice the effect. */
@@ -127,7 +127,9 @@ export function describeError(error: NodeJS.ErrnoException & { readonly rawPacke
   return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
 }
 
-/** Starts a request to a node on a new connection. The path is sent unchanged, so it must be percent-encoded. */
+/**
+ * Starts a request to a node on a new connection. The path is sent unchanged, so it must be percent-encoded.
+ */
 export function beginRequest(
   address: string,
   path: string,
@@ -142,7 +144,10 @@ export function beginRequest(
   return requestSecurely(`https://${address}`, { ...withPath, ...trust }, answered);
 }
 
-/** Calls `connected` once the server may have received the request: after the TCP connect or, with TLS, after the handshake. */
+/**
+ * Calls `connected` once the server may have received the request: after the TCP connect or, with TLS, after
+ * the handshake.
+ */
 export function onceConnected(call: ClientRequest, connected: () => void): void {
   call.on('socket', (socket: Socket) => {
     socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', connected);
@@ -154,8 +159,8 @@ export function authHeader(
   { token, password = null }: Credentials,
   needsToken: boolean,
 ): { authorization?: string } {
-  // Either the token or the password authenticates a request. If a request needs the token and only the password is sent, the node's
-  // reply says so.
+  // Either the token or the password authenticates a request. If a request needs the token and only the
+  // password is sent, the node's reply says so.
   if (token !== null && (needsToken || password === null)) return { authorization: `Bearer ${token}` };
   if (password === null) return {};
   return { authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };
@@ -199,7 +204,9 @@ export function parseResponse(
 const UNTRUSTED_CERT_CODES = /CERT|SIGNATURE|^ERR_TLS/;
 const NO_TLS_CODES = /^(?:EPROTO|ERR_SSL)/;
 
-/** Returns the failure for a request that was never sent, because the connection or the TLS handshake failed. */
+/**
+ * Returns the failure for a request that was never sent, because the connection or the TLS handshake failed.
+ */
 export function unreachableFailure(address: string, why: string, tls: ClientTls | null): FailedAnswer {
   let advice = 'give the --http address of a running node';
   if (tls !== null && UNTRUSTED_CERT_CODES.test(why)) {

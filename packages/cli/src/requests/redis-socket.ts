@@ -23,7 +23,8 @@ export function openSocket(address: string, tls: ClientTls | null, timeoutMs: nu
   const place = splitAddress(address);
   return new Promise((resolve, fail) => {
     const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };
-    // Node.js sends no server name (SNI) by itself. RFC 6066 allows neither an IP address nor a trailing dot in it.
+    // Node.js sends no server name (SNI) by itself. RFC 6066 allows neither an IP address nor a trailing dot
+    // in it.
     const name = isIP(place.host) === 0 ? { servername: place.host.replace(/\.$/, '') } : {};
     const socket = tls === null ? connect(place) : connectSecurely({ ...place, ...trust, ...name });
     const timer = setTimeout(() => socket.destroy(new Error('timed out')), timeoutMs);

@@ -39,9 +39,15 @@ export type GroupCommand =
 /** The validated settings of an operator's command. */
 export interface AdminSettings {
   readonly command: AdminCommand;
-  /** The HTTP addresses of nodes. `status` and `audit` query all of them; other commands use the first that responds. */
+  /**
+   * The HTTP addresses of nodes. `status` and `audit` query all of them; other commands use the first that
+   * responds.
+   */
   readonly http: readonly string[];
-  /** The ids of the nodes in `http`, if `smalti start` created them. Empty if `--http` was given or `smalti start` has created no nodes. */
+  /**
+   * The ids of the nodes in `http`, if `smalti start` created them. Empty if `--http` was given or
+   * `smalti start` has created no nodes.
+   */
   readonly started?: readonly string[];
   readonly token: string | null;
   /** The nodes' client password; null if none is set. */

@@ -43,11 +43,15 @@ export interface ConfiguredCluster {
   readonly cluster: string | undefined;
   readonly data: string | undefined;
   /**
-   * True if the command checks the backups of that node, so another cluster is no substitute for a configured one, and a guess does no harm
-   * if none is configured. A restore is the opposite: its configuration may already name the new cluster.
+   * True if the command checks the backups of that node, so another cluster is no substitute for a configured
+   * one, and a guess does no harm if none is configured. A restore is the opposite: its configuration may
+   * already name the new cluster.
    */
   readonly isChecked: boolean;
-  /** True if the command line gives the location. That archive may belong to another cluster, and need only the configured state machine. */
+  /**
+   * True if the command line gives the location. That archive may belong to another cluster, and need only
+   * the configured state machine.
+   */
   readonly isLocationGiven: boolean;
 }
 
@@ -64,7 +68,10 @@ export interface BackupSource {
   readonly at?: number | undefined;
   readonly generation?: string | undefined;
   readonly root?: string | undefined;
-  /** The state to restore, with the archived log. Default: the newest, unless `at`, `generation` or `root` selects a checkpoint. */
+  /**
+   * The state to restore, with the archived log. Default: the newest, unless `at`, `generation` or `root`
+   * selects a checkpoint.
+   */
   readonly to?: RestoreTarget | undefined;
   /** The name of the history to read, if the cluster has several. */
   readonly history?: string | undefined;
@@ -98,7 +105,10 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly id: string;
   /** The address that the new node will listen on; empty for a program without a peer port. */
   readonly listen: string;
-  /** The address at which peers will reach it; empty if it listens on a wildcard address and must determine that at run time. */
+  /**
+   * The address at which peers will reach it; empty if it listens on a wildcard address and must determine
+   * that at run time.
+   */
   readonly address: string;
   readonly network: string;
   /** Empty for a program without a key. */
@@ -113,7 +123,10 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
 export interface NewNodeLocation {
   readonly data: string;
   readonly listen: string;
-  /** The address at which peers will reach it; empty if it listens on a wildcard address and must determine that at run time. */
+  /**
+   * The address at which peers will reach it; empty if it listens on a wildcard address and must determine
+   * that at run time.
+   */
   readonly address: string;
 }
 
@@ -126,8 +139,8 @@ export interface RecoverSettings extends NodeConfig {
   readonly network: string;
   readonly keyFile: string;
   /**
-   * The id of the old group. It is needed only if the group's original shared key (the key used at bootstrap) has been removed.
-   * Otherwise it is null.
+   * The id of the old group. It is needed only if the group's original shared key (the key used at bootstrap)
+   * has been removed. Otherwise it is null.
    */
   readonly group: GroupId | null;
   /** Null for a dry run, which only shows the possible data loss. */
@@ -269,7 +282,10 @@ function backupSource(
   };
 }
 
-/** A program without a peer port needs neither an id nor a key. A command that has both is taken to have forgotten the address. */
+/**
+ * A program without a peer port needs neither an id nor a key. A command that has both is taken to have
+ * forgotten the address.
+ */
 function parseIdentity(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'address' | 'keyFile'> {
   const has = (name: string): boolean => flags[name] !== undefined;
   if (!has('listen') && !has('advertise') && !(has('id') && has('key-file'))) {

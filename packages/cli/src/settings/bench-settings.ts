@@ -1,10 +1,15 @@
 import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 import { type AdminSettings, accessSettings, requestTimeout } from './admin-settings.ts';
 
-/** The validated settings of `smalti bench`. Every combination of the values in the list settings is measured. */
+/**
+ * The validated settings of `smalti bench`. Every combination of the values in the list settings is measured.
+ */
 export interface BenchSettings
   extends Pick<AdminSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
-  /** The Redis addresses of the nodes in `http`, in the same order; null to use the addresses that they report. */
+  /**
+   * The Redis addresses of the nodes in `http`, in the same order; null to use the addresses that they
+   * report.
+   */
   readonly resp: readonly string[] | null;
   readonly connections: readonly number[];
   /** The sizes of the values, in bytes. */

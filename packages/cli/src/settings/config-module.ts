@@ -15,8 +15,8 @@ import {
 const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
 
 /**
- * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with the module's default export added.
- * A JSON file is left to `SettingsSource`.
+ * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with the module's
+ * default export added. A JSON file is left to `SettingsSource`.
  * @throws UsageError.
  */
 export async function withConfigModule(flags: Flags, environment: Environment = process.env): Promise<Flags> {
@@ -46,7 +46,8 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
 type NodeKey = 'id' | 'data' | 'listen' | 'advertise' | 'keyFile' | 'network' | 'group' | 'http' | 'archive';
 
 /**
- * Returns the flags of an offline command, with values added from a node's configuration: the plugins, the state machine, and the settings in `keys`.
+ * Returns the flags of an offline command, with values added from a node's configuration: the plugins, the
+ * state machine, and the settings in `keys`.
  * @param environment the variables that count as part of that configuration. Default: none.
  * @throws UsageError.
  */

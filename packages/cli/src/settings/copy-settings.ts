@@ -37,8 +37,8 @@ const URL_FORM = 'redis://[[USER]:PASSWORD@]HOST[:PORT][/DB], or rediss://… fo
 /** Matches the query parameters with which Redis clients select a database. */
 const DATABASE_PARAMETER = /^(?:db|database)$/i;
 /**
- * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the copy sends the command
- * again.
+ * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the
+ * copy sends the command again.
  */
 const DEFAULT_COPY_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 3_600_000;
@@ -90,7 +90,10 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
   };
 }
 
-/** Returns the database in the path or the query, or null for all. A doubtful one is refused, because a guess could overwrite another. */
+/**
+ * Returns the database in the path or the query, or null for all. A doubtful one is refused, because a guess
+ * could overwrite another.
+ */
 function parseDatabase({ pathname, searchParams }: URL): number | null {
   const given = [...searchParams].flatMap(([name, value]) => (DATABASE_PARAMETER.test(name) ? [value] : []));
   if (pathname.length > 1) given.unshift(pathname.slice(1));
@@ -101,7 +104,10 @@ function parseDatabase({ pathname, searchParams }: URL): number | null {
   return numbers[0] ?? null;
 }
 
-/** The warnings repeat no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or `?`. */
+/**
+ * The warnings repeat no text of the URL. Even the name of a parameter may be the rest of a password that
+ * contains `&` or `?`.
+ */
 function ignoredPartWarnings({ searchParams, hash, username, password }: URL): string[] {
   const hasOthers = [...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name));
   const parts = hasOthers ? ['every query parameter except db'] : [];

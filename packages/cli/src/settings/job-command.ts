@@ -6,7 +6,10 @@ export type ListCommand = { readonly limit: number } & (
   | { readonly name: 'tasks'; readonly state: string | null }
   /** With `batch`, it shows only the newest run of that name. */
   | { readonly name: 'batches'; readonly batch: string | null }
-  /** With `queue`, it lists that queue's stored schedules instead of the declared ones. With `schedule`, it shows only that one. */
+  /**
+   * With `queue`, it lists that queue's stored schedules instead of the declared ones. With `schedule`, it
+   * shows only that one.
+   */
   | { readonly name: 'schedules'; readonly queue: string | null; readonly schedule: string | null }
   /** The throughput is measured over `sampleMs`, or not at all if that is 0. */
   | { readonly name: 'queues'; readonly sampleMs: number }

@@ -1,10 +1,16 @@
-/** Collects the settings of `smalti restore` and `smalti recover` from the flags, and from what the operator has for `smalti node`. */
+/**
+ * Collects the settings of `smalti restore` and `smalti recover` from the flags, and from what the operator
+ * has for `smalti node`.
+ */
 import { type Environment, type Flags, SettingsSource } from '@smalti/node/internal';
 import { pickNodeConfig, withNodeConfig } from './config-module.ts';
 
 const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
 
-/** The new node will get these settings from its config file or environment. They decide which flags the printed start commands need. */
+/**
+ * The new node will get these settings from its config file or environment. They decide which flags the
+ * printed start commands need.
+ */
 export interface ConfiguredSettings {
   readonly network?: string;
   /** The id of the cluster that the settings pin the node to. */
@@ -17,8 +23,8 @@ export interface ConfiguredSettings {
 }
 
 /**
- * Adds the node's configuration to the flags. The `SMALTI_*` variables count only if the command is incomplete without them, so that
- * the variables of another node never change a complete command.
+ * Adds the node's configuration to the flags. The `SMALTI_*` variables count only if the command is
+ * incomplete without them, so that the variables of another node never change a complete command.
  * @param source the command's argument, if it has one.
  * @throws UsageError.
  */

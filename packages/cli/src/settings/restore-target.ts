@@ -2,22 +2,31 @@ import type { RestoreTarget } from '@smalti/backup';
 import { UsageError } from '@smalti/node/internal';
 
 const TIME_PATTERN = /^(\d{4}-\d\d-\d\d)(?:T|\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(.*)$/i;
-/** `Z`, `UTC`, an offset as ISO 8601 and PostgreSQL write it, or an offset with a name after it as Go writes it. */
+/**
+ * `Z`, `UTC`, an offset as ISO 8601 and PostgreSQL write it, or an offset with a name after it as Go writes
+ * it.
+ */
 const ZONE_PATTERN = /^(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?:\s+[A-Z]{3,5})?)$/i;
 const TIME_EXAMPLES = "such as '2026-12-27 10:14:59Z' or '2026-12-27 11:14:59+01:00'";
 const MAX_OFFSET_HOURS = 14;
-/** Seconds since 1970 with ten digits, which lie between 2001 and 2286. A fraction may follow, or up to nine more digits without a point. */
+/**
+ * Seconds since 1970 with ten digits, which lie between 2001 and 2286. A fraction may follow, or up to nine
+ * more digits without a point.
+ */
 const UNIX_TIME_PATTERN = /^@?([1-9]\d{9})(?:\.(\d+)|((?:\d{3}){0,3}))$/;
 
-/** Parses a Unix time in seconds, milliseconds, microseconds or nanoseconds. Returns milliseconds, or null if the text is none. */
+/**
+ * Parses a Unix time in seconds, milliseconds, microseconds or nanoseconds. Returns milliseconds, or null if
+ * the text is none.
+ */
 export function parseUnixTime(text: string): number | null {
   const [, seconds, fraction, digits = ''] = UNIX_TIME_PATTERN.exec(text) ?? [];
   return seconds === undefined ? null : Number(seconds + (fraction ?? digits).padEnd(3, '0').slice(0, 3));
 }
 
 /**
- * Parses the value of `--to`: a log index, a time with its zone, or a Unix time. Whole seconds are returned as an index, because only
- * the archive shows whether the log is that long.
+ * Parses the value of `--to`: a log index, a time with its zone, or a Unix time. Whole seconds are returned
+ * as an index, because only the archive shows whether the log is that long.
  * @throws UsageError.
  */
 export function parseRestoreTarget(given: string): RestoreTarget {

@@ -21,7 +21,10 @@ export interface NodeListener {
   requested(request: DemoRequest): void;
 }
 
-/** A node in a child process. It stops whenever this process exits, for any reason, because its IPC channel closes. */
+/**
+ * A node in a child process. It stops whenever this process exits, for any reason, because its IPC channel
+ * closes.
+ */
 export class ChildNode {
   readonly place: NodeLayout;
   readonly #process: ChildProcess;
@@ -101,7 +104,10 @@ export class ChildNode {
     this.pause(false);
   }
 
-  /** Suspends or resumes the process. Without signals, the node blocks until a byte arrives on its standard input. */
+  /**
+   * Suspends or resumes the process. Without signals, the node blocks until a byte arrives on its standard
+   * input.
+   */
   pause(isPaused: boolean): void {
     if (isPaused === this.paused) return;
     this.paused = isPaused;

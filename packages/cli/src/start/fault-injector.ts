@@ -33,7 +33,8 @@ export class FaultInjector {
       (node): DemoNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
     const view = { nodes: states, writes: this.#isLoadWanted };
-    // One node generates the demo writes. Choose that node again each time, because it must be able to reach its peers.
+    // One node generates the demo writes. Choose that node again each time, because it must be able to reach
+    // its peers.
     const writer = this.#isLoadWanted
       ? nodes.find((node) => node.online && stateOf(node) === 'runs')
       : undefined;

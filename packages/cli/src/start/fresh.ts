@@ -14,15 +14,18 @@ import { retryFileCall } from '@smalti/platform-node';
 import { FileName, logName, nodeId } from '../local-cluster/layout.ts';
 import type { Marker } from '../local-cluster/marker.ts';
 
-/** These markers keep a node from starting on the data beside them. They are removed last, because a run may be interrupted. */
+/**
+ * These markers keep a node from starting on the data beside them. They are removed last, because a run may
+ * be interrupted.
+ */
 const FILES_REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfinishedRestore];
 
 /**
- * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
- * identifies the directory as created by `start`, is removed last, so that an interrupted run can be repeated. Returns the paths that were
- * left.
- * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive the `smalti start` process that launched
- * it. Nothing is removed then.
+ * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not
+ * followed. The marker file, which identifies the directory as created by `start`, is removed last, so that
+ * an interrupted run can be repeated. Returns the paths that were left.
+ * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive the
+ * `smalti start` process that launched it. Nothing is removed then.
  */
 export async function removeCreatedFiles(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
@@ -60,7 +63,10 @@ async function whileLocked<T>(directory: string, ids: readonly string[], work: (
   }
 }
 
-/** Removes the node's own contents of `folder`, except the file `held`. Returns the other paths. All paths are relative to `root`. */
+/**
+ * Removes the node's own contents of `folder`, except the file `held`. Returns the other paths. All paths are
+ * relative to `root`.
+ */
 async function removeOwn(root: string, folder: string, own: OwnContents, held?: string): Promise<string[]> {
   const path = join(root, folder);
   const found = await lstat(path).catch(() => null);

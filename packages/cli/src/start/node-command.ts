@@ -2,7 +2,8 @@ import type { StartSettings } from '@smalti/node/internal';
 import type { Layout, NodeLayout } from '../local-cluster/layout.ts';
 
 /**
- * Returns the command that runs one node of the layout. The first node bootstraps the group; its bootstrap flag is ignored once the group exists.
+ * Returns the command that runs one node of the layout. The first node bootstraps the group; its bootstrap
+ * flag is ignored once the group exists.
  * @param program the command that started this program: the interpreter, its options and the script.
  */
 export function nodeCommand(

@@ -29,7 +29,10 @@ export interface PreparedDirectory {
   readonly layout: Layout;
   /** False if the directory is reused from an earlier start. */
   readonly made: boolean;
-  /** The id of the cluster that was restored into a node's directory, or else that an earlier start recorded; null if there is none. */
+  /**
+   * The id of the cluster that was restored into a node's directory, or else that an earlier start recorded;
+   * null if there is none.
+   */
   readonly cluster: string | null;
   /** The files that `--fresh` did not delete, because `start` had not created them. */
   readonly kept: readonly string[];
@@ -51,7 +54,8 @@ export async function prepare(settings: StartSettings): Promise<PreparedDirector
   await checkPorts(layout, basePort, settings.machine === undefined);
 
   await makeDirectory(data);
-  // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running nodes.
+  // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running
+  // nodes.
   const release = await lockDirectory(data, layout.lock, 'another smalti start');
   try {
     const kept = fresh && marker !== null ? await removeCreatedFiles(data, marker) : [];
@@ -69,7 +73,10 @@ export async function prepare(settings: StartSettings): Promise<PreparedDirector
   }
 }
 
-/** Returns the id of the cluster that `smalti restore` has begun in one node's directory, if no other node has data; otherwise null. */
+/**
+ * Returns the id of the cluster that `smalti restore` has begun in one node's directory, if no other node has
+ * data; otherwise null.
+ */
 async function restoredCluster(layout: Layout): Promise<string | null> {
   const [node, ...others] = await nodesWithData(layout);
   if (node === undefined || others.length > 0) return null;
@@ -106,7 +113,8 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
 }
 
 async function makeKey(path: string): Promise<void> {
-  // Open for appending, so that existing content is never overwritten, even if the file has appeared since it was checked.
+  // Open for appending, so that existing content is never overwritten, even if the file has appeared since it
+  // was checked.
   const file = await open(path, 'a', 0o600);
   try {
     if ((await file.stat()).size > 0) return;

@@ -10,7 +10,10 @@ import { nodeCommand } from './node-command.ts';
 
 /** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
 const STOP_GRACE_MS = 10_000;
-/** Signals within this interval count as one. A single Ctrl-C can arrive twice: from the terminal, and forwarded by a package manager. */
+/**
+ * Signals within this interval count as one. A single Ctrl-C can arrive twice: from the terminal, and
+ * forwarded by a package manager.
+ */
 const SIGNAL_DEBOUNCE_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
@@ -153,7 +156,10 @@ export class Supervisor {
     this.#print(this.#readyLine());
   }
 
-  /** On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has read it. */
+  /**
+   * On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has
+   * read it.
+   */
   #dashboardLine(): string {
     const { tokenFile } = this.#layout;
     const { tls } = this.#settings;

@@ -13,7 +13,8 @@ const MIN_BAR_WIDTH = 8;
 const MAX_BAR_WIDTH = 40;
 
 /**
- * Formats a line of at most `width` characters: `what [####------] 40 % 118 MiB/s 12 s left`. Parts that do not fit are omitted.
+ * Formats a line of at most `width` characters: `what [####------] 40 % 118 MiB/s 12 s left`. Parts that do
+ * not fit are omitted.
  * @param perSecond the current rate, or 0 if it is unknown.
  */
 export function barLine({ what, unit, done, all }: Stage, perSecond: number, width: number): string {

@@ -5,7 +5,10 @@ export { printable, printableKey };
 /** The placeholder for a missing or unknown value. */
 export const NONE = '-';
 
-/** Formats a table cell. Anything but printable ASCII is replaced, so that control characters never reach the terminal. */
+/**
+ * Formats a table cell. Anything but printable ASCII is replaced, so that control characters never reach the
+ * terminal.
+ */
 export function cell(value: unknown): string {
   if (value === null || value === undefined || value === '') return NONE;
   return String(value).replaceAll(/[^ -~]/g, '?');

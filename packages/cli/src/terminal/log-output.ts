@@ -2,13 +2,19 @@ import { write, writeSync } from 'node:fs';
 import type { Clock } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
 
-/** The maximum number of characters buffered for a slow reader. With the write in flight, twice as many may be held. */
+/**
+ * The maximum number of characters buffered for a slow reader. With the write in flight, twice as many may be
+ * held.
+ */
 const MAX_BUFFERED_LENGTH = 512 * 1024;
 /** How long to wait before retrying a write to a full pipe. */
 const FULL_PIPE_RETRY_MS = 100;
 const NEWLINE = 0x0a;
 
-/** The error of a failed system call. It is declared here so that this declaration does not need the types of Node.js. */
+/**
+ * The error of a failed system call. It is declared here so that this declaration does not need the types of
+ * Node.js.
+ */
 interface SystemError extends Error {
   readonly code?: string | undefined;
 }
@@ -19,12 +25,15 @@ export type WriteBytes = (
   done: (error: SystemError | null, written: number) => void,
 ) => void;
 
-/** Called when output works again, with the number of lines lost since the process started and the reason for the last loss. */
+/**
+ * Called when output works again, with the number of lines lost since the process started and the reason for
+ * the last loss.
+ */
 export type LostLinesCallback = (lines: number, because: string) => void;
 
 /**
- * A log destination that never blocks or crashes its process. Lines that cannot be written, because the disk is full or nothing reads them,
- * are dropped and counted. The loss is reported once output works again.
+ * A log destination that never blocks or crashes its process. Lines that cannot be written, because the disk
+ * is full or nothing reads them, are dropped and counted. The loss is reported once output works again.
  */
 export class LogOutput {
   readonly #writeBytes: WriteBytes;
@@ -33,8 +42,8 @@ export class LogOutput {
   #bufferedText = '';
   #isWriting = false;
   /**
-   * True when the buffer is full. New lines are dropped until the buffered lines start to be written. The output then has one gap
-   * instead of many.
+   * True when the buffer is full. New lines are dropped until the buffered lines start to be written. The
+   * output then has one gap instead of many.
    */
   #isFull = false;
   /** True if the last write ended in the middle of a line, and the rest of that line is lost. */
@@ -90,7 +99,8 @@ export class LogOutput {
 
   #onWritten(): void {
     this.#isLineTorn = false;
-    // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is full.
+    // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is
+    // full.
     if (!this.#hasUnreportedLoss || this.#isFull) return;
     this.#hasUnreportedLoss = false;
     this.#onLostLines(this.#lostLines, this.#lossReason);
@@ -110,10 +120,13 @@ export class LogOutput {
   }
 }
 
-/** Returns a log destination for standard output or standard error. Lines that are still buffered are written at exit. */
+/**
+ * Returns a log destination for standard output or standard error. Lines that are still buffered are written
+ * at exit.
+ */
 export function standardOutput(descriptor: 1 | 2, onLostLines: LostLinesCallback): LogOutput {
-  // Accessing the stream creates it, and Node.js then puts a pipe into non-blocking mode. Otherwise a write to a full pipe would block a
-  // thread, and the process could not even exit.
+  // Accessing the stream creates it, and Node.js then puts a pipe into non-blocking mode. Otherwise a write
+  // to a full pipe would block a thread, and the process could not even exit.
   void (descriptor === 1 ? process.stdout : process.stderr);
   const output = new LogOutput((bytes, done) => write(descriptor, bytes, done), onLostLines);
   process.once('exit', () => {

@@ -22,8 +22,8 @@ export interface Output {
 }
 
 /**
- * Returns the exit code for a fatal error. Supervisors do not restart a process that exits with `ExitCode.usage`, so a temporary
- * condition never gets that code.
+ * Returns the exit code for a fatal error. Supervisors do not restart a process that exits with
+ * `ExitCode.usage`, so a temporary condition never gets that code.
  */
 export function exitCodeOf(error: unknown): number {
   const isUsage = error instanceof SmaltiError && error.code === 'BAD_OPTION' && !error.retryable;

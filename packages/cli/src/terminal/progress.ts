@@ -3,14 +3,18 @@ import type { Stage } from './bar-line.ts';
 import { showBytes } from './format.ts';
 import type { Output } from './output.ts';
 
-/** Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
+/**
+ * Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown.
+ * `stage` replaces the label.
+ */
 export type ProgressCallback = (done: number, all: number, stage?: string, unit?: Stage['unit']) => void;
 
 /** How often a progress line is written when there is no interactive terminal. */
 const LINE_INTERVAL_MS = 2_000;
 
 /**
- * Runs a long task and shows its progress: as a bar that disappears afterwards or, without an interactive terminal, as periodic lines.
+ * Runs a long task and shows its progress: as a bar that disappears afterwards or, without an interactive
+ * terminal, as periodic lines.
  * @param output null to show no progress.
  */
 export async function withProgress<T>(

@@ -1,12 +1,15 @@
 /**
- * Handles signals from the first line of the program until a node's own handlers exist. Without a handler, process 1 of a container loses
- * SIGINT and SIGTERM, and SIGHUP ends any other process.
+ * Handles signals from the first line of the program until a node's own handlers exist. Without a handler,
+ * process 1 of a container loses SIGINT and SIGTERM, and SIGHUP ends any other process.
  *
- * This module imports nothing, so that it loads at once. The rest of the program must be imported dynamically, because Node.js reads and
- * compiles all static imports before it runs any of them.
+ * This module imports nothing, so that it loads at once. The rest of the program must be imported
+ * dynamically, because Node.js reads and compiles all static imports before it runs any of them.
  */
 
-/** The process event that ends the guard. It is a registered symbol, because a bundled command has its own copy of this module. */
+/**
+ * The process event that ends the guard. It is a registered symbol, because a bundled command has its own
+ * copy of this module.
+ */
 const TAKE_OVER_EVENT = Symbol.for('smalti.takeOverSignals');
 
 /** Guards the commands `node` and `start` until they call `takeOverSignals`. A second call has no effect. */
@@ -30,7 +33,10 @@ export function guardStartup(): void {
   });
 }
 
-/** Ends the guard, and delivers a SIGHUP that it has held. The caller must already listen for SIGINT, SIGTERM and SIGHUP. */
+/**
+ * Ends the guard, and delivers a SIGHUP that it has held. The caller must already listen for SIGINT, SIGTERM
+ * and SIGHUP.
+ */
 export function takeOverSignals(): void {
   const events: NodeJS.EventEmitter = process;
   events.emit(TAKE_OVER_EVENT);

@@ -1,6 +1,8 @@
 const CLEAR_LINE = '\r\u001b[K';
 
-/** A status line at the bottom of a terminal, which is updated in place. All other output appears above it. */
+/**
+ * A status line at the bottom of a terminal, which is updated in place. All other output appears above it.
+ */
 export class StatusLine {
   readonly #write: (text: string) => void;
   readonly #columns: () => number;

@@ -18,7 +18,10 @@ export function standardStreams(): Output {
   return output;
 }
 
-/** Returns standard output and standard error for a process that must keep running even if its output cannot be written. */
+/**
+ * Returns standard output and standard error for a process that must keep running even if its output cannot
+ * be written.
+ */
 export function bufferedStreams(): Output {
   const error = createBufferedOutput(2);
   // If both streams go to one file, they share a buffer so that the lines stay in order.

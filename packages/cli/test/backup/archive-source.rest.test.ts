@@ -201,7 +201,10 @@ describe('a log that no checkpoint leads to', () => {
   const CHECKPOINT_TIME = 1_700_000_000_000;
   const OTHER_CLUSTER = 'd4'.repeat(16);
 
-  /** Archives a checkpoint at index 20, and the key of a segment that follows a checkpoint at `after`, which was never uploaded. */
+  /**
+   * Archives a checkpoint at index 20, and the key of a segment that follows a checkpoint at `after`, which
+   * was never uploaded.
+   */
   async function archive(cluster: string, after: number, laterMs: number): Promise<void> {
     await upload(20);
     const indexes = [after + 1, after + 3].map((index) => String(index).padStart(16, '0'));

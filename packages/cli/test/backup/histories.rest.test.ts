@@ -1,8 +1,10 @@
 /*
- * The sample is the stored format of layout 2, so it must never be regenerated. Real nodes wrote it, with their clocks on 1 June 2026:
+ * The sample is the stored format of layout 2, so it must never be regenerated. Real nodes wrote it, with
+ * their clocks on 1 June 2026:
  *
  *   10:00  Release 0.6.0 writes up to index 6.
- *   10:01  The host `production` is upgraded, and switches to layout 2. Its volume is copied at index 12. Its clock is set forward by ten
+ *   10:01  The host `production` is upgraded, and switches to layout 2. Its volume is copied at index 12. Its
+ *   clock is set forward by ten
  *          minutes at index 14, and back by three seconds at index 16.
  *   10:30  The host `staging` starts from the copy.
  *   10:40  The host `restored` runs a new cluster that was restored from staging.

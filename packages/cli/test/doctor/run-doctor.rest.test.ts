@@ -59,8 +59,8 @@ const GROUP = toGroupId('a1'.repeat(32));
 const SECTOR = 512;
 const platform = nodePlatform({ logger: silentLogger });
 /**
- * The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Each test works on a copy of this
- * directory.
+ * The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Each test works
+ * on a copy of this directory.
  */
 let template: string;
 let dir: string;

@@ -51,7 +51,10 @@ const machine = defineMachine({
 const seal = (first: number, drafts: EntryDraft[]) =>
   new Framer(OLD_CLUSTER, nodeHasher).seal(drafts, toIndex(first), toTerm(1), 2_000);
 
-/** Returns a checkpoint at index 10, in which the maps `a` and `b` have the value 0 under `x` and `y`, and the entries after it. */
+/**
+ * Returns a checkpoint at index 10, in which the maps `a` and `b` have the value 0 under `x` and `y`, and the
+ * entries after it.
+ */
 function stateWith(entries: readonly Entry[], version = 1): StoredState {
   const items = ['a\0x', 'a\0y', 'b\0x', 'b\0y'].map((key) => ({
     key: Buffer.from(key),

@@ -17,8 +17,8 @@ async function scriptFor(shell: string) {
 }
 
 /**
- * Returns bash's completions for a command line. `words` must be split the way bash splits a line. `files` or `directories` means that
- * bash completes paths.
+ * Returns bash's completions for a command line. `words` must be split the way bash splits a line. `files` or
+ * `directories` means that bash completes paths.
  */
 async function completions(...words: string[]): Promise<string[]> {
   const { out } = await scriptFor('bash');

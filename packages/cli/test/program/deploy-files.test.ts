@@ -19,7 +19,9 @@ beforeAll(() => {
 afterEach(() => vi.unstubAllEnvs());
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Returns the arguments that a shell passes to the program. The key and token are in a folder of this test. */
+/**
+ * Returns the arguments that a shell passes to the program. The key and token are in a folder of this test.
+ */
 function splitArguments(script: string, env: Readonly<Record<string, string>>): string[] {
   const own = script.replaceAll('/key/', `${directory}/`).replace('exec smalti', 'smalti');
   const shell = `smalti() { printf '%s\\n' "$@"; }; ${own}`;

@@ -61,7 +61,10 @@ let settings: RecoverSettings;
 /** The transport at n1's address. It belongs to no group until a test adds one. */
 let transport: Transport;
 
-/** Create the directory of n3, one of three nodes: its log has 20 entries, and n3 knows that 17 of them are committed. */
+/**
+ * Create the directory of n3, one of three nodes: its log has 20 entries, and n3 knows that 17 of them are
+ * committed.
+ */
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'smalti-recover-'));
   settings = {

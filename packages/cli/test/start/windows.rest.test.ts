@@ -1,6 +1,6 @@
 /**
- * Tests `smalti start` with a simulated Windows platform and injected Windows errors. `pnpm test:windows` runs the real command under
- * Wine.
+ * Tests `smalti start` with a simulated Windows platform and injected Windows errors. `pnpm test:windows`
+ * runs the real command under Wine.
  */
 import { existsSync, mkdirSync, mkdtempSync, promises, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -13,7 +13,9 @@ import { createLayout, type NodeLayout } from '../../src/local-cluster/layout.ts
 import { ChildNode } from '../../src/start/child-node.ts';
 import { removeCreatedFiles } from '../../src/start/fresh.ts';
 
-/** Makes removals fail with EBUSY: once for each name in `scanned`, and always for a lock file that is held. */
+/**
+ * Makes removals fail with EBUSY: once for each name in `scanned`, and always for a lock file that is held.
+ */
 function refuseOpenFiles(scanned: Set<string>): void {
   for (const name of ['unlink', 'rmdir'] as const) {
     const remove = promises[name];

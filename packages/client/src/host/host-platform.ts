@@ -21,15 +21,18 @@ export interface HostGlobals {
   readonly console: Logger;
 }
 
-/** The host is assumed to have slept if, between two readings, the wall clock has advanced this much more than the monotonic clock. */
+/**
+ * The host is assumed to have slept if, between two readings, the wall clock has advanced this much more than
+ * the monotonic clock.
+ */
 const MIN_HOST_SLEEP_MS = 50;
 /** A long timer checks the clock at this interval, so that it fires soon after a sleep. */
 const TIMER_STEP_MS = 1_000;
 
 /**
- * A monotonic clock that keeps running while a laptop sleeps or a serverless function is frozen. The host's monotonic clock may stand
- * still during that time, and a lease holder would wake up believing that its lease is valid. A wall clock that jumps ahead only ends a
- * lease early.
+ * A monotonic clock that keeps running while a laptop sleeps or a serverless function is frozen. The host's
+ * monotonic clock may stand still during that time, and a lease holder would wake up believing that its lease
+ * is valid. A wall clock that jumps ahead only ends a lease early.
  */
 export class SleepAwareClock implements Clock {
   readonly #host: HostTime;

@@ -1,4 +1,7 @@
-/* The client's timers and monotonic clock. On Node.js they keep running while a test of the application fakes the global ones. */
+/*
+ * The client's timers and monotonic clock. On Node.js they keep running while a test of the application fakes
+ * the global ones.
+ */
 
 export interface HostTime {
   readonly Date: { now(): number };
@@ -35,7 +38,8 @@ function findRealTimers(): Timers {
   const { setTimeout: set, clearTimeout: clear } = timers;
   if (!isFake(set) && !isFake(clear))
     return { setTimeout: (fire, ms) => set(fire, ms), clearTimeout: (timer) => clear(timer) };
-  // The fakes were installed before this module was loaded. They hide `scheduler.wait`, but leave it on the prototype.
+  // The fakes were installed before this module was loaded. They hide `scheduler.wait`, but leave it on the
+  // prototype.
   const scheduler = host.process?.getBuiltinModule?.('node:timers/promises')?.scheduler;
   return {
     setTimeout(fire, ms) {

@@ -3,7 +3,10 @@ import type { WebSocket } from 'ws';
 import { realTime } from '../host/real-time.ts';
 import type { Dial, SocketEvents } from '../platform.ts';
 
-/** A socket is destroyed if its node has not completed the close after this time. Otherwise a silent node would keep the process alive. */
+/**
+ * A socket is destroyed if its node has not completed the close after this time. Otherwise a silent node
+ * would keep the process alive.
+ */
 const CLOSE_TIMEOUT_MS = 1_000;
 /** Releases of undici keep their global dispatcher under one or both of these keys. */
 const DISPATCHER_KEYS = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
@@ -31,8 +34,9 @@ const ADVICE_BY_CODE: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Returns a dialer that uses `ws`. Unlike the global `WebSocket`, it accepts certificate authorities, reports why a connection failed,
- * reports the parts of a frame, and can destroy a silent socket. Returns null if the global `WebSocket` must be used.
+ * Returns a dialer that uses `ws`. Unlike the global `WebSocket`, it accepts certificate authorities, reports
+ * why a connection failed, reports the parts of a frame, and can destroy a silent socket. Returns null if the
+ * global `WebSocket` must be used.
  */
 export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefined): Promise<Dial | null> {
   if (process.versions.bun !== undefined || process.versions.deno !== undefined) return null;
@@ -67,7 +71,10 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
   };
 }
 
-/** Reports the chunks that complete nothing. The pings of a proxy must not pass for signs of life from its node. */
+/**
+ * Reports the chunks that complete nothing. The pings of a proxy must not pass for signs of life from its
+ * node.
+ */
 function reportPartialFrames(socket: WebSocket, raw: Socket, events: SocketEvents): void {
   let hasCompleted = false;
   const completed = (): void => {
@@ -81,7 +88,10 @@ function reportPartialFrames(socket: WebSocket, raw: Socket, events: SocketEvent
   });
 }
 
-/** Returns true if the program has replaced the global `WebSocket`, or has given it a proxy or TLS options through undici's dispatcher. */
+/**
+ * Returns true if the program has replaced the global `WebSocket`, or has given it a proxy or TLS options
+ * through undici's dispatcher.
+ */
 function isWebSocketCustomized(): boolean {
   const { WebSocket } = globalThis;
   if (WebSocket === undefined) return false;

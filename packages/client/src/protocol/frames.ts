@@ -54,8 +54,8 @@ export function encodeNodeFrame(frame: OutgoingFrame): Uint8Array {
 }
 
 /**
- * Decodes the requests of a frame one at a time, so that a node can enforce its limits before a frame of tiny requests fills its memory. Byte
- * fields are views into `bytes`.
+ * Decodes the requests of a frame one at a time, so that a node can enforce its limits before a frame of tiny
+ * requests fills its memory. Byte fields are views into `bytes`.
  *
  * @param receive returns false to skip the rest.
  * @throws DecodeError
@@ -83,7 +83,10 @@ export function decodeNodeFrame(bytes: Uint8Array): NodeFrame {
   }
 }
 
-/** Converts an error to the form that is sent to a client. The command id is left out, because a client must not act on that id. */
+/**
+ * Converts an error to the form that is sent to a client. The command id is left out, because a client must
+ * not act on that id.
+ */
 export function toWireFailure(
   error: SmaltiError,
   outcome = error.outcome,

@@ -8,21 +8,27 @@ export const CLIENT_PATH = '/client';
 
 /** The largest frame that a node accepts before it has sent its welcome message. */
 export const MAX_HELLO_BYTES = 16 * KIB;
-/** A sender starts a new frame at this size. A frame to a node is at most this much larger than the largest command. */
+/**
+ * A sender starts a new frame at this size. A frame to a node is at most this much larger than the largest
+ * command.
+ */
 export const FRAME_BYTES = 256 * KIB;
-/** A client keeps at most this many calls of each kind in flight: ordered calls, weak reads and lease renewals. */
+/**
+ * A client keeps at most this many calls of each kind in flight: ordered calls, weak reads and lease
+ * renewals.
+ */
 export const MAX_CALLS_PER_LANE = 1_024;
 /** A client sends no further call of a kind while this many bytes of that kind are in flight. */
 export const MAX_LANE_BYTES = 4 * MIB;
 /**
- * The maximum number of subscriptions on one connection. These are watches, `mirror()` copies, paged reads, and waits for a lock, a job
- * or a log index.
+ * The maximum number of subscriptions on one connection. These are watches, `mirror()` copies, paged reads,
+ * and waits for a lock, a job or a log index.
  */
 export const MAX_SUBSCRIPTIONS = 1_024;
 
 /**
- * A node pauses a change feed while this many of the feed's bytes are unread. A snapshot of a collection's whole content counts as this
- * many bytes, and so fills the flow-control window.
+ * A node pauses a change feed while this many of the feed's bytes are unread. A snapshot of a collection's
+ * whole content counts as this many bytes, and so fills the flow-control window.
  */
 export const FEED_WINDOW_BYTES = 256 * KIB;
 const CHANGE_OVERHEAD_BYTES = 64;

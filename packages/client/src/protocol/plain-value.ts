@@ -2,8 +2,9 @@ import { DecodeError } from '@smalti/core';
 import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '@smalti/keyspace/wire';
 
 /*
- * The keyspace's commands, queries and conditions travel as self-describing values, and not in the encoding of the log. The log encoding
- * needs the operation table, which would double the size of the client. Strings are latin1, as everywhere in the keyspace.
+ * The keyspace's commands, queries and conditions travel as self-describing values, and not in the encoding
+ * of the log. The log encoding needs the operation table, which would double the size of the client. Strings
+ * are latin1, as everywhere in the keyspace.
  */
 
 const Tag = {
@@ -19,11 +20,17 @@ const Tag = {
 } as const;
 
 const MAX_DEPTH = 8;
-/** Bounds the memory of a decoded value. The node's own limit on the keys and members of one command is far lower. */
+/**
+ * Bounds the memory of a decoded value. The node's own limit on the keys and members of one command is far
+ * lower.
+ */
 const MAX_PARTS = 1_000_000;
 const MAX_NATURAL = 0xffff_ffff;
 
-/** @throws TypeError if the value holds anything but strings, numbers, bigints, booleans, null, arrays and objects. */
+/**
+ * @throws TypeError if the value holds anything but strings, numbers, bigints, booleans, null, arrays and
+ * objects.
+ */
 export function encodePlain(value: unknown): Uint8Array {
   const writer = new Latin1Writer(sizeOf(value));
   write(writer, value);
@@ -108,8 +115,8 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
       const object: Record<string, unknown> = {};
       for (let count = reader.varint(); count > 0; count--) {
         const name = reader.word();
-        // Reject these property names. With a `length` property, an object could pass for a string of any size in the keyspace's
-        // encoder.
+        // Reject these property names. With a `length` property, an object could pass for a string of any
+        // size in the keyspace's encoder.
         if (name === '__proto__' || name === 'length') throw new DecodeError(`a field is named ${name}`, 0);
         object[name] = read(reader, left, depth + 1);
       }

@@ -14,25 +14,29 @@ import type { Placed } from '../calls/results.ts';
 export interface KeyspaceClient {
   execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
   /**
-   * Set if `execute` itself calls `downgrade` to convert each command to the active state machine version. A client without this flag is
-   * sent only the operations of version 3, so its locks are not fair and its jobs carry no options.
+   * Set if `execute` itself calls `downgrade` to convert each command to the active state machine version. A
+   * client without this flag is sent only the operations of version 3, so its locks are not fair and its jobs
+   * carry no options.
    */
   readonly downgrades?: boolean;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** Runs a query on the local replica. */
   peek(query: KvQuery): KvResult;
   /**
-   * Optional. Yields the result of a query in pages, all from one snapshot, and lets other work run in between. A list can be split
-   * anywhere, and a page can be empty; any other result is a single page. Without this member, iterators use `query` and read at most 64
-   * MiB.
+   * Optional. Yields the result of a query in pages, all from one snapshot, and lets other work run in
+   * between. A list can be split anywhere, and a page can be empty; any other result is a single page.
+   * Without this member, iterators use `query` and read at most 64 MiB.
    */
   pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
   /**
-   * Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that is taken during the call. The caller must start
-   * iterating.
+   * Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that is taken during the
+   * call. The caller must start iterating.
    */
   peekPages?(query: KvQuery): AsyncIterable<KvResult>;
-  /** Returns a condition that holds while a key, or one member of the key, still has its current value in the local replica. */
+  /**
+   * Returns a condition that holds while a key, or one member of the key, still has its current value in the
+   * local replica.
+   */
   conditionOn(key: string, member?: string): KvCondition;
   /** Returns true if the condition holds in the local replica. */
   holds(condition: KvCondition): boolean;
@@ -40,13 +44,19 @@ export interface KeyspaceClient {
   readonly changes: Changes;
   /** The recent changes of the system database, which holds locks and job queues. */
   readonly systemChanges: Changes;
-  /** Optional. Counts this many workers of a queue for the dashboard and the metrics, until the returned function is called. */
+  /**
+   * Optional. Counts this many workers of a queue for the dashboard and the metrics, until the returned
+   * function is called.
+   */
   countWorkers?(queue: string, workers: number): () => void;
   /** Optional support for publish and subscribe. Without it, `topic` cannot be used. */
   readonly topics?: TopicPort;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborts when this process leaves the group. All calls fail from then on. If the reason is a `SmaltiError` other than `GROUP_CLOSED`, loops throw it. */
+  /**
+   * Aborts when this process leaves the group. All calls fail from then on. If the reason is a `SmaltiError`
+   * other than `GROUP_CLOSED`, loops throw it.
+   */
   readonly ended: AbortSignal;
   readonly logger: Logger;
   /** Returns the current group time in milliseconds; null while this process does not know it. */
@@ -55,11 +65,17 @@ export interface KeyspaceClient {
   leadMs?(): number;
   /** Returns the index of the last log entry that this process has applied. */
   applied(): number;
-  /** Optional. Returns the cluster id; null while this process does not know it. Without it, watch positions name no cluster. */
+  /**
+   * Optional. Returns the cluster id; null while this process does not know it. Without it, watch positions
+   * name no cluster.
+   */
   cluster?(): string | null;
   /** Optional. Returns the active state machine version; 0 if it is unknown. */
   machineVersion?(): number;
-  /** Optional. Returns true while a new group is about to leave version 1, and false if a member may be too old for that. */
+  /**
+   * Optional. Returns true while a new group is about to leave version 1, and false if a member may be too
+   * old for that.
+   */
   isActivating?(): boolean;
   /** Resolves when this process has applied the log entry at that index. */
   reaches(at: number, options?: CallOptions): Promise<unknown>;
@@ -67,7 +83,10 @@ export interface KeyspaceClient {
 
 /** Publish and subscribe, outside the log. Names and payloads are latin1 strings. */
 export interface TopicPort {
-  /** Sends a message after the earlier writes and messages of this process. Resolves with the number of subscribers. */
+  /**
+   * Sends a message after the earlier writes and messages of this process. Resolves with the number of
+   * subscribers.
+   */
   publish(name: string, payload: string, options: CallOptions): Promise<number>;
   /** Returns the function that unsubscribes. */
   subscribe(name: string, listener: TopicListener): () => void;

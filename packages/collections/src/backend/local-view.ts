@@ -38,8 +38,9 @@ export function viewOf(backend: Backend): StateView {
 }
 
 /**
- * Returns conditions that hold while the data that a query reads is unchanged. There is one condition for each field or set member in
- * the query. If the query lists no fields or members, there is one condition for each whole key.
+ * Returns conditions that hold while the data that a query reads is unchanged. There is one condition for
+ * each field or set member in the query. If the query lists no fields or members, there is one condition for
+ * each whole key.
  */
 export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'conditionOn'>): KvCondition[] {
   if ('keys' in query) return query.keys.map((key) => state.conditionOn(key));
@@ -51,16 +52,23 @@ export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'condit
     : members.map((member) => state.conditionOn(key, member));
 }
 
-/** For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake the query's observers. */
+/**
+ * For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake
+ * the query's observers.
+ */
 const QUEUE_PARTS_BY_QUERY: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
-  // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or the settings.
+  // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or
+  // the settings.
   jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
   getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
   jobevents: ['events'],
   cancelledjobs: [/* mark: wakes-handlers */ 'cancelling'],
 } satisfies Record<Exclude<ObservedQuery['op'], 'lockturn' | 'schedule'>, readonly QueuePart[]>;
 
-/** Returns the keys of the system database on which the result of a query depends; none if the query cannot be observed. */
+/**
+ * Returns the keys of the system database on which the result of a query depends; none if the query cannot be
+ * observed.
+ */
 export function observedKeys(query: KvQuery): readonly string[] {
   if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
   if (query.op === 'schedule') return [queueKey('schedule', query.name), CALENDAR_KEY];
@@ -71,14 +79,18 @@ export function observedKeys(query: KvQuery): readonly string[] {
 }
 
 /**
- * Returns the query that a queue handle observes, which also reports the handle's number of `work()` calls to the node. The number travels
- * in `after`, which has no effect while `dead` is 0, so nodes of every release accept the query.
+ * Returns the query that a queue handle observes, which also reports the handle's number of `work()` calls to
+ * the node. The number travels in `after`, which has no effect while `dead` is 0, so nodes of every release
+ * accept the query.
  */
 export function queueObservation(name: string, workers: number): ObservedQuery {
   return { op: 'jobs', name, after: String(workers), dead: 0 };
 }
 
-/** Returns the number of workers that an observation stands for. A handle of release 0.3.0 reports none, and counts as one. */
+/**
+ * Returns the number of workers that an observation stands for. A handle of release 0.3.0 reports none, and
+ * counts as one.
+ */
 export function workersIn({ after }: Extract<KvQuery, { readonly op: 'jobs' }>): number {
   return after !== null && /^\d{1,6}$/.test(after) ? Number(after) : 1;
 }
@@ -104,7 +116,8 @@ class LocalView implements StateView {
 
   async *lookPages(query: KvQuery): AsyncIterable<Omit<Looked, 'at'>> {
     const client = this.#client;
-    // Take the conditions before the snapshot. A write that happens between the two then makes the conditions fail.
+    // Take the conditions before the snapshot. A write that happens between the two then makes the conditions
+    // fail.
     let conditions = conditionsOn(query, client);
     for await (const result of client.pages?.(query, 'weak') ?? [client.peek(query)]) {
       yield { result, conditions };
@@ -160,8 +173,8 @@ export interface FeedSource
 }
 
 /**
- * A cursor in a member's change feed. The cursor buffers no changes, however slow its reader is. It does not subscribe until the first
- * call of `next`.
+ * A cursor in a member's change feed. The cursor buffers no changes, however slow its reader is. It does not
+ * subscribe until the first call of `next`.
  */
 export class LocalFeed implements Feed {
   readonly #source: FeedSource;
@@ -169,8 +182,9 @@ export class LocalFeed implements Feed {
   readonly #request: FeedRequest;
   readonly #closed = new AbortController();
   /**
-   * The cursor's position in the change feed. It is `lost` until the reader has fetched the collection's whole content, and `waiting`
-   * until this process has applied the entry at which the feed starts, or knows that the log has no such entry.
+   * The cursor's position in the change feed. It is `lost` until the reader has fetched the collection's
+   * whole content, and `waiting` until this process has applied the entry at which the feed starts, or knows
+   * that the log has no such entry.
    */
   #cursor: number | 'lost' | 'waiting' = 'waiting';
   #unfollow: (() => void) | null = null;
@@ -185,7 +199,8 @@ export class LocalFeed implements Feed {
     if (from === null) this.#cursor = this.#changes.place;
     else if (from.index === 0 && from.ordinal === undefined) this.#cursor = 'lost';
     else if (/* mark: applied-at-resume */ source.applied() >= from.index) this.#resume(from);
-    // This cannot wait for the first `next`: by then, new entries may have reached an index that is beyond the log now.
+    // This cannot wait for the first `next`: by then, new entries may have reached an index that is beyond
+    // the log now.
     else void this.#catchUp(from);
   }
 
@@ -210,7 +225,8 @@ export class LocalFeed implements Feed {
       // If changes are merged, the newest can hide the removal of the watched collection.
       if (change.type !== type && (change.member === null || merges)) return 'content';
       this.#cursor = change.place;
-      // A change with a different data type belongs to a collection that has replaced the watched collection under the same key.
+      // A change with a different data type belongs to a collection that has replaced the watched collection
+      // under the same key.
       if (change.type === type) return change;
     }
     return this.#cursor === 'lost' ? 'content' : null;
@@ -240,8 +256,9 @@ export class LocalFeed implements Feed {
   }
 
   /**
-   * Finds a start that this process has not applied. Either the process lags, or the position comes from another history, such as the
-   * one before a restore. A linearizable read decides: it includes every entry that a reader of this history can have seen.
+   * Finds a start that this process has not applied. Either the process lags, or the position comes from
+   * another history, such as the one before a restore. A linearizable read decides: it includes every entry
+   * that a reader of this history can have seen.
    */
   async #catchUp(from: FeedStart): Promise<void> {
     const source = this.#source;

@@ -5,29 +5,41 @@ import type { Listen } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
 
 /**
- * The typed API runs on a backend: a member, which has the state, or a client, which has none. Code that takes a `Backend` works on
- * both. For reads that plain queries do not offer, such code uses `viewOf(backend)`.
+ * The typed API runs on a backend: a member, which has the state, or a client, which has none. Code that
+ * takes a `Backend` works on both. For reads that plain queries do not offer, such code uses
+ * `viewOf(backend)`.
  */
 export type Backend = KeyspaceClient | RemoteBackend;
 
-/** The backend of a process without a copy of the state. Its `peek` throws unless the key has a `mirror()` copy. */
+/**
+ * The backend of a process without a copy of the state. Its `peek` throws unless the key has a `mirror()`
+ * copy.
+ */
 export interface RemoteBackend
   extends Omit<KeyspaceClient, 'changes' | 'systemChanges' | 'conditionOn' | 'holds' | 'peekPages'> {
   readonly view: StateView;
 }
 
-/** Reads and follows the state. A member answers from its own copy, and a client from the copy of the node that it is connected to. */
+/**
+ * Reads and follows the state. A member answers from its own copy, and a client from the copy of the node
+ * that it is connected to.
+ */
 export interface StateView {
   /**
    * Runs a query, and atomically creates conditions that hold while the data it read is unchanged.
    *
-   * @param options sets the consistency of the read. Without options, the query reads a state that is at least as new as any state that
-   * this process has seen.
+   * @param options sets the consistency of the read. Without options, the query reads a state that is at
+   * least as new as any state that this process has seen.
    */
   look(query: KvQuery, options?: ReadOptions): Promise<Looked>;
-  /** Like `look` without options, but yields the result in pages from one snapshot. The first page has the conditions. */
+  /**
+   * Like `look` without options, but yields the result in pages from one snapshot. The first page has the
+   * conditions.
+   */
   lookPages(query: KvQuery): AsyncIterable<Omit<Looked, 'at'>>;
-  /** Evaluates all conditions on one state, which is at least as new as any state that this process has seen. */
+  /**
+   * Evaluates all conditions on one state, which is at least as new as any state that this process has seen.
+   */
   holds(conditions: readonly KvCondition[]): Promise<readonly boolean[]>;
   /** Subscribes to the result of a query on locks or jobs. */
   observe(query: ObservedQuery): Observation;
@@ -41,21 +53,27 @@ export interface StateView {
 
 export interface Looked {
   readonly result: KvResult;
-  /** One condition for each member that the query names, or, if the query names no members, one for each key of the query. */
+  /**
+   * One condition for each member that the query names, or, if the query names no members, one for each key
+   * of the query.
+   */
   readonly conditions: readonly KvCondition[];
   /** If `look` was called with `options`, the read includes all writes up to this log index. */
   readonly at: number;
 }
 
-/** A query whose result can be observed for changes. `observedKeys` returns the keys on which the result depends. */
+/**
+ * A query whose result can be observed for changes. `observedKeys` returns the keys on which the result
+ * depends.
+ */
 export type ObservedQuery = Extract<
   KvQuery,
   { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'cancelledjobs' | 'schedule' }
 >;
 
 /**
- * A subscription to a query's result. The result may be stale, so use it only to decide when to send a command. The observation must be
- * closed.
+ * A subscription to a query's result. The result may be stale, so use it only to decide when to send a
+ * command. The observation must be closed.
  */
 export interface Observation {
   /**
@@ -79,8 +97,8 @@ export interface FeedRequest extends FeedSubject {
   /** True if changes may be coalesced: the newest change then represents all earlier changes too. */
   readonly merges: boolean;
   /**
-   * Where the feed starts. Null means at the current state. With index 0, or an index beyond the log, the feed begins with the
-   * collection's whole content.
+   * Where the feed starts. Null means at the current state. With index 0, or an index beyond the log, the
+   * feed begins with the collection's whole content.
    */
   readonly from: FeedStart | null;
   /** Aborting this signal ends the feed, even if its reader never reads. */
@@ -88,13 +106,16 @@ export interface FeedRequest extends FeedSubject {
 }
 
 /**
- * The position at which a feed starts. `ordinal` locates a change within the log entry. Without `ordinal`, it is unknown how many of the
- * entry's changes the reader has seen.
+ * The position at which a feed starts. `ordinal` locates a change within the log entry. Without `ordinal`, it
+ * is unknown how many of the entry's changes the reader has seen.
  */
 export interface FeedStart {
   readonly index: number;
   readonly ordinal?: number;
-  /** The cluster whose log `index` refers to, if it is known. In any other cluster, the feed begins with the whole content. */
+  /**
+   * The cluster whose log `index` refers to, if it is known. In any other cluster, the feed begins with the
+   * whole content.
+   */
   readonly cluster?: string;
 }
 
@@ -103,11 +124,15 @@ export type FeedChange = Omit<Change, 'place'>;
 /** A reader's cursor in the changes of one key. It must be closed. */
 export interface Feed {
   /**
-   * Returns the next change; `content` if the reader must call {@link content}; or null if the reader must wait for {@link changed}.
+   * Returns the next change; `content` if the reader must call {@link content}; or null if the reader must
+   * wait for {@link changed}.
    * @throws SmaltiError if the feed has failed.
    */
   next(): FeedChange | 'content' | null;
-  /** Returns a snapshot of the collection's whole content, and moves the cursor to the position of that snapshot. */
+  /**
+   * Returns a snapshot of the collection's whole content, and moves the cursor to the position of that
+   * snapshot.
+   */
   content(): FeedContent;
   /** The event to wait for after `next` has returned null. It supports one listener at a time. */
   readonly changed: Listen;
@@ -130,7 +155,10 @@ export interface MirrorOptions extends CallOptions {
   readonly maxBytes?: number;
 }
 
-/** A backend's copy of one collection. `getSnapshot` and `subscribe` of its {@link Mirror} need the optional members. */
+/**
+ * A backend's copy of one collection. `getSnapshot` and `subscribe` of its {@link Mirror} need the optional
+ * members.
+ */
 export interface LocalCopy extends Disposable {
   readonly ageMs: number;
   /** Returns a value that stays the same while the content does, and the copy has not failed. */
@@ -146,31 +174,32 @@ export interface LocalCopy extends Disposable {
 }
 
 /**
- * A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them.
+ * A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's
+ * `useSyncExternalStore` calls them.
  *
- * Any error of `getSnapshot` reaches React's error boundary. `getSnapshot` throws once the mirror is closed, so close a mirror only after its
- * components have unmounted. For hydration, the hook's third argument must return the content that the server has rendered, so send that
- * content with the page.
+ * Any error of `getSnapshot` reaches React's error boundary. `getSnapshot` throws once the mirror is closed,
+ * so close a mirror only after its components have unmounted. For hydration, the hook's third argument must
+ * return the content that the server has rendered, so send that content with the page.
  */
 export interface Mirror<Snapshot = unknown> extends Disposable {
   /** The milliseconds since an online node last confirmed that the copy is current. Always 0 on a member. */
   readonly ageMs: number;
   /**
-   * Returns the whole content: a read-only `Map` or `Set` in byte order, an array for a vec, or the value of a cell or once. Arrays and
-   * plain objects in it are frozen. Do not modify other values, such as bytes.
+   * Returns the whole content: a read-only `Map` or `Set` in byte order, an array for a vec, or the value of
+   * a cell or once. Arrays and plain objects in it are frozen. Do not modify other values, such as bytes.
    *
-   * Calls return the same object until the content changes, and an unchanged value stays the same object in the next snapshot. A snapshot
-   * shows all of a transaction's writes to this collection or none, but the mirrors of two collections can show one transaction at
-   * different moments. The first call after a change lists the whole collection, and decodes only new values. Until that call, a change
-   * copies nothing.
+   * Calls return the same object until the content changes, and an unchanged value stays the same object in
+   * the next snapshot. A snapshot shows all of a transaction's writes to this collection or none, but the
+   * mirrors of two collections can show one transaction at different moments. The first call after a change
+   * lists the whole collection, and decodes only new values. Until that call, a change copies nothing.
    *
-   * @throws SmaltiError the reason if the mirror or its client has failed, `GROUP_CLOSED` if either was closed, or `ENCODING` while a value
-   * cannot be decoded.
+   * @throws SmaltiError the reason if the mirror or its client has failed, `GROUP_CLOSED` if either was
+   * closed, or `ENCODING` while a value cannot be decoded.
    */
   readonly getSnapshot: () => Snapshot;
   /**
-   * Calls `listener` after changes, and when the mirror fails or closes. Several writes may cause only one call of `listener`. An error of
-   * the listener is logged. Returns the function that unsubscribes.
+   * Calls `listener` after changes, and when the mirror fails or closes. Several writes may cause only one
+   * call of `listener`. An error of the listener is logged. Returns the function that unsubscribes.
    */
   readonly subscribe: (listener: () => void) => () => void;
   /** Drops the copy, unless other mirrors of the same collection are open. */

@@ -2,11 +2,15 @@ import type { OptionNames } from '@smalti/core';
 
 /** The timeout and the abort signal of a call. */
 export interface CallOptions {
-  /** Aborting this signal makes the call fail with `ABORTED`. The error's `outcome` shows whether a write may still be applied. */
+  /**
+   * Aborting this signal makes the call fail with `ABORTED`. The error's `outcome` shows whether a write may
+   * still be applied.
+   */
   readonly signal?: AbortSignal;
   /**
-   * The call times out after this many milliseconds, or by default after ten seconds without progress. The error's `outcome` shows whether
-   * a write may still be applied. A call that waits for a lock, a job, a job's result or the value of a `once` has no default timeout.
+   * The call times out after this many milliseconds, or by default after ten seconds without progress. The
+   * error's `outcome` shows whether a write may still be applied. A call that waits for a lock, a job, a
+   * job's result or the value of a `once` has no default timeout.
    */
   readonly timeoutMs?: number;
 }
@@ -18,14 +22,17 @@ export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs:
  *
  * - `strong` is linearizable: the read sees every write that was acknowledged anywhere before the call.
  * - `weak` reads the state of this member, or of the client's node, however stale it is.
- * - `{ maxAgeMs }` reads that same state if it is known to be at most `maxAgeMs` milliseconds out of date, and otherwise behaves like
- *   `strong`.
+ * - `{ maxAgeMs }` reads that same state if it is known to be at most `maxAgeMs` milliseconds out of date,
+ *   and otherwise behaves like `strong`.
  */
 export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
-  /** Decides how fresh the read must be: `strong`, `weak` or `{ maxAgeMs }`. The default is `strong`, which is linearizable. */
+  /**
+   * Decides how fresh the read must be: `strong`, `weak` or `{ maxAgeMs }`. The default is `strong`, which is
+   * linearizable.
+   */
   readonly consistency?: ReadConsistency;
 }
 

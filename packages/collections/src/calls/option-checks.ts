@@ -23,8 +23,8 @@ const checkTimeout: Rule = (where, option, value) => {
 };
 
 /**
- * The type check for each option name. An option has the same type wherever it occurs in the typed API. The code that uses an option
- * checks its range.
+ * The type check for each option name. An option has the same type wherever it occurs in the typed API. The
+ * code that uses an option checks its range.
  */
 const RULES_BY_OPTION: Readonly<Record<string, Rule>> = {
   signal: checkSignal,
@@ -45,7 +45,10 @@ const RULES_BY_OPTION: Readonly<Record<string, Rule>> = {
   onProgress: checkFunction,
 };
 
-/** The names that BullMQ, Bull and common rate limiters use, where the nearest spelling would suggest nothing, or the wrong option. */
+/**
+ * The names that BullMQ, Bull and common rate limiters use, where the nearest spelling would suggest nothing,
+ * or the wrong option.
+ */
 const OTHER_LIBRARY_NAMES: Readonly<Record<string, string>> = {
   timeout: 'timeLimitMs',
   jobId: 'dedupKey',
@@ -69,8 +72,8 @@ const OTHER_LIBRARY_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Checks the names and types of options. An option that is null counts as not given, and a number may be a string of digits, as environment
- * variables are.
+ * Checks the names and types of options. An option that is null counts as not given, and a number may be a
+ * string of digits, as environment variables are.
  *
  * @param where identifies, in error messages, the collection that got the options: `queue mails`.
  * @throws SmaltiError `BAD_OPTION` that names the option.
@@ -112,7 +115,9 @@ export function toNumber(where: string, option: string, value: unknown): number 
   return number;
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the value is not a whole number of at least `min`. It returns 0 for -0. */
+/**
+ * @throws SmaltiError `BAD_OPTION` if the value is not a whole number of at least `min`. It returns 0 for -0.
+ */
 export function wholeNumber(where: string, option: string, value: number, min: number): number {
   if (Number.isSafeInteger(value) && value >= min) return value === 0 ? 0 : value;
   throw badOption(
@@ -129,7 +134,10 @@ export function checkFunction<T>(where: string, option: string, value: T): T {
   throw badOption(where, option, value, 'a function');
 }
 
-/** Returns true for an array, a `Set`, a generator and the like. A string does not count, although its characters can be iterated. */
+/**
+ * Returns true for an array, a `Set`, a generator and the like. A string does not count, although its
+ * characters can be iterated.
+ */
 export function isIterable(value: unknown): value is Iterable<unknown> {
   return typeof value === 'object' && value !== null && Symbol.iterator in value;
 }
@@ -148,7 +156,10 @@ export function checkIterable<T>(
   throw badOption(where, option, value, `an array or another iterable of ${items}`);
 }
 
-/** Returns the items of an argument that is one item or an array. The holes of a sparse array become undefined, so that they are checked too. */
+/**
+ * Returns the items of an argument that is one item or an array. The holes of a sparse array become
+ * undefined, so that they are checked too.
+ */
 export function toList<T>(given: T | readonly T[]): T[] {
   return Array.isArray(given) ? Array.from(given) : [given as T];
 }

@@ -9,14 +9,16 @@ export interface Placed {
 }
 
 /**
- * A condition requires that a value is the same as when it was read, that a collection is unchanged, or that a lock or a job is still held.
- * Pass it in {@link TransactionOptions.if}. Signatures also call this type `KvCondition`.
+ * A condition requires that a value is the same as when it was read, that a collection is unchanged, or that
+ * a lock or a job is still held. Pass it in {@link TransactionOptions.if}. Signatures also call this type
+ * `KvCondition`.
  */
 export type Condition = KvCondition;
 
 /**
- * A value that was read, with a transaction condition that holds whenever the stored value equals it. Unlike Redis's `WATCH`, the condition
- * holds again if the value is changed and then changed back. For a cell, the expiry must be the same too.
+ * A value that was read, with a transaction condition that holds whenever the stored value equals it. Unlike
+ * Redis's `WATCH`, the condition holds again if the value is changed and then changed back. For a cell, the
+ * expiry must be the same too.
  */
 export interface Seen<V> {
   /** The read includes all writes up to this log index. */
@@ -39,8 +41,8 @@ export interface Exchanged<V> {
   /** The log index of the write, or of the state in which the comparison failed. */
   readonly at: number;
   /**
-   * True if the write was made. `compareExchange` compares by deep equality, and also accepts `expected` in the form in which it would be
-   * stored. So with JSON, a `Date` equals its text.
+   * True if the write was made. `compareExchange` compares by deep equality, and also accepts `expected` in
+   * the form in which it would be stored. So with JSON, a `Date` equals its text.
    */
   readonly exchanged: boolean;
   /** The value after the call. */
@@ -85,12 +87,18 @@ export function isFinalError(error: unknown): boolean {
   return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
 }
 
-/** Returns the error with which a client has given up, or a member has stopped; null while the process runs, and after `close()`. */
+/**
+ * Returns the error with which a client has given up, or a member has stopped; null while the process runs,
+ * and after `close()`.
+ */
 export function processFailure({ ended }: { readonly ended: AbortSignal }): SmaltiError | null {
   return ended.reason instanceof SmaltiError && ended.reason.code !== 'GROUP_CLOSED' ? ended.reason : null;
 }
 
-/** Must be called when a loop ends. It throws if this process has failed, unless the caller has stopped the loop with one of `stops`. */
+/**
+ * Must be called when a loop ends. It throws if this process has failed, unless the caller has stopped the
+ * loop with one of `stops`.
+ */
 export function throwIfFailed(
   client: { readonly ended: AbortSignal },
   ...stops: readonly (AbortSignal | undefined)[]
@@ -100,8 +108,9 @@ export function throwIfFailed(
 }
 
 /**
- * Returns a function that throws once the client's ticket has another subject than now. Work of several steps calls it after each wait, so
- * that no step runs as another user. A remote client marks the change by aborting and replacing `ended`.
+ * Returns a function that throws once the client's ticket has another subject than now. Work of several steps
+ * calls it after each wait, so that no step runs as another user. A remote client marks the change by
+ * aborting and replacing `ended`.
  */
 export function subjectGuard(client: { readonly ended: AbortSignal }): () => void {
   const { ended } = client;

@@ -8,13 +8,17 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** An ASCII string is its own stored form, which saves the encoder's costly allocation. */
 const NOT_ASCII = /[\u0080-\uffff]/;
-/** Longer text is always encoded. That moves a large value out of the heap, which a burst of waiting writes would otherwise fill. */
+/**
+ * Longer text is always encoded. That moves a large value out of the heap, which a burst of waiting writes
+ * would otherwise fill.
+ */
 const MAX_UNENCODED_LENGTH = 64 * 1024;
 
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const utf8Codec: Codec<string> = {
   encode: (value) => {
-    // Reject values that are not strings. If a number were converted to text here, it would be read back as a string.
+    // Reject values that are not strings. If a number were converted to text here, it would be read back as a
+    // string.
     if (typeof value !== 'string')
       throw new TypeError(`${describeValue(value)} is not a string: use another codec for other types`);
     return encoder.encode(value);

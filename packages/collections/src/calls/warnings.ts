@@ -14,9 +14,11 @@ export interface WarningSubject {
 }
 
 /**
- * Logs a warning once for each collection and topic. It is for input that is probably a mistake, but that earlier releases accepted.
+ * Logs a warning once for each collection and topic. It is for input that is probably a mistake, but that
+ * earlier releases accepted.
  *
- * @param describe returns the text, or null if nothing is wrong. It is no longer called once the warning has been logged.
+ * @param describe returns the text, or null if nothing is wrong. It is no longer called once the warning has
+ * been logged.
  */
 export function warnOnce(
   { client: { logger }, where }: WarningSubject,

@@ -51,10 +51,11 @@ import { exemptFromProxies } from './proxies.ts';
 /** The options of `close`. */
 export interface CloseOptions {
   /**
-   * How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000.
+   * How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`.
+   * Default 5,000.
    *
-   * Without a majority, `close` can take about four seconds longer. A member that is `ephemeral`, or that a learner replaces as a voter,
-   * can wait [up to a minute](docs/reference/members.md#scaling-down) more.
+   * Without a majority, `close` can take about four seconds longer. A member that is `ephemeral`, or that a
+   * learner replaces as a voter, can wait [up to a minute](docs/reference/members.md#scaling-down) more.
    */
   readonly timeoutMs?: number;
 }
@@ -63,20 +64,23 @@ const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
 const CLOSE_TIMEOUT_MS = 5_000;
 
 /**
- * Members of the group and clients both have this typed API. Methods such as `map` return a cheap handle to the collection of that name.
- * Redis clients see the same collections and topics, but no locks, job queues, schedules or rate limiters.
+ * Members of the group and clients both have this typed API. Methods such as `map` return a cheap handle to
+ * the collection of that name. Redis clients see the same collections and topics, but no locks, job queues,
+ * schedules or rate limiters.
  *
  * These rules apply to all handles:
  *
- * - The calls of one process take effect in call order, and in a burst each call waits until the group has capacity for it. The exceptions
- *   to call order are calls that read before they write (`update`, `compareExchange` and transactions), and writes with an asynchronous
- *   schema. Await those before a call that must follow them.
- * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They throw if their `signal`
- *   aborts or the process closes. Leaving a loop, or calling `return()`, releases any iterator at once, also while it waits.
- * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations are milliseconds, so `'5s'` is
- *   invalid. An invalid option throws `BAD_OPTION`.
- * - While a voter is out of memory, writes that add data fail with `OUT_OF_MEMORY`. Locks and workers keep working within a
- *   [reserve](docs/reference/memory.md).
+ * - The calls of one process take effect in call order, and in a burst each call waits until the group has
+ *   capacity for it. The exceptions to call order are calls that read before they write (`update`,
+ *   `compareExchange` and transactions), and writes with an asynchronous schema. Await those before a call
+ *   that must follow them.
+ * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They
+ *   throw if their `signal` aborts or the process closes. Leaving a loop, or calling `return()`, releases any
+ *   iterator at once, also while it waits.
+ * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations
+ *   are milliseconds, so `'5s'` is invalid. An invalid option throws `BAD_OPTION`.
+ * - While a voter is out of memory, writes that add data fail with `OUT_OF_MEMORY`. Locks and workers keep
+ *   working within a [reserve](docs/reference/memory.md).
  */
 export class Collections {
   readonly #client: Backend;
@@ -242,8 +246,8 @@ export class Collections {
   }
 
   /**
-   * Returns a handle to the batch of jobs with this name. The handle opens, reads or cancels a [run](docs/reference/words.md#run) of the
-   * batch.
+   * Returns a handle to the batch of jobs with this name. The handle opens, reads or cancels a
+   * [run](docs/reference/words.md#run) of the batch.
    *
    * @example
    * ```ts
@@ -262,8 +266,8 @@ export class Collections {
   }
 
   /**
-   * Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. A ticket needs the grant
-   * `all`.
+   * Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their
+   * names. A ticket needs the grant `all`.
    */
   queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
     return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) =>
@@ -277,17 +281,19 @@ export class Collections {
   }
 
   /**
-   * Runs `handler` at the times of a [cron expression](docs/reference/schedules.md#cron-expressions), or at an {@link Interval}. Each
-   * occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this call. Like `work`, it resolves only
-   * when the signal aborts or `close()` is called. The promise's property `stored` resolves as soon as the group holds the schedule.
+   * Runs `handler` at the times of a [cron expression](docs/reference/schedules.md#cron-expressions), or at
+   * an {@link Interval}. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many
+   * processes make this call. Like `work`, it resolves only when the signal aborts or `close()` is called.
+   * The promise's property `stored` resolves as soon as the group holds the schedule.
    *
-   * - Each run waits until the earlier runs have ended. So does any job that you put into the schedule's queue yourself. A run whose
-   *   process has crashed holds up the next ones until its lease ends, after 30 seconds by default.
-   * - If a handler exceeds `timeLimitMs`, its process starts no other run of the schedule until that handler has ended.
-   *   `onTimeLimit: 'abandon'` turns this wait off.
+   * - Each run waits until the earlier runs have ended. So does any job that you put into the schedule's
+   *   queue yourself. A run whose process has crashed holds up the next ones until its lease ends, after 30
+   *   seconds by default.
+   * - If a handler exceeds `timeLimitMs`, its process starts no other run of the schedule until that handler
+   *   has ended. `onTimeLimit: 'abandon'` turns this wait off.
    * - A name stands for one schedule. Declaring it twice in one process logs a warning.
-   * - While memory is full, a schedule still starts and fires, within the [memory reserve](docs/reference/memory.md#the-reserve), so that
-   *   its handler can delete data.
+   * - While memory is full, a schedule still starts and fires, within the
+   *   [memory reserve](docs/reference/memory.md#the-reserve), so that its handler can delete data.
    * - A ticket needs `put` and `work` on the queue.
    *
    * @example
@@ -325,21 +331,29 @@ export class Collections {
   }
 
   /**
-   * Adds a run now to a schedule that was declared with {@link schedule}, whatever the schedule's `overlap` is, and returns
-   * `{ id, changed, at }` with the id of its job. The run waits for earlier ones, and the schedule's regular times do not change.
+   * Adds a run now to a schedule that was declared with {@link schedule}, whatever the schedule's `overlap`
+   * is, and returns `{ id, changed, at }` with the id of its job. The run waits for earlier ones, and the
+   * schedule's regular times do not change.
    *
-   * @throws SmaltiError `REJECTED` if the schedule does not exist, or the group's active state machine version is below 5.
+   * @throws SmaltiError `REJECTED` if the schedule does not exist, or the group's active state machine
+   * version is below 5.
    */
   runSchedule(name: string, options: CallOptions = {}): Promise<PutResult> {
     return runSchedule(this.#client, name, options);
   }
 
-  /** Removes a declared schedule, but not its jobs. A process that still runs the schedule will store it again. */
+  /**
+   * Removes a declared schedule, but not its jobs. A process that still runs the schedule will store it
+   * again.
+   */
   unschedule(name: string, options: CallOptions = {}): Promise<Changed> {
     return unschedule(this.#client, name, options);
   }
 
-  /** Yields the schedules that were declared with {@link schedule}, with their recent runs, in the order of their names. */
+  /**
+   * Yields the schedules that were declared with {@link schedule}, with their recent runs, in the order of
+   * their names.
+   */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
     return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
       this.#listSchedules(read),
@@ -351,7 +365,8 @@ export class Collections {
   }
 
   /**
-   * Returns a rate limiter, which allows each key `limit` units in a window of `windowMs`, across all processes.
+   * Returns a rate limiter, which allows each key `limit` units in a window of `windowMs`, across all
+   * processes.
    *
    * @example
    * ```ts
@@ -367,7 +382,8 @@ export class Collections {
   }
 
   /**
-   * Returns a topic for publish and subscribe. It is the Redis channel of that name. Messages are not stored, and arrive at most once.
+   * Returns a topic for publish and subscribe. It is the Redis channel of that name. Messages are not stored,
+   * and arrive at most once.
    *
    * @example
    * ```ts
@@ -385,12 +401,14 @@ export class Collections {
   }
 
   /**
-   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
-   * before the writes are applied, `work` is called again, so it must have no side effects. The call resolves with a {@link Transacted},
-   * and not with the result of `work`. `applied` is true if the writes were applied, and `jobIds` has the ids of the jobs that the
-   * transaction has put.
+   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a
+   * value that `work` has read changes before the writes are applied, `work` is called again, so it must have
+   * no side effects. The call resolves with a {@link Transacted}, and not with the result of `work`.
+   * `applied` is true if the writes were applied, and `jobIds` has the ids of the jobs that the transaction
+   * has put.
    *
-   * If one write fails, such as an `increment` of a text, none is applied. Contended transactions take longer on a client than on a member.
+   * If one write fails, such as an `increment` of a text, none is applied. Contended transactions take longer
+   * on a client than on a member.
    *
    * @example
    * ```ts
@@ -409,9 +427,9 @@ export class Collections {
    * }
    * ```
    *
-   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION` for an invalid option, a read after
-   *   a write or an unsupported method, or an error of the group; and what `work` throws. After an error nothing has been written, unless
-   *   the error's `outcome` is `unknown`.
+   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION` for
+   *   an invalid option, a read after a write or an unsupported method, or an error of the group; and what
+   *   `work` throws. After an error nothing has been written, unless the error's `outcome` is `unknown`.
    */
   transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
     return transact(this.#client, work, options);
@@ -435,10 +453,11 @@ export class Collections {
   }
 
   /**
-   * Runs `lead` in one process at a time. `lead` should return when `held.signal` aborts. When `lead` returns or this process loses the
-   * election's lock, the process that has waited longest takes over, and this one waits for another turn. The call keeps trying through
-   * outages. It resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. If `lead` throws before `held.signal`
-   * has aborted, this process withdraws, and the call rejects with that error.
+   * Runs `lead` in one process at a time. `lead` should return when `held.signal` aborts. When `lead` returns
+   * or this process loses the election's lock, the process that has waited longest takes over, and this one
+   * waits for another turn. The call keeps trying through outages. It resolves when `options.signal` aborts
+   * or `close()` is called, once `lead` has ended. If `lead` throws before `held.signal` has aborted, this
+   * process withdraws, and the call rejects with that error.
    *
    * @example
    * ```ts
@@ -458,8 +477,9 @@ export class Collections {
   }
 
   /**
-   * Resolves once this process has applied the log up to `at`. Pass the `at` of another process's write, so that later reads in this
-   * process see that write. The write must be of the same cluster: see {@link Positioned.at}.
+   * Resolves once this process has applied the log up to `at`. Pass the `at` of another process's write, so
+   * that later reads in this process see that write. The write must be of the same cluster: see
+   * {@link Positioned.at}.
    *
    * @example
    * ```ts
@@ -477,15 +497,16 @@ export class Collections {
   }
 
   /**
-   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all
-   * locks are released and all jobs have ended. Meanwhile the leases of those locks and jobs are renewed, and the whole API works.
+   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking
+   * jobs, and waits until all locks are released and all jobs have ended. Meanwhile the leases of those locks
+   * and jobs are renewed, and the whole API works.
    *
-   * At `timeoutMs` it aborts `job.signal` and `held.lostSignal`, and `work` stops waiting for handlers that have a time limit. Work that is
-   * still running keeps its lock or job until the lease ends. An interrupted job runs again, and the interruption counts towards neither
-   * its `attempts` nor its `maxLostLeases`.
+   * At `timeoutMs` it aborts `job.signal` and `held.lostSignal`, and `work` stops waiting for handlers that
+   * have a time limit. Work that is still running keeps its lock or job until the lease ends. An interrupted
+   * job runs again, and the interruption counts towards neither its `attempts` nor its `maxLostLeases`.
    *
-   * If all members close at once, the last one has no majority, and cannot acknowledge its jobs. That is logged, and the jobs run again
-   * after the restart.
+   * If all members close at once, the last one has no majority, and cannot acknowledge its jobs. That is
+   * logged, and the jobs run again after the restart.
    *
    * @example
    * ```ts

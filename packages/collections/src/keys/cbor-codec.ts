@@ -2,8 +2,9 @@ import type { Codec } from '@smalti/core';
 import { decode, encode } from 'cborg/extended';
 
 /**
- * Returns a codec that keeps the values that JSON loses: `Map`, `Set`, `Date`, `RegExp`, `BigInt`, typed arrays, `NaN`, `Infinity`, and the name
- * and message of an `Error`. It writes CBOR (RFC 8949) with registered tags. Like JSON, it turns class instances into plain objects.
+ * Returns a codec that keeps the values that JSON loses: `Map`, `Set`, `Date`, `RegExp`, `BigInt`, typed
+ * arrays, `NaN`, `Infinity`, and the name and message of an `Error`. It writes CBOR (RFC 8949) with
+ * registered tags. Like JSON, it turns class instances into plain objects.
  *
  * @example
  * ```ts
@@ -19,5 +20,7 @@ export function cborCodec<T = unknown>(): Codec<T> {
   return codec as Codec<T>;
 }
 
-/** There is only one instance, because watchers share decoded values only if they use the same codec object. */
+/**
+ * There is only one instance, because watchers share decoded values only if they use the same codec object.
+ */
 const codec: Codec<unknown> = { encode: (value) => encode(value), decode: (bytes) => decode(bytes) };

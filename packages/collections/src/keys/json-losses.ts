@@ -9,8 +9,8 @@ const ADVICE = {
 };
 
 /**
- * Warns, once for each collection, about a value that JSON cannot represent. Programs written for earlier releases store such values, so
- * the write is not refused.
+ * Warns, once for each collection, about a value that JSON cannot represent. Programs written for earlier
+ * releases store such values, so the write is not refused.
  *
  * @param expectsDates true if the program has reason to expect a `Date` back, rather than its text.
  */
@@ -27,8 +27,8 @@ export function warnOfJsonLoss(
 }
 
 /**
- * Describes the first part of the value that JSON cannot represent, or returns null. The value has no cycle, because `JSON.stringify`
- * has already accepted it.
+ * Describes the first part of the value that JSON cannot represent, or returns null. The value has no cycle,
+ * because `JSON.stringify` has already accepted it.
  */
 function describeFirstLoss(value: unknown, expectsDates: boolean): string | null {
   if (typeof value === 'number') return Number.isFinite(value) ? null : String(value);

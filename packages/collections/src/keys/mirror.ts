@@ -91,13 +91,19 @@ function decodeMap(flat: readonly string[], decode: Decoder['fromStored']): Map<
   return entries;
 }
 
-/** Hides the methods that would change a map or a set, on which `Object.freeze` has no effect. Freezing keeps Vue from wrapping it. */
+/**
+ * Hides the methods that would change a map or a set, on which `Object.freeze` has no effect. Freezing keeps
+ * Vue from wrapping it.
+ */
 function makeReadOnly(collection: object): object {
   for (const name of ['set', 'add', 'delete', 'clear']) Object.defineProperty(collection, name, {});
   return Object.freeze(collection);
 }
 
-/** Freezes arrays and plain objects deeply. Bytes cannot be frozen, and an instance of a class may have to change itself. */
+/**
+ * Freezes arrays and plain objects deeply. Bytes cannot be frozen, and an instance of a class may have to
+ * change itself.
+ */
 function deepFreeze(value: unknown): unknown {
   if (!Object.isFrozen(value) && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype))
     for (const each of Object.values(Object.freeze(value) as object)) deepFreeze(each);

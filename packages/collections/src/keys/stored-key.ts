@@ -103,7 +103,10 @@ export class StoredKey {
     return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toNumber(this.where, 'ttlMs', ttlMs)), 0);
   }
 
-  /** @throws SmaltiError of the group, `REJECTED` if the keyspace returns an error, `BAD_OPTION` for an invalid option. */
+  /**
+   * @throws SmaltiError of the group, `REJECTED` if the keyspace returns an error, `BAD_OPTION` for an
+   * invalid option.
+   */
   async execute(command: KvCommand, options: CallOptions): Promise<Placed> {
     const placed = await execute(this.client, command, this.callOf(options, CALL_OPTIONS));
     throwIfError(placed.result, this.where);
@@ -157,8 +160,8 @@ export class StoredKey {
   }
 
   /**
-   * Returns the first value in a query's result, or undefined if there is none. The query may have to search a large collection for that
-   * value.
+   * Returns the first value in a query's result, or undefined if there is none. The query may have to search
+   * a large collection for that value.
    */
   async firstValue(query: KvQuery, options: ReadOptions): Promise<string | null | undefined> {
     for await (const page of this.pages(query, options)) {
@@ -172,7 +175,9 @@ export class StoredKey {
     return throwIfError(this.client.peek(query), this.where);
   }
 
-  /** Runs a query. Returns its result, together with conditions that hold while the data it read is unchanged. */
+  /**
+   * Runs a query. Returns its result, together with conditions that hold while the data it read is unchanged.
+   */
   async look(query: KvQuery, options: ReadOptions): Promise<Looked> {
     const versioned = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
     throwIfError(versioned.result, this.where);

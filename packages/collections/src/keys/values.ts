@@ -7,7 +7,8 @@ import { warnOfJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
 
 /**
- * A validator for written values, from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
+ * A validator for written values, from any library that implements Standard Schema
+ * (https://standardschema.dev): Zod, Valibot, ArkType.
  */
 export interface Schema<V> {
   /** The validation library provides this property, as Standard Schema specifies it. */
@@ -31,20 +32,28 @@ type SchemaResult<V> =
 /** How the values of a collection are encoded and validated. */
 export interface ValueOptions<V> {
   /**
-   * The codec decides how values are stored. The default is JSON, which `redis-cli` can show. For a set, the default is plain text. With
-   * JSON, a `Date` comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses its content, which logs one warning for each collection.
+   * The codec decides how values are stored. The default is JSON, which `redis-cli` can show. For a set, the
+   * default is plain text. With JSON, a `Date` comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses
+   * its content, which logs one warning for each collection.
    *
-   * Use {@link cborCodec} to keep such values, `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a
-   * value that the codec cannot decode throws `ENCODING`, with the key in the message and in `details.key`.
+   * Use {@link cborCodec} to keep such values, `textCodec` for plain text as Redis clients write it, and
+   * `bytesCodec` for bytes. Reading a value that the codec cannot decode throws `ENCODING`, with the key in
+   * the message and in `details.key`.
    */
   readonly codec?: Codec<V>;
-  /** Validates each value before it is written. The schema's output is stored. The write of an invalid value fails with `BAD_OPTION`. */
+  /**
+   * Validates each value before it is written. The schema's output is stored. The write of an invalid value
+   * fails with `BAD_OPTION`.
+   */
   readonly schema?: Schema<V>;
 }
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
-/** All collections use this one instance, because watchers share decoded values only if they use the same codec object. */
+/**
+ * All collections use this one instance, because watchers share decoded values only if they use the same
+ * codec object.
+ */
 const defaultCodec = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
@@ -74,7 +83,8 @@ export class Values<V> {
   }
 
   /**
-   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that writes without such a schema are sent in call order.
+   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that writes
+   * without such a schema are sent in call order.
    *
    * @throws SmaltiError `BAD_OPTION` if the schema rejects the value, `ENCODING` if the codec rejects it.
    */
@@ -90,7 +100,8 @@ export class Values<V> {
   }
 
   /**
-   * Validates a value that was read, and returns the schema's output. It returns a promise only for an asynchronous schema.
+   * Validates a value that was read, and returns the schema's output. It returns a promise only for an
+   * asynchronous schema.
    *
    * @param advice is added to the error message.
    * @throws SmaltiError `BAD_OPTION`
@@ -112,7 +123,10 @@ export class Values<V> {
     return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
   }
 
-  /** @throws SmaltiError `BAD_OPTION` if `values` is not iterable, or is one value whose characters or bytes would be added separately. */
+  /**
+   * @throws SmaltiError `BAD_OPTION` if `values` is not iterable, or is one value whose characters or bytes
+   * would be added separately.
+   */
   toArray(values: Iterable<V>): V[] {
     const single = this.#kindOfSingleValue(values);
     if (single !== null)
@@ -125,7 +139,10 @@ export class Values<V> {
     );
   }
 
-  /** A `Uint8Array` is a list of numbers if the codec can store numbers, but a `Buffer` always stands for one binary value. */
+  /**
+   * A `Uint8Array` is a list of numbers if the codec can store numbers, but a `Buffer` always stands for one
+   * binary value.
+   */
   #kindOfSingleValue(values: unknown): string | null {
     if (typeof values === 'string' || values instanceof String) return 'a string';
     if (!isBytes(values)) return null;
@@ -133,7 +150,10 @@ export class Values<V> {
     return this.keepsContent(0 as V) ? null : 'bytes';
   }
 
-  /** Returns false if the codec rejects a value, or stores it as an empty object. A schema may convert the value first, so it decides instead. */
+  /**
+   * Returns false if the codec rejects a value, or stores it as an empty object. A schema may convert the
+   * value first, so it decides instead.
+   */
   keepsContent(value: V): boolean {
     try {
       return this.hasSchema || this.encoded(value) !== '{}';
@@ -152,8 +172,9 @@ export class Values<V> {
   }
 
   /**
-   * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with `expected` itself and with
-   * `expected` after an encoding round trip. A round trip can change a value, for example by turning a `Date` into text.
+   * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with
+   * `expected` itself and with `expected` after an encoding round trip. A round trip can change a value, for
+   * example by turning a `Date` into text.
    */
   matches(current: V | undefined, expected: V | undefined): boolean {
     if (dequal(current, expected)) return true;

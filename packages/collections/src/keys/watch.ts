@@ -19,24 +19,30 @@ import type { StoredKey } from './stored-key.ts';
 /** The options of `watch`. */
 export interface WatchOptions extends Pick<CallOptions, 'signal'> {
   /**
-   * Decides where the watch begins. By default it begins now, which on a client is when its node receives the request: see
-   * {@link EventStream.ready}.
+   * Decides where the watch begins. By default it begins now, which on a client is when its node receives the
+   * request: see {@link EventStream.ready}.
    *
    * - The `position` of a change resumes exactly after that change, in any process.
-   * - A log index, such as `at`, begins after that write. But if the write made several changes to the collection, the watch begins with
-   *   all of those changes.
+   * - A log index, such as `at`, begins after that write. But if the write made several changes to the
+   *   collection, the watch begins with all of those changes.
    * - 0 begins with the whole content, as a `lagged` event, or with `clear` if the collection is empty.
-   * - A position from another cluster is treated like 0. The same applies to a position or index beyond the end of the log, as after a
-   *   restore.
+   * - A position from another cluster is treated like 0. The same applies to a position or index beyond the
+   *   end of the log, as after a restore.
    */
   readonly from?: number | string;
-  /** Receives the error for each value that cannot be decoded, and the watch skips that value. By default the error ends the loop. */
+  /**
+   * Receives the error for each value that cannot be decoded, and the watch skips that value. By default the
+   * error ends the loop.
+   */
   readonly onError?: (error: SmaltiError) => void;
 }
 
 const WATCH_OPTIONS: OptionNames<WatchOptions> = { signal: true, from: true, onError: true };
 
-/** Members of release 0.3.0 reject a position that names its cluster. None is left once this machine version is active. */
+/**
+ * Members of release 0.3.0 reject a position that names its cluster. None is left once this machine version
+ * is active.
+ */
 const CLUSTER_IN_POSITION_VERSION = 5;
 const POSITION_PATTERN = /^(\d{1,15})(?::(\d{1,15}|end)(?:@([0-9a-f]{32}))?)?$/;
 
@@ -45,13 +51,16 @@ export interface Positioned {
   /**
    * The log index of the write. All changes of one write have the same index.
    *
-   * Store `position` rather than `at`, because an index does not identify its cluster. A restore, `recover` and a restart of a node without
-   * `data` each create a new cluster, which uses the same indexes again. Once the new log has grown past a stored `at`, neither a watch nor
-   * `reaches` can detect that the index came from the old cluster. Even a `position` cannot reveal that a data directory was rolled back or
-   * copied.
+   * Store `position` rather than `at`, because an index does not identify its cluster. A restore, `recover`
+   * and a restart of a node without `data` each create a new cluster, which uses the same indexes again. Once
+   * the new log has grown past a stored `at`, neither a watch nor `reaches` can detect that the index came
+   * from the old cluster. Even a `position` cannot reveal that a data directory was rolled back or copied.
    */
   readonly at: number;
-  /** An opaque text that identifies this change on every node of this cluster. Pass it as `from` to resume after it. */
+  /**
+   * An opaque text that identifies this change on every node of this cluster. Pass it as `from` to resume
+   * after it.
+   */
   readonly position: string;
 }
 
@@ -61,11 +70,12 @@ export interface Cleared extends Positioned {
 }
 
 /**
- * An event with the collection's whole content. It is sent instead of single changes when the reader has fallen too far behind, or when
- * the whole collection was replaced.
+ * An event with the collection's whole content. It is sent instead of single changes when the reader has
+ * fallen too far behind, or when the whole collection was replaced.
  *
- * A node keeps the last 65,536 changes, within 16 MiB, counted over all collections together. Until the node serves its first watch, it
- * keeps only 4,096 changes, within 1 MiB. After a restart, it has no changes from before its last checkpoint.
+ * A node keeps the last 65,536 changes, within 16 MiB, counted over all collections together. Until the node
+ * serves its first watch, it keeps only 4,096 changes, within 1 MiB. After a restart, it has no changes from
+ * before its last checkpoint.
  */
 export interface Lagged<State> extends Positioned {
   readonly type: 'lagged';
@@ -90,8 +100,9 @@ export interface WatchAdapter<State, Event> {
 }
 
 /**
- * Yields the changes of a collection in order, as this process applies them, until the signal aborts or this process ends. A watcher
- * buffers nothing, however slow it is: it keeps only a cursor in the shared change feed.
+ * Yields the changes of a collection in order, as this process applies them, until the signal aborts or this
+ * process ends. A watcher buffers nothing, however slow it is: it keeps only a cursor in the shared change
+ * feed.
  */
 export function watch<State, Event extends object>(
   stored: StoredKey,
@@ -109,7 +120,8 @@ export function watch<State, Event extends object>(
     read.signal,
     (closed) => generateEvents(stored, watched, feed, read.onError, closed),
     async (signal) => {
-      // A client's feed starts, or is refused, when its request reaches the node. The node answers a later read only after that.
+      // A client's feed starts, or is refused, when its request reaches the node. The node answers a later
+      // read only after that.
       await untilAnswered(client.clock, signal, () => client.query(BARRIER, 'weak', { signal }));
       if (feed.failure != null) throw feed.failure;
     },
@@ -155,22 +167,25 @@ function parseStart(stored: StoredKey, from: number | string): FeedStart {
   };
 }
 
-/** A position names its cluster, because a restored or recovered cluster uses the same log indexes for other entries. */
+/**
+ * A position names its cluster, because a restored or recovered cluster uses the same log indexes for other
+ * entries.
+ */
 function formatPosition(client: Backend, at: number, ordinal: number | 'end'): Positioned {
   const cluster = (client.machineVersion?.() ?? 0) >= CLUSTER_IN_POSITION_VERSION ? client.cluster?.() : null;
   return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
 }
 
 /**
- * An event that is decoded once and shared. Watchers with the same type and codec share the event if they reach it at about the same
- * time.
+ * An event that is decoded once and shared. Watchers with the same type and codec share the event if they
+ * reach it at about the same time.
  */
 interface SharedEvent {
   readonly type: string;
   readonly codec: object;
   /**
-   * The event, or a promise of it while the collection's whole content is being read. The promise resolves with undefined if the event
-   * cannot be shared.
+   * The event, or a promise of it while the collection's whole content is being read. The promise resolves
+   * with undefined if the event cannot be shared.
    */
   readonly event: WeakRef<object> | Promise<object | undefined>;
 }
@@ -210,8 +225,8 @@ function decodeEvent<State, Event extends object>(
 }
 
 /**
- * Returns the event with the collection's whole content. Returns undefined if this call waited for another watcher's event, and that
- * event could not be shared. The caller must then call this function again.
+ * Returns the event with the collection's whole content. Returns undefined if this call waited for another
+ * watcher's event, and that event could not be shared. The caller must then call this function again.
  */
 async function readStateEvent<State, Event>(
   { identity: source, at, pages }: FeedContent,

@@ -32,13 +32,13 @@ export interface WaiterRank {
 export const NOT_WAITING: WaiterRank = { process: null, since: null, next: null };
 
 /**
- * The fraction of a lease's TTL that its holder relies on. The rest is a safety margin: group time follows the wall clocks of a
- * majority, which may run faster than the local clock.
+ * The fraction of a lease's TTL that its holder relies on. The rest is a safety margin: group time follows
+ * the wall clocks of a majority, which may run faster than the local clock.
  */
 export const SAFE_TTL_SHARE = 0.9;
 /**
- * A lease is renewed when the time left until its safety margin begins falls to this fraction of the TTL. At that point a third of the
- * TTL has passed.
+ * A lease is renewed when the time left until its safety margin begins falls to this fraction of the TTL. At
+ * that point a third of the TTL has passed.
  */
 export const RENEW_SHARE = SAFE_TTL_SHARE - 1 / 3;
 const ID_BYTES = 16;
@@ -81,8 +81,8 @@ export class Claim {
     }
     if (result.kind !== 'integer') return ASK_AGAIN;
     const { clock } = this.client;
-    // A request that had to wait, for a leader or behind a burst of writes, has used up much of its lease. Renew the lease first, so
-    // that the work does not begin with only the remainder.
+    // A request that had to wait, for a leader or behind a burst of writes, has used up much of its lease.
+    // Renew the lease first, so that the work does not begin with only the remainder.
     const safeUntil = until - clock.now() < RENEW_SHARE * ttl ? await this.renew(call) : until;
     // The answer can arrive after the lease has ended, if this process was paused.
     if (safeUntil === null || clock.now() >= safeUntil) return ASK_AGAIN;
@@ -99,7 +99,10 @@ export class Claim {
     return result.kind === 'integer' ? until : null;
   }
 
-  /** Releases the permit that this holder may have. It never rejects: if the command fails, the lease expires by itself. */
+  /**
+   * Releases the permit that this holder may have. It never rejects: if the command fails, the lease expires
+   * by itself.
+   */
   async release(call: CallOptions = {}): Promise<void> {
     if (!this.#mayHold) return;
     await execute(this.client, { op: 'release', name: this.terms.name, holder: this.holder }, call).catch(
@@ -111,7 +114,8 @@ export class Claim {
     command: KvCommand,
     call: CallOptions,
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
-    // Count the lease from before the command is sent, so that the lease expires in this process before it expires in the group.
+    // Count the lease from before the command is sent, so that the lease expires in this process before it
+    // expires in the group.
     const until = this.client.clock.now() + SAFE_TTL_SHARE * this.terms.ttlMs;
     this.#checkSubject();
     this.#mayHold = true;

@@ -11,20 +11,24 @@ import { Claim } from './claim.ts';
 import { Waiters } from './waiters.ts';
 
 /*
- * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and retry one at a time. Between
- * processes, a caller that keeps losing takes a fair lock named after the key, and the others queue for that lock before they write.
- * Neither mechanism is needed for correctness, which rests on the conditions of each write.
+ * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and
+ * retry one at a time. Between processes, a caller that keeps losing takes a fair lock named after the key,
+ * and the others queue for that lock before they write. Neither mechanism is needed for correctness, which
+ * rests on the conditions of each write.
  */
 
 /** The first caller in a key's wait queue takes the lock after this many conflicts. */
 const MAX_CONFLICTS = 2;
-/** Another process may keep the lock for ever. So a caller waits for it at most this long, or half of the time that it has left. */
+/**
+ * Another process may keep the lock for ever. So a caller waits for it at most this long, or half of the time
+ * that it has left.
+ */
 const MAX_LOCK_WAIT_MS = 3_000;
 /** After a whole wait in vain, all callers of this process ignore the lock for this long. */
 const IGNORE_LOCK_MS = 10_000;
 /**
- * For this long, the lock is handed from one caller in a wait queue to the next without being released. That saves two log entries per
- * caller.
+ * For this long, the lock is handed from one caller in a wait queue to the next without being released. That
+ * saves two log entries per caller.
  */
 const LOCK_SLICE_MS = 100;
 
@@ -61,7 +65,10 @@ export class ContentionTurn {
   readonly #maxTurnMs: number;
   #startedAt: number;
   #place: Place<null, SharedTurn> | null = null;
-  /** The default timeout does not count time spent in a wait queue that is making progress. An explicit `timeoutMs` counts that time. */
+  /**
+   * The default timeout does not count time spent in a wait queue that is making progress. An explicit
+   * `timeoutMs` counts that time.
+   */
   readonly #excludesQueueTime: boolean;
   /** When the caller began to queue; null while it is not queuing. */
   #queuedAt: number | null = null;
@@ -69,7 +76,10 @@ export class ContentionTurn {
   #conflictCount = 0;
   #ignoresLock = false;
 
-  /** @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function cannot block the queue. */
+  /**
+   * @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function
+   * cannot block the queue.
+   */
   constructor(
     client: Backend,
     options: CallOptions,
@@ -167,7 +177,8 @@ export class ContentionTurn {
     const timeoutMs = Math.min(MAX_LOCK_WAIT_MS, this.deadline.leftMs / 2);
     const wait = new Deadline(clock, { ...this.deadline.call, timeoutMs }, () => 'the lock is taken');
     const granted = await this.#contention.waiters.acquire(claim, wait).catch((error) => {
-      // The lock only makes retries fair. A client retries without it if its ticket only allows reading the key, or if memory is full.
+      // The lock only makes retries fair. A client retries without it if its ticket only allows reading the
+      // key, or if memory is full.
       if (error instanceof SmaltiError && ['DENIED', 'OUT_OF_MEMORY'].includes(error.code)) return null;
       // Only the outcome of the lock request is unknown. The write itself was never sent.
       if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();

@@ -8,7 +8,9 @@ import type { ProcessLocks } from './process-locks.ts';
 
 /** The options of an election. */
 export interface ElectOptions extends Omit<LockOptions, 'permits'> {
-  /** Withdraws this process from the election, and aborts the signal of the `lead` function if it is running. */
+  /**
+   * Withdraws this process from the election, and aborts the signal of the `lead` function if it is running.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -20,7 +22,10 @@ export type Lead = (held: Held) => void | Promise<void>;
 /** The pause after a period of leadership or a failed campaign, so that neither becomes a busy loop. */
 const CAMPAIGN_PAUSE_MS = 100;
 
-/** Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process closes. */
+/**
+ * Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process
+ * closes.
+ */
 export function elect(
   locks: ProcessLocks,
   terms: LockTerms,

@@ -1,5 +1,5 @@
-// `Held` is `AsyncDisposable`, and a consumer without the Node.js types has no other source for that type. / <reference
-// lib="esnext.disposable" preserve="true" />
+// `Held` is `AsyncDisposable`, and a consumer without the Node.js types has no other source for that type. /
+// <reference lib="esnext.disposable" preserve="true" />
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
 import { isFinalError, processFailure } from '../calls/results.ts';
@@ -25,22 +25,24 @@ interface HeldDeps {
 /** A lock that this process holds. It is renewed until it is released or lost. */
 export class Held implements AsyncDisposable {
   /**
-   * The fencing token, which is greater than that of every earlier holder. A resource that stores the greatest token it has seen and
-   * rejects lower tokens is safe from a paused process that does not know yet that it has lost the lock.
+   * The fencing token, which is greater than that of every earlier holder. A resource that stores the
+   * greatest token it has seen and rejects lower tokens is safe from a paused process that does not know yet
+   * that it has lost the lock.
    *
-   * Tokens derive from [group time](docs/reference/words.md#group-time). They keep increasing after a restore if the new cluster's clocks
-   * are correct, and the old cluster's group time was not ahead of those clocks. Group time stays ahead if the voters' clocks were ever
-   * ahead.
+   * Tokens derive from [group time](docs/reference/words.md#group-time). They keep increasing after a restore
+   * if the new cluster's clocks are correct, and the old cluster's group time was not ahead of those clocks.
+   * Group time stays ahead if the voters' clocks were ever ahead.
    */
   readonly token: number;
   /**
-   * Asks the work to stop. It aborts when `close()` begins, when the `signal` given to `run` or `elect` aborts, and when the lock is lost or
-   * released. In the first two cases the lock is still held and renewed, so the work can finish safely.
+   * Asks the work to stop. It aborts when `close()` begins, when the `signal` given to `run` or `elect`
+   * aborts, and when the lock is lost or released. In the first two cases the lock is still held and renewed,
+   * so the work can finish safely.
    */
   readonly signal: AbortSignal;
   /**
-   * Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another process may hold the lock from
-   * then on.
+   * Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another
+   * process may hold the lock from then on.
    */
   readonly lostSignal: AbortSignal;
   /** A condition for a transaction: the transaction is applied only if this holder still has the lock. */
@@ -72,7 +74,8 @@ export class Held implements AsyncDisposable {
       new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
         details: { reason: 'closing' },
       });
-    // If `close` began during the wait for the lock, abort the signal from a timer, so that the work has time to add its listener first.
+    // If `close` began during the wait for the lock, abort the signal from a timer, so that the work has time
+    // to add its listener first.
     const lateStop = closeSignal.aborted ? client.clock.setTimer(0, () => this.#stop.abort(closing())) : null;
     const stop = (): void => {
       if (lateStop === null) this.#stop.abort(closing());
@@ -95,8 +98,9 @@ export class Held implements AsyncDisposable {
   }
 
   /**
-   * Checks that the lock is still held. Call it after synchronous work, and right before an action that only the holder may take: the
-   * signals are aborted by a timer, which cannot fire while the event loop is blocked.
+   * Checks that the lock is still held. Call it after synchronous work, and right before an action that only
+   * the holder may take: the signals are aborted by a timer, which cannot fire while the event loop is
+   * blocked.
    *
    * @throws SmaltiError `LOCK_LOST` if the lock is lost or released.
    */
@@ -105,7 +109,9 @@ export class Held implements AsyncDisposable {
     if (this.#error !== null) throw this.#error;
   }
 
-  /** Releases the lock. It never rejects: if the group cannot be reached, the lock is freed when its TTL ends. */
+  /**
+   * Releases the lock. It never rejects: if the group cannot be reached, the lock is freed when its TTL ends.
+   */
   release(): Promise<void> {
     this.#released ??= this.#release();
     return this.#released;
@@ -125,8 +131,8 @@ export class Held implements AsyncDisposable {
       );
     this.#error = this.#notHeldError('it was released');
     this.#stop.abort(this.#error);
-    // The release is queued behind any writes that the holder has not awaited. Keep renewing until the release is applied, so that those
-    // writes are not applied while the next holder has the lock.
+    // The release is queued behind any writes that the holder has not awaited. Keep renewing until the
+    // release is applied, so that those writes are not applied while the next holder has the lock.
     void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
     await waitForAny(client.clock, Number.POSITIVE_INFINITY, abortEvent(this.#renewalsEnded.signal));
   }

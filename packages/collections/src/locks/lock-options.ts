@@ -6,17 +6,20 @@ import { type Name, toStored, toText } from '../calls/stored-text.ts';
 /** The options of a lock. */
 export interface LockOptions {
   /**
-   * The lock is freed this many milliseconds after its holder last renewed it. The minimum is 100. A running holder renews the lock three
-   * times per TTL. With a TTL below a few seconds, a holder can lose the lock while the group elects a new leader. Default 10,000.
+   * The lock is freed this many milliseconds after its holder last renewed it. The minimum is 100. A running
+   * holder renews the lock three times per TTL. With a TTL below a few seconds, a holder can lose the lock
+   * while the group elects a new leader. Default 10,000.
    *
-   * A holder that cannot renew gives the lock up after nine tenths of the TTL. A wrong wall clock does not shorten a lease. Time during
-   * which the whole group was down does not count against the TTL either, except in a single process without ports.
-   * [Group time](docs/internals/group-time.md#jumps) has the details.
+   * A holder that cannot renew gives the lock up after nine tenths of the TTL. A wrong wall clock does not
+   * shorten a lease. Time during which the whole group was down does not count against the TTL either, except
+   * in a single process without ports. [Group time](docs/internals/group-time.md#jumps) has the details.
    */
   readonly ttlMs?: number;
   /** How many holders the lock can have at once. Use the same number in all processes. Default 1. */
   readonly permits?: number;
-  /** A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors. */
+  /**
+   * A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors.
+   */
   readonly note?: string;
 }
 

@@ -20,12 +20,13 @@ export interface Holder {
 }
 
 /**
- * A distributed lock, or with `permits` a semaphore. Waiters get the lock in order of arrival, across all processes; an outage can
- * change that order. It is not reentrant. A holder that fails to renew within `ttlMs` loses the lock, possibly without knowing: the
- * fencing token, {@link Held.token}, protects against such a holder.
+ * A distributed lock, or with `permits` a semaphore. Waiters get the lock in order of arrival, across all
+ * processes; an outage can change that order. It is not reentrant. A holder that fails to renew within
+ * `ttlMs` loses the lock, possibly without knowing: the fencing token, {@link Held.token}, protects against
+ * such a holder.
  *
- * A waiting process that has died delays the others by about a second. A process logs a warning once it has waited five seconds for a lock
- * that the same process already holds.
+ * A waiting process that has died delays the others by about a second. A process logs a warning once it has
+ * waited five seconds for a lock that the same process already holds.
  */
 export class Lock {
   readonly #locks: ProcessLocks;
@@ -38,8 +39,9 @@ export class Lock {
   }
 
   /**
-   * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release the lock when the work is done, because `close()`
-   * waits for the release. Without a majority the call fails, by default once a request has had no answer for ten seconds.
+   * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release the lock when the
+   * work is done, because `close()` waits for the release. Without a majority the call fails, by default once
+   * a request has had no answer for ten seconds.
    *
    * @example
    * ```ts
@@ -54,8 +56,8 @@ export class Lock {
    * }
    * ```
    *
-   * @throws SmaltiError `TIMEOUT` after `timeoutMs`, `ABORTED` if `signal` aborts, `GROUP_CLOSED` if this process closes, or an error of
-   *   the group, such as `OFFLINE` while it has no leader.
+   * @throws SmaltiError `TIMEOUT` after `timeoutMs`, `ABORTED` if `signal` aborts, `GROUP_CLOSED` if this
+   *   process closes, or an error of the group, such as `OFFLINE` while it has no leader.
    */
   async acquire(options: CallOptions = {}): Promise<Held> {
     return await this.#locks.acquire(this.#terms, this.#parseCallOptions(options), undefined);
@@ -79,9 +81,9 @@ export class Lock {
   }
 
   /**
-   * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of `work`. Aborting `options.signal`
-   * ends the wait for the lock, or aborts `held.signal` if `work` is already running. If the lock is lost meanwhile, a warning is logged
-   * and the result is still returned.
+   * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of
+   * `work`. Aborting `options.signal` ends the wait for the lock, or aborts `held.signal` if `work` is
+   * already running. If the lock is lost meanwhile, a warning is logged and the result is still returned.
    *
    * @example
    * ```ts
@@ -105,7 +107,10 @@ export class Lock {
     }
   }
 
-  /** Returns the current holders, in the order in which they got the lock. The array is empty if the lock is free. */
+  /**
+   * Returns the current holders, in the order in which they got the lock. The array is empty if the lock is
+   * free.
+   */
   async holders(options: ReadOptions = {}): Promise<Holder[]> {
     const read = readOptions(this.#terms.where, options, READ_OPTIONS);
     const query = { op: 'holders', name: this.#terms.name } as const;

@@ -14,8 +14,8 @@ import { Waiters } from './waiters.ts';
 /** If this process waits this long for a lock that it already holds, a possible deadlock is logged. */
 const DEADLOCK_WARNING_MS = 5_000;
 /**
- * The timeout for reading the holders' notes, which a client must fetch from its node. The read can delay a `TIMEOUT` error by this
- * long.
+ * The timeout for reading the holders' notes, which a client must fetch from its node. The read can delay a
+ * `TIMEOUT` error by this long.
  */
 const NOTES_TIMEOUT_MS = 100;
 const NOT_REENTRANT_HINT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
@@ -75,7 +75,8 @@ export class ProcessLocks {
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
       try {
-        // A timeout of 0 means not to wait for the lock. The single request to the group still has the default timeout.
+        // A timeout of 0 means not to wait for the lock. The single request to the group still has the
+        // default timeout.
         const answer = await claim.ask(NOT_WAITING, timeoutMs ? { signal, timeoutMs } : { signal });
         if ('token' in answer) permit = answer;
       } finally {
@@ -125,8 +126,8 @@ export class ProcessLocks {
   }
 
   /**
-   * Warns of a possible deadlock instead of throwing, because a nested call cannot be distinguished from an independent caller in the
-   * same process.
+   * Warns of a possible deadlock instead of throwing, because a nested call cannot be distinguished from an
+   * independent caller in the same process.
    */
   #warnOfSelfWait({ name, where, permits }: LockTerms): void {
     const holding = this.#holdings.get(name);

@@ -8,8 +8,9 @@ import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
 
 /**
- * If a free permit is reserved for another process for this long, a waiter sends a request anyway. That request starts evicting the
- * other process from the wait queue, since that process is not claiming its permit.
+ * If a free permit is reserved for another process for this long, a waiter sends a request anyway. That
+ * request starts evicting the other process from the wait queue, since that process is not claiming its
+ * permit.
  */
 const ASK_ANYWAY_AFTER_MS = 250;
 
@@ -29,8 +30,9 @@ interface Registration {
 }
 
 /**
- * Waits for locks in order of arrival. The waiters of this process queue locally and remember when they arrived. Only the first local
- * waiter sends commands, and the group compares that waiter's arrival time with those of the other processes.
+ * Waits for locks in order of arrival. The waiters of this process queue locally and remember when they
+ * arrived. Only the first local waiter sends commands, and the group compares that waiter's arrival time with
+ * those of the other processes.
  */
 export class Waiters {
   readonly #client: Backend;
@@ -38,7 +40,10 @@ export class Waiters {
   readonly #waitQueues = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
   #cachedProcessId: string | null = null;
 
-  /** @param track receives the commands that are sent without being awaited. The promises of those commands never reject. */
+  /**
+   * @param track receives the commands that are sent without being awaited. The promises of those commands
+   * never reject.
+   */
   constructor(client: Backend, track: (command: Promise<unknown>) => void = () => {}) {
     this.#client = client;
     this.#trackCommand = track;
@@ -49,7 +54,10 @@ export class Waiters {
     return this.#waitQueues.has(name);
   }
 
-  /** Resolves when the claim has a permit. If the call fails, any permit that may have been granted is released. */
+  /**
+   * Resolves when the claim has a permit. If the call fails, any permit that may have been granted is
+   * released.
+   */
   async acquire(claim: Claim, deadline: Deadline): Promise<Permit> {
     const { name, permits } = claim.terms;
     const waiter: Waiter = { arrivedAt: this.#client.clock.now(), since: null };
@@ -102,8 +110,8 @@ export class Waiters {
   }
 
   /**
-   * Returns the group time of a waiter's arrival. A process that has just started does not know group time yet, and computes the arrival
-   * time later.
+   * Returns the group time of a waiter's arrival. A process that has just started does not know group time
+   * yet, and computes the arrival time later.
    */
   #arrivalTime(waiter: Waiter): number | null {
     const time = waiter.since === null ? this.#client.time() : null;
@@ -140,8 +148,8 @@ export class Waiters {
   }
 
   /**
-   * Removes a waiter from the local queue. If this process's registration in the group's wait queue no longer represents a waiter, the
-   * registration is removed too, because it would delay other processes.
+   * Removes a waiter from the local queue. If this process's registration in the group's wait queue no longer
+   * represents a waiter, the registration is removed too, because it would delay other processes.
    */
   #leave(claim: Claim, place: Place<Waiter, Registration>, isGranted: boolean): void {
     const { queue } = place;

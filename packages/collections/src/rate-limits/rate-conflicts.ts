@@ -16,7 +16,10 @@ export interface SeenWindow {
   readonly end: number;
 }
 
-/** The first rate that this process has given to a name, and the sample with which later decisions are compared. */
+/**
+ * The first rate that this process has given to a name, and the sample with which later decisions are
+ * compared.
+ */
 interface KnownRate {
   readonly rate: RateLimit;
   sample?: SeenWindow;
@@ -25,8 +28,8 @@ interface KnownRate {
 const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
 
 /**
- * Warns if two rates share the counters of one name. The group stores no rate, so a rate of another process shows only in the windows that it
- * opens and fills.
+ * Warns if two rates share the counters of one name. The group stores no rate, so a rate of another process
+ * shows only in the windows that it opens and fills.
  */
 export class RateConflicts {
   readonly #storedKey: StoredKey;

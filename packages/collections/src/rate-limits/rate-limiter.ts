@@ -13,15 +13,18 @@ import { MAX_UNITS, parseRateLimit, type RateLimit } from './rate-limit.ts';
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
   /**
-   * The number of units, by default 1. A fraction is rounded up. A cost of 0 is always allowed and changes nothing. A cost above the limit
-   * is always denied. A negative cost or `NaN` throws `BAD_OPTION`.
+   * The number of units, by default 1. A fraction is rounded up. A cost of 0 is always allowed and changes
+   * nothing. A cost above the limit is always denied. A negative cost or `NaN` throws `BAD_OPTION`.
    */
   readonly cost?: number;
 }
 
 /** The options of `refund`. */
 export interface RefundOptions extends ConsumeOptions {
-  /** The `window` that `consume` has returned. If that window has ended, the refund changes nothing. Default: the window that is open. */
+  /**
+   * The `window` that `consume` has returned. If that window has ended, the refund changes nothing. Default:
+   * the window that is open.
+   */
   readonly window?: number;
 }
 
@@ -39,8 +42,8 @@ export interface RateLimitState {
 export interface RateLimitDecision extends RateLimitState {
   readonly allowed: boolean;
   /**
-   * The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is never allowed, and this field is
-   * then `windowMs`.
+   * The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is
+   * never allowed, and this field is then `windowMs`.
    */
   readonly retryAfterMs: number;
   /** Identifies the key's window, for `refund`. */
@@ -60,11 +63,11 @@ interface Answer {
 }
 
 /**
- * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request. So up to twice the limit can
- * pass in a short time around the end of a window.
+ * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request.
+ * So up to twice the limit can pass in a short time around the end of a window.
  *
- * Limiters with the same name share their counters. A process logs a warning if it has two rates under one name, or if a result shows that
- * another process uses a different rate.
+ * Limiters with the same name share their counters. A process logs a warning if it has two rates under one
+ * name, or if a result shows that another process uses a different rate.
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
@@ -79,12 +82,14 @@ export class RateLimiter {
   }
 
   /**
-   * Decides on one request, in one log entry. A denied request resolves with `allowed: false`, and uses no units.
+   * Decides on one request, in one log entry. A denied request resolves with `allowed: false`, and uses no
+   * units.
    *
-   * A key is text or bytes of any length, or a number, which counts as its text. Requests whose key is `undefined` or `null` share one
-   * counter. Passing such a key logs a warning.
+   * A key is text or bytes of any length, or a number, which counts as its text. Requests whose key is
+   * `undefined` or `null` share one counter. Passing such a key logs a warning.
    *
-   * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
+   * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve
+   * is used up.
    */
   async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
     const at = this.#storedKey;
@@ -108,8 +113,8 @@ export class RateLimiter {
   }
 
   /**
-   * Gives units back to the key's window. Pass the `window` of the decision, so that a late refund does not lower the count of the next
-   * window.
+   * Gives units back to the key's window. Pass the `window` of the decision, so that a late refund does not
+   * lower the count of the next window.
    */
   async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
     const read = this.#storedKey.options(options, REFUND_OPTIONS);
@@ -136,7 +141,10 @@ export class RateLimiter {
     return (await this.#query(this.#encodeKey(key), options)).state;
   }
 
-  /** Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or missing key is refused. */
+  /**
+   * Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or
+   * missing key is refused.
+   */
   #encodeKey(key: Name | number | undefined): string {
     const isNumber = typeof key === 'number' || typeof key === 'bigint';
     const member = this.#storedKey.member(isNumber ? String(key) : (key ?? ''));
@@ -159,7 +167,10 @@ export class RateLimiter {
     return this.#parseAnswer((await at.execute(command, pickCallOptions(read))).result, null);
   }
 
-  /** A query answers as of the last log entry, which is old in an idle group. So this process counts the time that has passed since. */
+  /**
+   * A query answers as of the last log entry, which is old in an idle group. So this process counts the time
+   * that has passed since.
+   */
   async #query(key: string, options: ReadOptions): Promise<Answer> {
     const { result } = await this.#storedKey.query(
       { op: 'limitstate', name: this.#storedKey.key, key },
@@ -180,8 +191,8 @@ export class RateLimiter {
 }
 
 /**
- * Replaces the end of a long key with a 64-bit hash of the whole key. The hash need not resist attacks: a collision takes the first kilobyte of
- * the other key, and only makes the two share a counter.
+ * Replaces the end of a long key with a 64-bit hash of the whole key. The hash need not resist attacks: a
+ * collision takes the first kilobyte of the other key, and only makes the two share a counter.
  */
 function shortenKey(key: string): string {
   let [high, low] = [0x811c9dc5, key.length];

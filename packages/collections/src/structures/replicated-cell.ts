@@ -26,7 +26,10 @@ import {
 
 /** The options of `set` on a cell. */
 export interface CellOptions extends CallOptions {
-  /** The value expires after this many milliseconds of [group time](docs/reference/words.md#group-time). Default: no TTL. */
+  /**
+   * The value expires after this many milliseconds of [group time](docs/reference/words.md#group-time).
+   * Default: no TTL.
+   */
   readonly ttlMs?: number;
 }
 
@@ -52,8 +55,8 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Writes the value, and replaces the cell's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted. Resolves with `{ changed, at }` when
-   * a majority has the write on disk and this process has applied it.
+   * Writes the value, and replaces the cell's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted.
+   * Resolves with `{ changed, at }` when a majority has the write on disk and this process has applied it.
    */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(options, CELL_OPTIONS);
@@ -77,7 +80,10 @@ export class ReplicatedCell<V> {
     return this.#storedKey.clear(options);
   }
 
-  /** Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The cell keeps its TTL. */
+  /**
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The
+   * cell keeps its TTL.
+   */
   compareExchange(
     expected: V | undefined,
     next: V | undefined,
@@ -87,9 +93,10 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
-   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL unless you pass
-   * `ttlMs`. The result is `{ value, at }`, with the new value.
+   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one
+   * at a time in this process, and are retried if another process changes the value, so `updater` must have
+   * no side effects. The cell keeps its TTL unless you pass `ttlMs`. The result is `{ value, at }`, with the
+   * new value.
    *
    * @example
    * ```ts
@@ -107,11 +114,11 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The sum is not validated against the
-   * `schema` option. The result is `{ value, at }`, with the sum as `value`.
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The sum is
+   * not validated against the `schema` option. The result is `{ value, at }`, with the sum as `value`.
    *
-   * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
-   * {@link update}.
+   * The codec must store numbers as decimal text, as the default does. With another codec the call throws
+   * `BAD_OPTION`, so use {@link update}.
    *
    * @example
    * ```ts
@@ -127,7 +134,10 @@ export class ReplicatedCell<V> {
     return this.#singleValue.increment(by, options);
   }
 
-  /** Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false if the cell is empty. */
+  /**
+   * Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false
+   * if the cell is empty.
+   */
   async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
     const { key } = this.#storedKey;
     const ms = this.#storedKey.newTtl(ttlMs);
@@ -137,7 +147,10 @@ export class ReplicatedCell<V> {
     );
   }
 
-  /** Returns the current value, and a condition that stops a transaction if the stored value differs from it by then: see {@link Seen}. */
+  /**
+   * Returns the current value, and a condition that stops a transaction if the stored value differs from it
+   * by then: see {@link Seen}.
+   */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
     const { result, at, conditions } = await this.#storedKey.look(
       { op: 'get', key: this.#storedKey.key },
@@ -146,14 +159,17 @@ export class ReplicatedCell<V> {
     return { at, value: this.#decode(textIn(result)), unchanged: conditions[0] as Condition };
   }
 
-  /** Returns a condition that stops a transaction if, by then, the cell's value or expiry differs from the current one. */
+  /**
+   * Returns a condition that stops a transaction if, by then, the cell's value or expiry differs from the
+   * current one.
+   */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
   }
 
   /**
-   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
-   * values, so copy a value before you modify it.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
+   * Watchers share the decoded values, so copy a value before you modify it.
    *
    * @example
    * ```ts
@@ -189,15 +205,16 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Keeps a live local copy of this cell for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy
-   * is complete.
+   * Keeps a live local copy of this cell for `getSnapshot` and `subscribe`. On a client, `peek` needs such a
+   * copy. Resolves when the copy is complete.
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
     return this.#storedKey.mirror('string', { op: 'get', key: this.#storedKey.key }, this.#codec, options);
   }
 
   /**
-   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or
+   * the call throws `BAD_OPTION`.
    */
   peek(): V | undefined {
     return this.#decode(textIn(this.#storedKey.peek({ op: 'get', key: this.#storedKey.key })));

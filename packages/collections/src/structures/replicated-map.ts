@@ -33,9 +33,15 @@ import {
 
 /** The options of `set` and `extend` on a map. */
 export interface EntryOptions extends CallOptions {
-  /** The entry expires after this many milliseconds of [group time](docs/reference/words.md#group-time). Default: no TTL. */
+  /**
+   * The entry expires after this many milliseconds of [group time](docs/reference/words.md#group-time).
+   * Default: no TTL.
+   */
   readonly ttlMs?: number;
-  /** With `absent`, an entry is written only if its key does not exist, and with `present` only if it does. By default it is always written. */
+  /**
+   * With `absent`, an entry is written only if its key does not exist, and with `present` only if it does. By
+   * default it is always written.
+   */
   readonly if?: 'absent' | 'present';
 }
 
@@ -62,8 +68,9 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes the value, and replaces the entry's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted. Resolves with `{ changed, at }` when
-   * a majority has the write on disk and this process has applied it. `changed` is false if the option `if` has prevented the write.
+   * Writes the value, and replaces the entry's TTL with `ttlMs`, or with no TTL if `ttlMs` is omitted.
+   * Resolves with `{ changed, at }` when a majority has the write on disk and this process has applied it.
+   * `changed` is false if the option `if` has prevented the write.
    *
    * @example
    * ```ts
@@ -109,7 +116,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The entry keeps its TTL.
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The
+   * entry keeps its TTL.
    *
    * @example
    * ```ts
@@ -119,7 +127,8 @@ export class ReplicatedMap<V> {
    * const { exchanged } = await smalti.map<string>('orders').compareExchange('o1', 'open', 'paid');
    * ```
    *
-   * @returns `{ exchanged, current, at }`. `current` is the value that the entry has now, which another caller may have written.
+   * @returns `{ exchanged, current, at }`. `current` is the value that the entry has now, which another
+   * caller may have written.
    */
   async compareExchange(
     key: Name,
@@ -131,9 +140,10 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
-   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL
-   * unless you pass `ttlMs`. The result is `{ value, at }`, with the new value.
+   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one
+   * key run one at a time in this process, and are retried if another process changes the value, so `updater`
+   * must have no side effects. The entry keeps its TTL unless you pass `ttlMs`. The result is
+   * `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
@@ -153,11 +163,11 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The sum is not validated against the `schema` option.
-   * The result is `{ value, at }`, with the sum as `value`.
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The sum is not validated
+   * against the `schema` option. The result is `{ value, at }`, with the sum as `value`.
    *
-   * The codec must store numbers as decimal text, as the default does. With another codec the call throws `BAD_OPTION`, so use
-   * {@link update}.
+   * The codec must store numbers as decimal text, as the default does. With another codec the call throws
+   * `BAD_OPTION`, so use {@link update}.
    *
    * @example
    * ```ts
@@ -175,7 +185,10 @@ export class ReplicatedMap<V> {
     return await this.#singleValueAt(key).increment(by, options);
   }
 
-  /** Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed` is false if there is no entry. */
+  /**
+   * Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed`
+   * is false if there is no entry.
+   */
   async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
     return await this.#storedKey.change(
       {
@@ -188,7 +201,10 @@ export class ReplicatedMap<V> {
     );
   }
 
-  /** Returns the current value, and a condition that stops a transaction if the stored value differs from it by then: see {@link Seen}. */
+  /**
+   * Returns the current value, and a condition that stops a transaction if the stored value differs from it
+   * by then: see {@link Seen}.
+   */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
     const { key: map } = this.#storedKey;
     const member = this.#storedKey.member(key);
@@ -199,8 +215,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Returns a condition that stops a transaction if the map changes from now on. The condition therefore covers all later reads of the
-   * map.
+   * Returns a condition that stops a transaction if the map changes from now on. The condition therefore
+   * covers all later reads of the map.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
@@ -226,15 +242,16 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Keeps a live local copy of this map for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
-   * complete.
+   * Keeps a live local copy of this map for `getSnapshot` and `subscribe`. On a client, `peek` needs such a
+   * copy. Resolves when the copy is complete.
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
     return this.#storedKey.mirror('hash', this.#entriesQuery, this.#codec, options);
   }
 
   /**
-   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or
+   * the call throws `BAD_OPTION`.
    */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#storedKey.key, fields: [this.#storedKey.member(key)] } as const;
@@ -255,7 +272,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances.
+   * Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop
+   * advances.
    *
    * @example
    * ```ts
@@ -280,8 +298,8 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
-   * values, so copy a value before you modify it.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
+   * Watchers share the decoded values, so copy a value before you modify it.
    *
    * @example
    * ```ts
@@ -306,7 +324,10 @@ export class ReplicatedMap<V> {
     );
   }
 
-  /** @throws SmaltiError `BAD_OPTION`, also for a string, whose first two characters would pass for a key and a value. */
+  /**
+   * @throws SmaltiError `BAD_OPTION`, also for a string, whose first two characters would pass for a key and
+   * a value.
+   */
   #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
     if (pair.length >= 2) return pair as [Name, V];

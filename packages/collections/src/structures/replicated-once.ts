@@ -8,10 +8,15 @@ import { type ValueOptions, Values } from '../keys/values.ts';
 import { untilAnswered } from '../waiting/deadline.ts';
 import { type CellChange, ReplicatedCell } from './replicated-cell.ts';
 
-/** This log index is never reached, so a wait for it ends only on a timeout, on an abort, or when the group closes. */
+/**
+ * This log index is never reached, so a wait for it ends only on a timeout, on an abort, or when the group
+ * closes.
+ */
 const UNREACHABLE_INDEX = Number.MAX_SAFE_INTEGER;
 
-/** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
+/**
+ * A value that is written once: the first write wins. Redis clients see it as a string that was set with NX.
+ */
 export class ReplicatedOnce<V> {
   readonly #storedKey: StoredKey;
   readonly #codec: Values<V>;
@@ -24,8 +29,8 @@ export class ReplicatedOnce<V> {
   }
 
   /**
-   * Writes the value unless a value has already been written. `exchanged` is false if another write came first, and `current` is the
-   * value that won.
+   * Writes the value unless a value has already been written. `exchanged` is false if another write came
+   * first, and `current` is the value that won.
    */
   async set(value: V, options: CallOptions = {}): Promise<Exchanged<V>> {
     const encoded = this.#codec.toStored(value);
@@ -50,15 +55,16 @@ export class ReplicatedOnce<V> {
   }
 
   /**
-   * Keeps a live local copy of the value for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy
-   * is complete.
+   * Keeps a live local copy of the value for `getSnapshot` and `subscribe`. On a client, `peek` needs such a
+   * copy. Resolves when the copy is complete.
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
     return this.#cell.mirror(options);
   }
 
   /**
-   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or
+   * the call throws `BAD_OPTION`.
    */
   peek(): V | undefined {
     return this.#cell.peek();

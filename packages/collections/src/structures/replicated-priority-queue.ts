@@ -43,8 +43,8 @@ export interface QueueEntry<V> {
 /** The options of a priority queue. */
 export interface QueueOptions<V> extends ValueOptions<V> {
   /**
-   * The maximum number of entries. A write that exceeds the capacity removes the entries with the lowest priorities, which may include
-   * the entries just written. Default: no limit.
+   * The maximum number of entries. A write that exceeds the capacity removes the entries with the lowest
+   * priorities, which may include the entries just written. Default: no limit.
    */
   readonly capacity?: number;
 }
@@ -83,7 +83,8 @@ const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 const IF_PRESENT = { ...ALWAYS, xx: true };
 
 /**
- * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the sorted set of that name.
+ * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the
+ * sorted set of that name.
  */
 export class ReplicatedPriorityQueue<V> {
   readonly #storedKey: StoredKey;
@@ -124,7 +125,9 @@ export class ReplicatedPriorityQueue<V> {
     return await this.#storedKey.change(this.#buildAdd(items), options, this.#trimSteps);
   }
 
-  /** Changes the priority of an existing key. For a missing key, nothing is written, and `changed` is false. */
+  /**
+   * Changes the priority of an existing key. For a missing key, nothing is written, and `changed` is false.
+   */
   async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
     const item = [this.#checkPriority(priority), this.#storedKey.member(key), null] as const;
     return await this.#storedKey.change(this.#buildAdd([item], IF_PRESENT), options);
@@ -142,10 +145,11 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /**
-   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The priority is unchanged unless
-   * `options.priority` is given. A new key needs a priority.
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The
+   * priority is unchanged unless `options.priority` is given. A new key needs a priority.
    *
-   * @returns `{ exchanged, current, at }`. `current` is the value that the key has now, which another caller may have written.
+   * @returns `{ exchanged, current, at }`. `current` is the value that the key has now, which another caller
+   * may have written.
    */
   async compareExchange(
     key: Name,
@@ -198,12 +202,18 @@ export class ReplicatedPriorityQueue<V> {
     return this.#storedKey.clear(options);
   }
 
-  /** Removes the entry with the lowest priority, and returns `{ value, at }`. `value` is the entry, or undefined if the queue is empty. */
+  /**
+   * Removes the entry with the lowest priority, and returns `{ value, at }`. `value` is the entry, or
+   * undefined if the queue is empty.
+   */
   popMin(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('min', options);
   }
 
-  /** Removes the entry with the highest priority, and returns `{ value, at }`. `value` is the entry, or undefined if the queue is empty. */
+  /**
+   * Removes the entry with the highest priority, and returns `{ value, at }`. `value` is the entry, or
+   * undefined if the queue is empty.
+   */
   popMax(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('max', options);
   }
@@ -223,7 +233,10 @@ export class ReplicatedPriorityQueue<V> {
     return (await this.see(key, options)).value;
   }
 
-  /** Returns the current entry, and a condition that stops a transaction if the entry has another value or priority by then. */
+  /**
+   * Returns the current entry, and a condition that stops a transaction if the entry has another value or
+   * priority by then.
+   */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
     const { key: queue } = this.#storedKey;
     const member = this.#storedKey.member(key);
@@ -243,7 +256,9 @@ export class ReplicatedPriorityQueue<V> {
     );
   }
 
-  /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
+  /**
+   * Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances.
+   */
   entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
     const check = () => this.#storedKey.options(options, ENTRIES_OPTIONS);
     return createReadIterator(this.#storedKey.client, check, (read) => this.#iterate(read));
@@ -264,16 +279,16 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /**
-   * Returns a condition that stops a transaction if the queue changes from now on. The condition therefore covers all later reads of the
-   * queue.
+   * Returns a condition that stops a transaction if the queue changes from now on. The condition therefore
+   * covers all later reads of the queue.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
   }
 
   /**
-   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
-   * values, so copy a value before you modify it.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
+   * Watchers share the decoded values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<QueueChange<V>> {
     const { codec } = this.#codec;

@@ -26,8 +26,8 @@ type SetValueChange<T> = Positioned & {
 export type SetChange<T> = SetValueChange<T> | Cleared | Lagged<ReadonlySet<T>>;
 
 /**
- * A replicated set. Redis clients see it as the set of that name. Its values are strings unless it has a codec, which must encode equal
- * values as equal bytes.
+ * A replicated set. Redis clients see it as the set of that name. Its values are strings unless it has a
+ * codec, which must encode equal values as equal bytes.
  */
 export class ReplicatedSet<T = string> {
   readonly #storedKey: StoredKey;
@@ -65,16 +65,16 @@ export class ReplicatedSet<T = string> {
   }
 
   /**
-   * Keeps a live local copy of this set for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
-   * complete.
+   * Keeps a live local copy of this set for `getSnapshot` and `subscribe`. On a client, `peek` needs such a
+   * copy. Resolves when the copy is complete.
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlySet<T>>> {
     return this.#storedKey.mirror('set', this.#membersQuery, this.#codec, options);
   }
 
   /**
-   * Returns true if the local copy contains `value`. The result may be stale. A client must await {@link mirror} first, or the call throws
-   * `BAD_OPTION`.
+   * Returns true if the local copy contains `value`. The result may be stale. A client must await
+   * {@link mirror} first, or the call throws `BAD_OPTION`.
    */
   peek(value: T): boolean {
     const found = this.#storedKey.peek({
@@ -92,7 +92,10 @@ export class ReplicatedSet<T = string> {
     );
   }
 
-  /** Returns true if the set with the name `other` contains every value of this set. Both sets are read from the same snapshot. */
+  /**
+   * Returns true if the set with the name `other` contains every value of this set. Both sets are read from
+   * the same snapshot.
+   */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
     const keys = [this.#storedKey.key, toStored(other, 'the name of a set')];
     return (
@@ -117,16 +120,16 @@ export class ReplicatedSet<T = string> {
   }
 
   /**
-   * Returns a condition that stops a transaction if the set changes from now on. The condition therefore covers all later reads of the
-   * set.
+   * Returns a condition that stops a transaction if the set changes from now on. The condition therefore
+   * covers all later reads of the set.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
   }
 
   /**
-   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
-   * values, so copy a value before you modify it.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
+   * Watchers share the decoded values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<SetChange<T>> {
     const { codec } = this.#codec;
@@ -143,7 +146,10 @@ export class ReplicatedSet<T = string> {
     );
   }
 
-  /** Any other iterable than an array is one value, if the codec can store it. JSON would store a `Set` or an iterator as `{}`. */
+  /**
+   * Any other iterable than an array is one value, if the codec can store it. JSON would store a `Set` or an
+   * iterator as `{}`.
+   */
   #toList(values: T | readonly T[]): T[] {
     if (isIterable(values) && !Array.isArray(values) && !this.#codec.keepsContent(values as T))
       throw badOption(

@@ -30,7 +30,10 @@ type VecSomeChange = Positioned & {
 /** A change of a vec, as `watch` yields it. */
 export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
 
-/** A replicated list. Redis clients see it as the list of that name. Indices count from 0, or from the end if they are negative. */
+/**
+ * A replicated list. Redis clients see it as the list of that name. Indices count from 0, or from the end if
+ * they are negative.
+ */
 export class ReplicatedVec<V> {
   readonly #storedKey: StoredKey;
   readonly #codec: Values<V>;
@@ -155,21 +158,25 @@ export class ReplicatedVec<V> {
   }
 
   /**
-   * Keeps a live local copy of this vec for `getSnapshot` and `subscribe`. On a client, `peek` needs such a copy. Resolves when the copy is
-   * complete. Each change transfers the whole vec.
+   * Keeps a live local copy of this vec for `getSnapshot` and `subscribe`. On a client, `peek` needs such a
+   * copy. Resolves when the copy is complete. Each change transfers the whole vec.
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<readonly V[]>> {
     return this.#storedKey.mirror('list', this.#allQuery, this.#codec, options);
   }
 
   /**
-   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or the call throws `BAD_OPTION`.
+   * Reads the local copy synchronously. The result may be stale. A client must await {@link mirror} first, or
+   * the call throws `BAD_OPTION`.
    */
   peek(index: number): V | undefined {
     return this.#decode(valuesOf(this.#storedKey.peek(this.#elementQuery(index)))[0], index);
   }
 
-  /** Returns the index of the first element whose stored bytes equal the encoding of `value`, or -1 if there is none. */
+  /**
+   * Returns the index of the first element whose stored bytes equal the encoding of `value`, or -1 if there
+   * is none.
+   */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
     const stored = await this.#codec.toStored(value);
     const query = {
@@ -203,16 +210,16 @@ export class ReplicatedVec<V> {
   }
 
   /**
-   * Returns a condition that stops a transaction if the vec changes from now on. The condition therefore covers all later reads of the
-   * vec.
+   * Returns a condition that stops a transaction if the vec changes from now on. The condition therefore
+   * covers all later reads of the vec.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#storedKey.unchanged(options);
   }
 
   /**
-   * Yields an event after the vec has changed, until the signal aborts or the loop is left. Changes that arrive together produce a
-   * single event.
+   * Yields an event after the vec has changed, until the signal aborts or the loop is left. Changes that
+   * arrive together produce a single event.
    */
   watch(options: WatchOptions = {}): EventStream<VecChange<V>> {
     const { codec } = this.#codec;
@@ -248,7 +255,10 @@ export class ReplicatedVec<V> {
     return { op: 'lrange', key: this.#storedKey.key, from: 0, to: -1 } as const;
   }
 
-  /** Decodes each page lazily. The index continues across pages, so that an error reports the value's index in the whole vec. */
+  /**
+   * Decodes each page lazily. The index continues across pages, so that an error reports the value's index in
+   * the whole vec.
+   */
   async *#decodePages(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
     const values = this.#codec;
     let index = 0;

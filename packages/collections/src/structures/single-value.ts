@@ -16,7 +16,10 @@ export interface ReplaceOptions extends CallOptions {
 
 /** The options of `increment`. */
 export interface IncrementOptions extends CallOptions {
-  /** A counter that this call creates expires after this many milliseconds. An existing counter keeps its TTL. Default: no TTL. */
+  /**
+   * A counter that this call creates expires after this many milliseconds. An existing counter keeps its TTL.
+   * Default: no TTL.
+   */
   readonly ttlMs?: number;
 }
 
@@ -31,8 +34,8 @@ export interface Updated<V> {
 }
 
 /**
- * Computes the new value from the current one. In both the argument and the result, `undefined` means no value. The function may be
- * called more than once.
+ * Computes the new value from the current one. In both the argument and the result, `undefined` means no
+ * value. The function may be called more than once.
  */
 export type Updater<V, Next extends V | undefined> = (current: V | undefined) => Next | Promise<Next>;
 
@@ -88,8 +91,8 @@ export class SingleValue<V> {
     const turn = new ContentionTurn(client, pickCallOptions(read), MAX_UPDATE_MS, (timeoutMs) => {
       return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
-    // One linearizable read brings this process up to date. That read runs while the call waits behind other updates of the same key.
-    // Later reads can then be weak.
+    // One linearizable read brings this process up to date. That read runs while the call waits behind other
+    // updates of the same key. Later reads can then be weak.
     const upToDate = this.#storedKey.nothing(turn.deadline.call);
     upToDate.catch(() => {});
     const checkSubject = subjectGuard(client);

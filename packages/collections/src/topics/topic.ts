@@ -19,22 +19,28 @@ export interface SubscribeOptions {
   readonly signal?: AbortSignal;
   /** How long to wait for the subscription to begin, in milliseconds. Default 15,000. */
   readonly timeoutMs?: number;
-  /** When the unread messages take more bytes than this, the oldest are dropped, and the subscription yields `lagged`. Default 8 MiB. */
+  /**
+   * When the unread messages take more bytes than this, the oldest are dropped, and the subscription yields
+   * `lagged`. Default 8 MiB.
+   */
   readonly maxBytes?: number;
-  /** Receives the error for each message that cannot be decoded, and the subscription skips that message. By default the error ends the loop. */
+  /**
+   * Receives the error for each message that cannot be decoded, and the subscription skips that message. By
+   * default the error ends the loop.
+   */
   readonly onError?: (error: SmaltiError) => void;
 }
 
 /**
- * A message, or the notice that messages may be missing at this point, because the reader or its node fell behind, or a client has
- * reconnected.
+ * A message, or the notice that messages may be missing at this point, because the reader or its node fell
+ * behind, or a client has reconnected.
  */
 export type TopicEvent<T> = { readonly type: 'message'; readonly value: T } | { readonly type: 'lagged' };
 
 const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { ...CALL_OPTIONS, maxBytes: true, onError: true };
 /**
- * The default timeout of `subscribe`. It is longer than a node's own timeout, so that the node can report which member has not
- * acknowledged the subscription.
+ * The default timeout of `subscribe`. It is longer than a node's own timeout, so that the node can report
+ * which member has not acknowledged the subscription.
  */
 const DEFAULT_SUBSCRIBE_TIMEOUT_MS = 15_000;
 const DEFAULT_MAX_BYTES = 8 * 1024 * 1024;
@@ -44,11 +50,13 @@ const MESSAGE_OVERHEAD_BYTES = 64;
 const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
 
 /**
- * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write` to publish.
+ * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write`
+ * to publish.
  *
- * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has that channel's limits.
- * Subscribers receive the messages of Lua scripts and `MULTI` in log order. The first time that any script or `MULTI` publishes in a group,
- * its messages can also reach a subscription that began just after they were published.
+ * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has
+ * that channel's limits. Subscribers receive the messages of Lua scripts and `MULTI` in log order. The first
+ * time that any script or `MULTI` publishes in a group, its messages can also reach a subscription that began
+ * just after they were published.
  */
 export class Topic<T> {
   readonly #client: Backend;
@@ -68,15 +76,17 @@ export class Topic<T> {
   }
 
   /**
-   * Sends a message to the current subscribers, at most once, after the earlier writes and messages of this process. Resolves with the number
-   * of subscribers on all connected nodes. Those subscribers have not necessarily received the message.
+   * Sends a message to the current subscribers, at most once, after the earlier writes and messages of this
+   * process. Resolves with the number of subscribers on all connected nodes. Those subscribers have not
+   * necessarily received the message.
    *
-   * A slow subscriber does not slow other processes' calls down. When a client moves to another node, its new messages can overtake those
-   * that the old node has not forwarded yet.
+   * A slow subscriber does not slow other processes' calls down. When a client moves to another node, its new
+   * messages can overtake those that the old node has not forwarded yet.
    *
-   * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE` if the message or the topic's name is too long, `ENCODING`
-   *   if the codec cannot encode the value, or `BAD_OPTION` if an option is invalid. A client that loses its connection gets `LINK_LOST`
-   *   with the outcome `unknown`, because a message is never sent twice.
+   * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE` if the message or the
+   *   topic's name is too long, `ENCODING` if the codec cannot encode the value, or `BAD_OPTION` if an option
+   *   is invalid. A client that loses its connection gets `LINK_LOST` with the outcome `unknown`, because a
+   *   message is never sent twice.
    */
   async publish(value: T, options: CallOptions = {}): Promise<number> {
     const call = readOptions(this.#where, options, CALL_OPTIONS);
@@ -85,11 +95,12 @@ export class Topic<T> {
   }
 
   /**
-   * Subscribes to the topic. Once the call has resolved, the subscription receives what is published on any connected node. Leaving a
-   * `for await` loop over the subscription unsubscribes.
+   * Subscribes to the topic. Once the call has resolved, the subscription receives what is published on any
+   * connected node. Leaving a `for await` loop over the subscription unsubscribes.
    *
-   * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT` if the subscription is not confirmed within `timeoutMs` (by default
-   *   15 seconds), `ABORTED` if `signal` aborts, or `BAD_OPTION` if an option is invalid.
+   * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT` if the subscription is not confirmed
+   *   within `timeoutMs` (by default 15 seconds), `ABORTED` if `signal` aborts, or `BAD_OPTION` if an option
+   *   is invalid.
    */
   async subscribe(options: SubscribeOptions = {}): Promise<TopicSubscription<T>> {
     const where = this.#where;
@@ -156,8 +167,8 @@ export class Topic<T> {
 }
 
 /**
- * The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes, and throws if
- * this member or client fails.
+ * The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this
+ * process closes, and throws if this member or client fails.
  */
 export interface TopicSubscription<T>
   extends AsyncIterableIterator<TopicEvent<T>>,

@@ -15,20 +15,23 @@ export interface Transaction {
   /**
    * Returns a view of the collection whose reads and writes belong to this transaction.
    *
-   * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek` throws. Of a job queue, only `put`,
-   * `putAll`, `cancel` and `retry` can take part, so a transaction cannot read a queue. Locks, topics and rate limiters cannot take part.
-   * An unsupported method fails with `BAD_OPTION`.
+   * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek`
+   * throws. Of a job queue, only `put`, `putAll`, `cancel` and `retry` can take part, so a transaction cannot
+   * read a queue. Locks, topics and rate limiters cannot take part. An unsupported method fails with
+   * `BAD_OPTION`.
    *
    * @throws SmaltiError `BAD_OPTION` if the object cannot take part, or comes from another member or client.
    */
   on<C extends object>(collection: C): InTransaction<C>;
   /**
-   * Acknowledges the job, and stores `result` if the job was put with `keepResultMs` or `batch`. The transaction is applied only if no
-   * other worker has the job. The value that the handler returns afterwards is ignored.
+   * Acknowledges the job, and stores `result` if the job was put with `keepResultMs` or `batch`. The
+   * transaction is applied only if no other worker has the job. The value that the handler returns afterwards
+   * is ignored.
    *
-   * A transaction that calls `done` can use the [memory reserve](docs/reference/memory.md#the-reserve), so it still runs when memory is
-   * full and ordinary writes are refused. If the transaction adds more data than removing the job frees, it is refused once its share of
-   * the reserve is used up. The job then waits until memory is free.
+   * A transaction that calls `done` can use the [memory reserve](docs/reference/memory.md#the-reserve), so it
+   * still runs when memory is full and ordinary writes are refused. If the transaction adds more data than
+   * removing the job frees, it is refused once its share of the reserve is used up. The job then waits until
+   * memory is free.
    */
   done(job: Job<unknown>, result?: unknown): void;
 }
@@ -37,15 +40,18 @@ export interface Transaction {
 export type TransactionWork = (tx: Transaction) => unknown;
 
 /**
- * A transaction step, with a description of the call that created it. The description is for error messages, for example `set of map
- * users`.
+ * A transaction step, with a description of the call that created it. The description is for error messages,
+ * for example `set of map users`.
  */
 export interface WrittenStep {
   readonly what: string;
   readonly step: KvStep;
 }
 
-/** A call that writes. Its steps are complete once its values are encoded. An asynchronous schema delays the encoding. */
+/**
+ * A call that writes. Its steps are complete once its values are encoded. An asynchronous schema delays the
+ * encoding.
+ */
 interface WriteCall {
   readonly what: string;
   readonly steps: readonly KvStep[];
@@ -74,7 +80,8 @@ export class Attempt implements Transaction {
   #isFinished = false;
 
   /**
-   * @param upToDate resolves when this process has applied every write that was acknowledged before the transaction.
+   * @param upToDate resolves when this process has applied every write that was acknowledged before the
+   * transaction.
    * @param drained is shared by all attempts of the transaction.
    */
   constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators) {
@@ -104,11 +111,15 @@ export class Attempt implements Transaction {
     if (this.#isFinished) throw finishedError(what);
     this.needed.push(job.held);
     this.#jobs.push(job);
-    // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate of the acknowledged job.
+    // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate
+    // of the acknowledged job.
     this.#writeCalls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
   }
 
-  /** Runs the transaction's function and returns its steps: first the job acknowledgements, and then the other writes in call order. */
+  /**
+   * Runs the transaction's function and returns its steps: first the job acknowledgements, and then the other
+   * writes in call order.
+   */
   async run(work: TransactionWork): Promise<readonly WrittenStep[]> {
     try {
       await work(this);
@@ -125,8 +136,8 @@ export class Attempt implements Transaction {
   }
 
   /**
-   * Returns the condition of a read whose value has since changed. If there is none, all the values that were read existed at the same
-   * moment.
+   * Returns the condition of a read whose value has since changed. If there is none, all the values that were
+   * read existed at the same moment.
    */
   async conflict(): Promise<Condition | undefined> {
     if (this.read.length === 0) return undefined;
@@ -164,7 +175,10 @@ export class Attempt implements Transaction {
     return undefined;
   }
 
-  /** Replaces an iterator in the first argument with its values. A second attempt would otherwise find it empty, and write nothing. */
+  /**
+   * Replaces an iterator in the first argument with its values. A second attempt would otherwise find it
+   * empty, and write nothing.
+   */
   #materializeIterator([values, ...rest]: readonly unknown[]): readonly unknown[] {
     const iterator = values as Partial<IterableIterator<unknown>> | undefined;
     if (
@@ -177,8 +191,8 @@ export class Attempt implements Transaction {
   }
 
   /**
-   * Tracks a pending read. It is an error if the transaction's function does not await a read, because that read cannot have influenced
-   * the writes.
+   * Tracks a pending read. It is an error if the transaction's function does not await a read, because that
+   * read cannot have influenced the writes.
    */
   #trackRead(what: string, answer: unknown): unknown {
     if (!(answer instanceof Promise)) return answer;
@@ -246,7 +260,8 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     time: () => client.time(),
     leadMs: () => client.leadMs?.() ?? 0,
     machineVersion: () => client.machineVersion?.() ?? 0,
-    // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded when it is sent.
+    // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded
+    // when it is sent.
     downgrades: true,
     execute: async (command, options) => {
       if (options?.signal !== undefined || options?.timeoutMs !== undefined)
@@ -268,7 +283,10 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
   });
 }
 
-/** Returns an object with only these members. A method that uses any other member cannot be part of a transaction. */
+/**
+ * Returns an object with only these members. A method that uses any other member cannot be part of a
+ * transaction.
+ */
 function restrictTo<T extends object>(what: string, allowed: Partial<T>): T {
   return new Proxy(allowed as T, {
     get(target, name) {

@@ -7,11 +7,14 @@ type LinkedPut = Extract<KvStep, { readonly op: 'putlinked' | 'putstrict' }>;
 const isLinkedPut = (step: KvStep): step is LinkedPut => step.op === 'putlinked' || step.op === 'putstrict';
 
 /**
- * Makes all puts of a transaction that name one batch refer to the same run, although its steps are applied one after another:
+ * Makes all puts of a transaction that name one batch refer to the same run, although its steps are applied
+ * one after another:
  *
- * - If the transaction completes a member of the batch, they refer to that member's run, which the completion could otherwise end.
- * - If a held job is put before the members, an empty put starts their run first. The job would otherwise wait for the previous run.
- *   The empty put has the deduplication keys of the members in its queue, because duplicates start no run.
+ * - If the transaction completes a member of the batch, they refer to that member's run, which the completion
+ *   could otherwise end.
+ * - If a held job is put before the members, an empty put starts their run first. The job would otherwise
+ *   wait for the previous run. The empty put has the deduplication keys of the members in its queue, because
+ *   duplicates start no run.
  */
 export function withSharedRuns<Written extends { readonly step: KvStep }>(
   written: readonly Written[],

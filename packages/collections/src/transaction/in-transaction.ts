@@ -29,8 +29,8 @@ const WRITE_METHODS = [
 type Write = (typeof WRITE_METHODS)[number];
 
 /**
- * The methods and properties that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a
- * whole.
+ * The methods and properties that cannot be used in a transaction, because they wait, are transactions
+ * themselves, or concern a queue as a whole.
  */
 const UNSUPPORTED_MEMBERS = [
   'compareExchange',
@@ -57,8 +57,8 @@ const UNSUPPORTED_MEMBERS = [
 type Unfit = (typeof UNSUPPORTED_MEMBERS)[number];
 
 /**
- * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at the end of the
- * transaction.
+ * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at
+ * the end of the transaction.
  */
 export type InTransaction<C> = {
   readonly [Name in Exclude<keyof C, Unfit>]: Name extends Write

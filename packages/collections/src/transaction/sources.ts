@@ -10,7 +10,10 @@ export interface Source {
   readonly make: (client: Backend) => object;
 }
 
-/** This symbol replaces a `WeakMap`, which would slow the garbage collector, because programs make a handle for each call. */
+/**
+ * This symbol replaces a `WeakMap`, which would slow the garbage collector, because programs make a handle
+ * for each call.
+ */
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */

@@ -11,11 +11,15 @@ import { ContentionTurn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
 
 /**
- * A transaction fails with `TIMEOUT` after `timeoutMs`, by default ten seconds. Time spent queuing behind other transactions counts against
- * an explicit `timeoutMs`. It does not count against the default timeout, as long as the transactions ahead keep committing.
+ * A transaction fails with `TIMEOUT` after `timeoutMs`, by default ten seconds. Time spent queuing behind
+ * other transactions counts against an explicit `timeoutMs`. It does not count against the default timeout,
+ * as long as the transactions ahead keep committing.
  */
 export interface TransactionOptions extends CallOptions {
-  /** The writes are applied only if these conditions hold, such as the `unchanged` of a result of `see`, or the `held` of a lock. */
+  /**
+   * The writes are applied only if these conditions hold, such as the `unchanged` of a result of `see`, or
+   * the `held` of a lock.
+   */
   readonly if?: readonly Condition[];
 }
 
@@ -23,13 +27,19 @@ const TRANSACTION_OPTIONS: OptionNames<TransactionOptions> = { ...CALL_OPTIONS, 
 
 /** The result of a transaction. */
 export interface Transacted {
-  /** The log index of the transaction. Pass it to `reaches` to wait for the transaction in another process. */
+  /**
+   * The log index of the transaction. Pass it to `reaches` to wait for the transaction in another process.
+   */
   readonly at: number;
-  /** False if nothing was written: a condition in `if` failed, a job belonged to another worker, or there was nothing to write. */
+  /**
+   * False if nothing was written: a condition in `if` failed, a job belonged to another worker, or there was
+   * nothing to write.
+   */
   readonly applied: boolean;
   /**
-   * The ids of the jobs that an applied transaction has put, in call order, as `put` returns them. The field is absent if the transaction
-   * has put none. The ids do not exist before the commit, so to refer to a job from the same transaction, give it a `dedupKey`.
+   * The ids of the jobs that an applied transaction has put, in call order, as `put` returns them. The field
+   * is absent if the transaction has put none. The ids do not exist before the commit, so to refer to a job
+   * from the same transaction, give it a `dedupKey`.
    */
   readonly jobIds?: readonly (string | null)[];
 }
@@ -41,7 +51,10 @@ const TOO_LARGE: KvResult = {
     'the command is too large: the calls of a transaction share one work limit; split it into smaller transactions',
 };
 
-/** Runs `work` and applies its writes. If a value that `work` has read changes before the writes are applied, `work` is run again. */
+/**
+ * Runs `work` and applies its writes. If a value that `work` has read changes before the writes are applied,
+ * `work` is run again.
+ */
 export async function transact(
   client: Backend,
   work: TransactionWork,
@@ -108,7 +121,8 @@ export async function transact(
           const jobIds = /* mark: job-ids */ jobIdsOf(result.results, written);
           return { at: at.index, applied: true, ...(jobIds.length > 0 && { jobIds }) };
         }
-        // Retry only for conflicts on the transaction's own reads. If any other condition has failed, the transaction ends.
+        // Retry only for conflicts on the transaction's own reads. If any other condition has failed, the
+        // transaction ends.
         const required = [...given, ...attempt.needed];
         if (required.length > 0 && (await viewOf(client).holds(required)).includes(false))
           return { at: at.index, applied: false };
@@ -123,8 +137,8 @@ export async function transact(
 }
 
 /**
- * @throws SmaltiError `REJECTED` if a step has failed. In that case the failed step's result is the last in `results`, and nothing was
- * written.
+ * @throws SmaltiError `REJECTED` if a step has failed. In that case the failed step's result is the last in
+ * `results`, and nothing was written.
  */
 function checkResults(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);

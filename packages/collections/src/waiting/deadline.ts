@@ -11,7 +11,10 @@ export function continuous(clock: Clock): Clock {
   return clock.continuous ?? clock;
 }
 
-/** Resolves when one of the events occurs, or after `ms`, which may be infinite. It leaves no timer or subscription behind. */
+/**
+ * Resolves when one of the events occurs, or after `ms`, which may be infinite. It leaves no timer or
+ * subscription behind.
+ */
 export async function waitForAny(
   clock: Pick<Clock, 'setTimer'>,
   ms: number,
@@ -75,7 +78,10 @@ export class Notifier {
     for (const wake of this.#listeners) wake();
   }
 
-  /** Resolves when `holds` returns true, or after `ms` at the latest. `holds` is checked after each notification. */
+  /**
+   * Resolves when `holds` returns true, or after `ms` at the latest. `holds` is checked after each
+   * notification.
+   */
   async until(
     clock: Clock,
     holds: () => boolean,
@@ -87,7 +93,10 @@ export class Notifier {
   }
 }
 
-/** The `timeoutMs` and `signal` of a call that consists of several waits and requests. Without `timeoutMs` the call never times out. */
+/**
+ * The `timeoutMs` and `signal` of a call that consists of several waits and requests. Without `timeoutMs` the
+ * call never times out.
+ */
 export class Deadline {
   readonly #clock: Clock;
   readonly #options: CallOptions;

@@ -8,8 +8,9 @@ export type Pages<T> = AsyncIterable<Iterable<T>>;
 /** An endless iterator over changes or events. */
 export interface EventStream<T> extends AsyncIterableIterator<T> {
   /**
-   * Resolves once the stream is sure to report every write that begins afterwards, in any process. Await it before you ask another process
-   * for a write that the stream must yield. It waits through outages, and rejects if the stream or this process ends first.
+   * Resolves once the stream is sure to report every write that begins afterwards, in any process. Await it
+   * before you ask another process for a write that the stream must yield. It waits through outages, and
+   * rejects if the stream or this process ends first.
    */
   readonly ready: Promise<void>;
 }
@@ -18,7 +19,9 @@ interface HasEndSignal {
   readonly ended: AbortSignal;
 }
 
-/** Closes the iterator when `signal` aborts or this process closes, and makes it throw if this process fails. */
+/**
+ * Closes the iterator when `signal` aborts or this process closes, and makes it throw if this process fails.
+ */
 export function endWith<T>(
   iterator: ClosableIterator<T>,
   client: HasEndSignal,
@@ -33,11 +36,12 @@ export function endWith<T>(
 }
 
 /**
- * Returns an iterator over events, which ends as {@link endWith} describes. Nothing refers to the iterator before its first `next`, so one that
- * is dropped unused is garbage collected.
+ * Returns an iterator over events, which ends as {@link endWith} describes. Nothing refers to the iterator
+ * before its first `next`, so one that is dropped unused is garbage collected.
  *
  * @param generate must stop waiting when `closed` aborts.
- * @param confirm settles `ready`. It is called when that property is first read, with a signal that aborts when the iterator ends.
+ * @param confirm settles `ready`. It is called when that property is first read, with a signal that aborts
+ * when the iterator ends.
  */
 export function eventIterator<T>(
   { ended }: HasEndSignal,
@@ -60,10 +64,12 @@ export function eventIterator<T>(
 }
 
 /**
- * Returns an iterator over a read. An abort makes it throw, because a loop that ended early would pass for a complete one.
+ * Returns an iterator over a read. An abort makes it throw, because a loop that ended early would pass for a
+ * complete one.
  *
  * @param check returns the checked options. It is called at the first `next`.
- * @param generate yields the values in pages. It receives those options, with a signal that aborts when the iterator ends.
+ * @param generate yields the values in pages. It receives those options, with a signal that aborts when the
+ * iterator ends.
  */
 export function createReadIterator<T, Options extends CallOptions>(
   { ended }: HasEndSignal,
@@ -86,7 +92,8 @@ export function createReadIterator<T, Options extends CallOptions>(
         if (last?.done === true) return last;
         throw endedError({ ended });
       }
-      // A listener that stayed between pages would keep an iterator alive that a program has dropped after its first value.
+      // A listener that stayed between pages would keep an iterator alive that a program has dropped after
+      // its first value.
       const stopListening = failAt(ended, () => endedError({ ended }));
       return await pages.next().finally(stopListening);
     };
@@ -100,7 +107,10 @@ function endedError(client: HasEndSignal): SmaltiError {
   );
 }
 
-/** Returns the values of pages one by one. That takes fewer microtasks for each value than a generator's `yield*`. */
+/**
+ * Returns the values of pages one by one. That takes fewer microtasks for each value than a generator's
+ * `yield*`.
+ */
 class PageReader<T> implements IteratorSource<T> {
   readonly #pages: AsyncIterator<Iterable<T>>;
   readonly #nextPage: () => Promise<IteratorResult<Iterable<T>>>;

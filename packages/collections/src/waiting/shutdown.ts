@@ -4,7 +4,10 @@ import { continuous, Notifier } from './deadline.ts';
 
 /** After the close timeout, work has this long to react to its signal and give its lock or job back. */
 const GRACE_MS = 50;
-/** The longest wait for the last commands, such as releases. Leases expire by themselves if those commands do not arrive. */
+/**
+ * The longest wait for the last commands, such as releases. Leases expire by themselves if those commands do
+ * not arrive.
+ */
 const LAST_COMMANDS_MS = 1_000;
 
 interface Work {
@@ -14,8 +17,8 @@ interface Work {
 }
 
 /**
- * Tracks the work of this process that depends on a lock or a job lease, and drains it on `close`. Leases are renewed while their work
- * drains, and are never given back while that work may still be running.
+ * Tracks the work of this process that depends on a lock or a job lease, and drains it on `close`. Leases are
+ * renewed while their work drains, and are never given back while that work may still be running.
  */
 export class Shutdown {
   readonly #clock: Clock;
@@ -37,7 +40,10 @@ export class Shutdown {
     return this.#closing.signal;
   }
 
-  /** Aborts when the work that began before `close` has ended. Until then, that work may still take locks and jobs. */
+  /**
+   * Aborts when the work that began before `close` has ended. Until then, that work may still take locks and
+   * jobs.
+   */
   get drained(): AbortSignal {
     return this.#drained.signal;
   }
@@ -48,8 +54,8 @@ export class Shutdown {
   }
 
   /**
-   * The stop signal for work that begins now. Work that begins after `close` may belong to the work that is being drained, so it gets
-   * `drained` instead of `closing`.
+   * The stop signal for work that begins now. Work that begins after `close` may belong to the work that is
+   * being drained, so it gets `drained` instead of `closing`.
    */
   get stop(): AbortSignal {
     return this.closing.aborted ? this.drained : this.closing;
@@ -83,8 +89,8 @@ export class Shutdown {
   }
 
   /**
-   * Resolves when all work has ended, or shortly after `timeoutMs`. If `close` is called several times, the earliest timeout applies to
-   * all calls.
+   * Resolves when all work has ended, or shortly after `timeoutMs`. If `close` is called several times, the
+   * earliest timeout applies to all calls.
    */
   async close(timeoutMs: number): Promise<void> {
     const timeOut = (): void => {

@@ -1,6 +1,9 @@
 import type { Deadline } from './deadline.ts';
 
-/** A first-in, first-out queue of callers in this process. It is a linked list, so that any caller can leave in O(1). */
+/**
+ * A first-in, first-out queue of callers in this process. It is a linked list, so that any caller can leave
+ * in O(1).
+ */
 export class WaitQueue<Value, Shared> {
   /** State that lasts as long as the queue is not empty. */
   readonly shared: Shared;

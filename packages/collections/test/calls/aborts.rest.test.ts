@@ -19,7 +19,10 @@ const VICTIM_AT_MS = 20;
 /** The time at which the third process provides what the others wait for. */
 const PROVIDED_AT_MS = 40;
 const WORK_MS = 6;
-/** Every waiter is served by this time. That is before any lease ends, and before a waiter would evict a stale registration. */
+/**
+ * Every waiter is served by this time. That is before any lease ends, and before a waiter would evict a stale
+ * registration.
+ */
 const SERVED_BY_MS = 250;
 const ROUND_TRIP_MS = 4;
 
@@ -44,7 +47,10 @@ interface Scenario extends Abortable {
   play(stage: TestGroup): ScenarioRun;
 }
 
-/** Returns the work of a lock's holders. It checks the number of holders, their tokens, and that the group agrees. */
+/**
+ * Returns the work of a lock's holders. It checks the number of holders, their tokens, and that the group
+ * agrees.
+ */
 function createHolder(
   { harness, sleep }: TestGroup,
   permits: number,
@@ -133,8 +139,8 @@ const election: Scenario = {
 };
 
 /**
- * There is one job for each neighbour, or one if there is none. A victim that completes a job puts another, so a job that the victim has
- * taken in vain must reach a neighbour.
+ * There is one job for each neighbour, or one if there is none. A victim that completes a job puts another,
+ * so a job that the victim has taken in vain must reach a neighbour.
  */
 function queueScenario(call: 'take' | 'work', putAtMs: number, settings?: QueueSettings): Scenario {
   return {
@@ -222,7 +228,10 @@ function iteratorScenario(
   };
 }
 
-/** Every waiter adds 1 to a counter. The victim's write counts once if it has succeeded, and never if it is reported as not applied. */
+/**
+ * Every waiter adds 1 to a counter. The victim's write counts once if it has succeeded, and never if it is
+ * reported as not applied.
+ */
 function counterScenario(
   add: (smalti: Collections, limits: Limits) => Promise<unknown>,
   read: (smalti: Collections) => Promise<number | undefined>,

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
 import { setUp } from '../support.ts';
 
-/** Untyped values, as passed by JavaScript programs, or by TypeScript programs that read them from an external source. */
+/**
+ * Untyped values, as passed by JavaScript programs, or by TypeScript programs that read them from an external
+ * source.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: the types are what is not kept
 type Untyped = any;
 type Call = readonly [what: string, call: (smalti: Untyped) => unknown, message: string];

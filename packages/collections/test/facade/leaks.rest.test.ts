@@ -5,8 +5,8 @@ import { type Process, pause, threeProcesses } from '../locks/lock-harness.ts';
 const ROUNDS = 300;
 
 /**
- * A leak keeps closures, promises or weak references alive, so this function counts those objects. The count is exact, unlike the heap
- * size.
+ * A leak keeps closures, promises or weak references alive, so this function counts those objects. The count
+ * is exact, unlike the heap size.
  */
 function liveObjects(): number {
   return [Function, Promise, WeakRef].reduce((sum, type) => sum + queryObjects(type, { format: 'count' }), 0);
@@ -15,8 +15,8 @@ function liveObjects(): number {
 type Round = () => Promise<unknown>;
 
 /**
- * Each function starts a long-lived activity, and returns a function that runs one round of work alongside it. `signal` is long-lived
- * too.
+ * Each function starts a long-lived activity, and returns a function that runs one round of work alongside
+ * it. `signal` is long-lived too.
  */
 const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<Round>> = {
   async 'a worker beside long jobs'(process, signal) {
@@ -74,6 +74,7 @@ it('no long-lived loop, signal or watcher grows', { timeout: 120_000 }, async ()
     return liveObjects();
   };
   const before = await liveAfter(20);
-  // Allow for two weak references per round: the bounded change feed has a weak reference to the event of each change that it retains.
+  // Allow for two weak references per round: the bounded change feed has a weak reference to the event of
+  // each change that it retains.
   expect((await liveAfter(ROUNDS)) - before - 2 * ROUNDS).toBeLessThan(ROUNDS / 2);
 });

@@ -14,7 +14,10 @@ async function listDead(process: Process, name = 'docs'): Promise<DeadJob<string
   return found;
 }
 
-/** Runs workers in a process that is restarted whenever a job named `poison…` has killed it. Returns the jobs that were done. */
+/**
+ * Runs workers in a process that is restarted whenever a job named `poison…` has killed it. Returns the jobs
+ * that were done.
+ */
 async function workWithCrashes(
   harness: LockHarness,
   names: readonly string[],

@@ -19,7 +19,8 @@ describe('a job', () => {
   it('has an id by which it can be read, listed, cancelled and retried', async () => {
     const { sim, a, b } = threeProcesses();
     const queue = queueOf(a);
-    // Without a timer that is near, the simulation would skip ahead to the end of the lease while it waits for a read.
+    // Without a timer that is near, the simulation would skip ahead to the end of the lease while it waits
+    // for a read.
     const beat = (): unknown => a.node.clock.setTimer(1, beat);
     beat();
     const { ids } = await sim.complete(queue.putAll(['running', 'dead', 'waiting'], { attempts: 1 }));

@@ -6,7 +6,10 @@ import { type Process, pause, threeProcesses, warningsOf } from '../locks/lock-h
 const FULL = new SmaltiError('OUT_OF_MEMORY', 'n1 has no memory left', { outcome: 'not-applied' });
 const queueOf = ({ collections }: Process) => collections.queue<string>('q', { attempts: 1, leaseMs: 5_000 });
 
-/** Runs a job with one attempt, whose handler fails three times. Returns the attempt of each run, and the number of dead jobs. */
+/**
+ * Runs a job with one attempt, whose handler fails three times. Returns the attempt of each run, and the
+ * number of dead jobs.
+ */
 async function failThrice(fail: (job: Job<string>, process: Process) => unknown, options = {}, version = 5) {
   const { harness, sim, a } = threeProcesses();
   harness.version = version;

@@ -162,7 +162,8 @@ describe('a job from take()', () => {
     const began = sim.now;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 500 }))).toBeUndefined();
     expect(Math.abs(sim.now - began - 500)).toBeLessThan(10);
-    // If a job is handed out just as its caller gives up, the next caller gets the job, and no attempt has been used up.
+    // If a job is handed out just as its caller gives up, the next caller gets the job, and no attempt has
+    // been used up.
     for (const after of [0, 1, 2, 3, 4]) {
       const stop = new AbortController();
       await sim.complete(queueOf(b).put('x'));

@@ -32,7 +32,10 @@ export interface Process {
   readonly end: AbortController;
   /** The one-way latency between this process and the group, in milliseconds. */
   oneWayMs: number;
-  /** Commands other than renewals are sent after this many milliseconds, as if they were queued behind a burst of writes. */
+  /**
+   * Commands other than renewals are sent after this many milliseconds, as if they were queued behind a burst
+   * of writes.
+   */
   backlogMs: number;
   /** The timeout of each renewal that the process has sent. */
   readonly renewalTimeoutsMs: number[];
@@ -42,8 +45,8 @@ export interface Process {
 }
 
 /**
- * A simulated group on virtual time. A single state machine stands in for the replicated log, and the processes can be paused, killed
- * and cut off.
+ * A simulated group on virtual time. A single state machine stands in for the replicated log, and the
+ * processes can be paused, killed and cut off.
  */
 export class LockHarness {
   readonly sim = new Simulation({ seed: 3, microtaskTurns: backend.microtaskTurns });
@@ -53,7 +56,10 @@ export class LockHarness {
   version: number = this.machine.version;
   #jumpedMs = 0;
 
-  /** @param timerSeed decides which timers of 0 ms are overtaken by replies. With null, all timers are punctual. */
+  /**
+   * @param timerSeed decides which timers of 0 ms are overtaken by replies. With null, all timers are
+   * punctual.
+   */
   constructor(timerSeed: number | null = 1) {
     if (timerSeed !== null) delayZeroTimers(this.sim, new SimRandom(`timers ${timerSeed}`));
   }
@@ -69,7 +75,10 @@ export class LockHarness {
     this.machine.tick({ time: this.time, version: this.version });
   }
 
-  /** Logs how far group time is ahead of calendar time, as a leader does when the wall clocks have been set back. */
+  /**
+   * Logs how far group time is ahead of calendar time, as a leader does when the wall clocks have been set
+   * back.
+   */
   setCalendarOffset(ms: number): void {
     this.machine.setCalendarLead(ms, { time: this.time, version: this.version });
     this.machine.tick({ time: this.time, version: this.version });
@@ -153,7 +162,8 @@ export class LockHarness {
           const abort = () => fail('ABORTED');
           signal?.addEventListener('abort', abort);
           const deadline = node.clock.setTimer(timeoutMs, () => fail('UNKNOWN_OUTCOME'));
-          // A command in flight arrives even if its call has ended. A lost command is resent while the caller waits.
+          // A command in flight arrives even if its call has ended. A lost command is resent while the caller
+          // waits.
           const arrive = (): void => {
             if (!process.isCut) {
               const result = this.#apply(sent);
@@ -166,7 +176,8 @@ export class LockHarness {
               sim.schedule(RETRY_MS, 'command', () => isOver || arrive());
             }
           };
-          // Changes of the shared state machine also wake a process that is paused or dead. That process must not act on the changes.
+          // Changes of the shared state machine also wake a process that is paused or dead. That process must
+          // not act on the changes.
           const { oneWayMs } = process;
           const waitMs = priorityOf(command) === 'renewal' ? 0 : process.backlogMs;
           node.process.post(waitMs, 'send', () => sim.schedule(oneWayMs, 'command', arrive));

@@ -4,7 +4,9 @@ import { setUp } from '../support.ts';
 
 type Harness = ReturnType<typeof setUp>;
 
-/** For each collection: how to fill it, read it, and change either the value that was read or another value. */
+/**
+ * For each collection: how to fill it, read it, and change either the value that was read or another value.
+ */
 const VERSIONED_READS: Readonly<
   Record<
     string,

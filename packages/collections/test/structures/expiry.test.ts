@@ -104,8 +104,8 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
   it('fails a condition once it has ended, even while the value is not removed yet', async () => {
     const { collections, pass } = setUp();
     const value = valueIn(collections, kind);
-    // Each log entry removes only a few expired values. These 100 values expire earlier, so they are removed before the value under
-    // test.
+    // Each log entry removes only a few expired values. These 100 values expire earlier, so they are removed
+    // before the value under test.
     for (let i = 0; i < 100; i++) await collections.cell(`early ${i}`).set(1, { ttlMs: 500 });
     await value.set(1, { ttlMs: 1_000 });
     const conditions = [(await value.see()).unchanged, await collections[kind]('v').unchanged()];

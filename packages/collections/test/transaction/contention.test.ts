@@ -29,8 +29,9 @@ it.each(methods)(
     for (const version of [3, 4]) {
       const { harness, sim, a, b, c } = threeProcesses();
       harness.version = version;
-      // With state machine version 4, the latencies are so high that all calls together take longer than the default timeout. Version 3 is
-      // tested with lower latencies, because it lacks the fair lock that allows calls to wait that long.
+      // With state machine version 4, the latencies are so high that all calls together take longer than the
+      // default timeout. Version 3 is tested with lower latencies, because it lacks the fair lock that allows
+      // calls to wait that long.
       [a.oneWayMs, b.oneWayMs, c.oneWayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
       let tries = 0;
       await sim.complete(

@@ -8,7 +8,10 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 export interface ArchiveHarness {
   /** The archive under test. */
   readonly archive: CheckpointArchive;
-  /** The number of keys in one page of a listing. The suite stores more keys than fit in one page. Default: 1,000. */
+  /**
+   * The number of keys in one page of a listing. The suite stores more keys than fit in one page. Default:
+   * 1,000.
+   */
   readonly pageKeys?: number;
   /** Makes the storage unavailable for the rest of the case. Omit it if the storage cannot fail. */
   interrupt?(): Promise<void>;

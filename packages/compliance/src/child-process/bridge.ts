@@ -4,8 +4,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { type ChildOptions, MailboxState, openMailbox, packError, type Reply } from './protocol.ts';
 
 /**
- * A worker thread between a test case and the child process. It keeps running while the case blocks its own event loop to wait
- * for a reply.
+ * A worker thread between a test case and the child process. It keeps running while the case blocks its own
+ * event loop to wait for a reply.
  */
 const { shared, program, options, launcher } = workerData as {
   readonly shared: SharedArrayBuffer;

@@ -13,15 +13,16 @@ import { RealDisk } from './real-disk.ts';
 /** The options for testing a store in a child process. */
 export interface ChildProcessLogStore {
   /**
-   * The file URL of the child's program, which must call `serveLogStore`. Node.js runs it directly, so a `.ts` file may use only
-   * syntax that Node.js can strip.
+   * The file URL of the child's program, which must call `serveLogStore`. Node.js runs it directly, so a
+   * `.ts` file may use only syntax that Node.js can strip.
    */
   readonly program: URL;
   /** An extra argument for `open`. It must be JSON-serializable. */
   readonly options?: unknown;
   /**
-   * Default: `reopen`, `crash`, `lock`, `foreign`. Add the ability `files`, unless the store's library writes to a file, such as a diagnostic
-   * log, at every start. The other abilities need control of the disk, and cannot be declared here.
+   * Default: `reopen`, `crash`, `lock`, `foreign`. Add the ability `files`, unless the store's library writes
+   * to a file, such as a diagnostic log, at every start. The other abilities need control of the disk, and
+   * cannot be declared here.
    */
   readonly abilities?: readonly ('reopen' | 'crash' | 'lock' | 'foreign' | 'files')[];
   /** The parent of the test directories. The default is the system's temporary directory. */
@@ -34,9 +35,9 @@ const CALLBACK_TIMEOUT_MS = 120_000;
 const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
 
 /**
- * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in a child process and
- * is crashed with `kill -9`. The cases for missing syncs and I/O errors need Linux with `strace` and `prlimit`, and are skipped
- * elsewhere.
+ * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in
+ * a child process and is crashed with `kill -9`. The cases for missing syncs and I/O errors need Linux with
+ * `strace` and `prlimit`, and are skipped elsewhere.
  *
  * Starting processes is slow, so use few seeds.
  *

@@ -63,7 +63,10 @@ export class ChildStore {
   #isLastRequest = false;
   #properties: Partial<StoreProperties> = {};
 
-  /** @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks then never run. */
+  /**
+   * @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks
+   * then never run.
+   */
   constructor(
     program: string,
     options: ChildOptions,
@@ -108,7 +111,10 @@ export class ChildStore {
     await this.exited;
   }
 
-  /** Submits an operation, and resolves when the child has killed itself at the moment of its success. Rejects with the operation's error. */
+  /**
+   * Submits an operation, and resolves when the child has killed itself at the moment of its success. Rejects
+   * with the operation's error.
+   */
   killAfter(submit: (done: StoreCallback) => void): Promise<void> {
     this.#isLastRequest = true;
     return Promise.race([this.exited, new Promise<void>((_, reject) => submit(reject))]);

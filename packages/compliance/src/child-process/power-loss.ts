@@ -35,7 +35,10 @@ export function parseTrace(trace: string): SystemCall[] {
 /** File contents by absolute path. */
 type Files = ReadonlyMap<string, Uint8Array>;
 
-/** A write to a file. `offset` is null if the call used the file position, which is taken to be the end of the file. */
+/**
+ * A write to a file. `offset` is null if the call used the file position, which is taken to be the end of the
+ * file.
+ */
 interface Write {
   readonly offset: number | null;
   readonly length: number;
@@ -51,10 +54,11 @@ interface FileHistory {
 }
 
 /**
- * Returns the files as a power loss may leave them. A change is undone only if the trace shows that it was not synced, so a correct store
- * never loses data here.
+ * Returns the files as a power loss may leave them. A change is undone only if the trace shows that it was
+ * not synced, so a correct store never loses data here.
  *
- * @param calls all calls of the process. The operation began after the first `start` of them, when the files were as in `before`.
+ * @param calls all calls of the process. The operation began after the first `start` of them, when the files
+ * were as in `before`.
  */
 export function afterPowerLoss(
   before: Files,

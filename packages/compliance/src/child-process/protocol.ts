@@ -42,7 +42,10 @@ export interface PackedError {
 /** A store's constant properties. They stay available after the child has exited. */
 export type StoreProperties = Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
 
-/** A message from the child, such as the outcome of opening, a reply to a request, or the result of a callback. */
+/**
+ * A message from the child, such as the outcome of opening, a reply to a request, or the result of a
+ * callback.
+ */
 export type Reply =
   | {
       readonly type: 'opened';
@@ -90,7 +93,10 @@ export const MAX_REPLY_BYTES = 4 * 1024 * 1024;
 /** The states of a mailbox. `exited` is final, so that a request to a child that has exited does not wait. */
 export const MailboxState = { waiting: 0, answered: 1, exited: 2 } as const;
 
-/** The memory shared by the parent and its bridge thread: its `MailboxState`, the reply's length, and the reply. */
+/**
+ * The memory shared by the parent and its bridge thread: its `MailboxState`, the reply's length, and the
+ * reply.
+ */
 export interface Mailbox {
   readonly state: Int32Array;
   readonly bytes: Uint8Array;

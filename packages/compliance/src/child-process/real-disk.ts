@@ -10,7 +10,10 @@ import { afterPowerLoss, parseTrace, type SystemCall, TRACED_CALLS } from './pow
 
 const SYNC_CALLS = 'fsync,fdatasync,msync';
 const READ_CALLS = 'read,readv,pread64,preadv';
-/** Syncs are delayed by this many microseconds, so that a store which does not wait for its sync acknowledges first. */
+/**
+ * Syncs are delayed by this many microseconds, so that a store which does not wait for its sync acknowledges
+ * first.
+ */
 const SYNC_DELAY_US = 50_000;
 const MAX_FILE_BYTES = 2 ** 31 - 1;
 
@@ -20,7 +23,10 @@ export interface StoreProcesses {
   killAll(): Promise<void>;
 }
 
-/** The directory of a store in a child process. Its faults act on system calls, so they also reach a native library. */
+/**
+ * The directory of a store in a child process. Its faults act on system calls, so they also reach a native
+ * library.
+ */
 export class RealDisk implements DiskControl {
   readonly directory: string;
   /** The command and arguments under which the next child process runs, or an empty list. */

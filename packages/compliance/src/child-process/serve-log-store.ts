@@ -5,19 +5,23 @@ import { type NodePlatform, nodePlatform, openDisk } from '@smalti/platform-node
 import { type ChildOptions, packError, RECORD_TARGET, type Reply, type Request } from './protocol.ts';
 
 /**
- * On a failing disk, the process outlives an uncaught error by this long. A library may reject a promise of its own besides failing the
- * write, and an immediate end would hide whether the store acknowledges that write.
+ * On a failing disk, the process outlives an uncaught error by this long. A library may reject a promise of
+ * its own besides failing the write, and an immediate end would hide whether the store acknowledges that
+ * write.
  */
 const UNCAUGHT_GRACE_MS = 2000;
 let isDiskFailing = false;
 
 /**
- * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process may have used it before.
- * `options` is the field `options` that was passed to `childProcessLogStore`.
+ * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process
+ * may have used it before. `options` is the field `options` that was passed to `childProcessLogStore`.
  */
 export type OpenLogStore = (directory: string, node: PeerId, options: unknown) => Promise<LogStore>;
 
-/** The object that a node passes to `plugins.logStore`. It includes the `node`, `scheduler` and `random` that `storeOver` needs. */
+/**
+ * The object that a node passes to `plugins.logStore`. It includes the `node`, `scheduler` and `random` that
+ * `storeOver` needs.
+ */
 export interface ServedStoreContext extends NodePlatform {
   readonly node: PeerId;
   /** The directory exists and belongs to this store alone, but a killed process may have used it before. */
@@ -34,13 +38,17 @@ export interface ServedStoreContext extends NodePlatform {
 
 /** A store that is opened as a node opens it. */
 export interface ServedLogStore {
-  /** The function that users pass as `plugins.logStore`. `options` is the field `options` that was passed to `childProcessLogStore`. */
+  /**
+   * The function that users pass as `plugins.logStore`. `options` is the field `options` that was passed to
+   * `childProcessLogStore`.
+   */
   readonly open: (context: ServedStoreContext, options: unknown) => LogStore | Promise<LogStore>;
 }
 
 /**
- * Opens a log store and serves the requests of `childProcessLogStore` until the process is killed. The child program needs only
- * this call. Pass `{ open }` to get the platform's ports, or a plain function if the store needs only a directory and a node id.
+ * Opens a log store and serves the requests of `childProcessLogStore` until the process is killed. The child
+ * program needs only this call. Pass `{ open }` to get the platform's ports, or a plain function if the store
+ * needs only a directory and a node id.
  *
  * @example
  * ```ts

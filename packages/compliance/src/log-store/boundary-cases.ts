@@ -6,10 +6,15 @@ import { commands, configurationEntry, hardState, testGroupId } from './entries.
 import type { LogStoreFixture } from './fixture.ts';
 import { applyChange, type Change, EMPTY, formatEntry, type GroupState, lastCursor } from './model.ts';
 
-/** Returns the changes that take a log from `last` across a boundary, in rounds. The store is checked and reopened after each round. */
+/**
+ * Returns the changes that take a log from `last` across a boundary, in rounds. The store is checked and
+ * reopened after each round.
+ */
 type ChangeRounds = (boundary: number, last: Cursor) => readonly (readonly Change[])[];
 
-/** Resets a short log to just below the boundary, and then appends, truncates and prunes across the boundary. */
+/**
+ * Resets a short log to just below the boundary, and then appends, truncates and prunes across the boundary.
+ */
 const crossIndexBoundary: ChangeRounds = (at, { index, term }) => [
   [
     { kind: 'write', write: { entries: commands(index + 1, index + 3, term + 1) } },
@@ -54,8 +59,8 @@ const crossTermBoundary: ChangeRounds = (at, { index }) => [
 ];
 
 /**
- * Gives each boundary a log of its own, so that one reopening checks all of them. If the store cannot hold that many logs, each log
- * crosses several boundaries.
+ * Gives each boundary a log of its own, so that one reopening checks all of them. If the store cannot hold
+ * that many logs, each log crosses several boundaries.
  */
 function boundaryCase(subject: string, roundsOf: ChangeRounds): LogStoreCase['run'] {
   return async (fixture) => {

@@ -23,7 +23,10 @@ const INITIAL_LOG: Change = {
   },
 };
 
-/** Applies the changes to a log that is initialized with `INITIAL_LOG`, and checks the log against the model after each change. */
+/**
+ * Applies the changes to a log that is initialized with `INITIAL_LOG`, and checks the log against the model
+ * after each change.
+ */
 function checkChanges(...changes: readonly Change[]): LogStoreCase['run'] {
   return async (fixture) => {
     const { log } = await fixture.openLog();

@@ -39,9 +39,9 @@ export class ExpectedLog {
   }
 
   /**
-   * Asserts that the recovered log holds all completed changes, followed by a prefix of the later changes, each applied atomically. The
-   * hard state may be ahead of the log because it is stored twice, but never behind the completed changes. Tracking then continues from
-   * the recovered state.
+   * Asserts that the recovered log holds all completed changes, followed by a prefix of the later changes,
+   * each applied atomically. The hard state may be ahead of the log because it is stored twice, but never
+   * behind the completed changes. Tracking then continues from the recovered state.
    */
   async checkRecovered(fixture: LogStoreFixture, log: GroupLog): Promise<void> {
     const entries = await fixture.readAll(log);

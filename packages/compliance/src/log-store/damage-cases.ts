@@ -30,8 +30,8 @@ interface Place {
 }
 
 /**
- * Cases for damaged files. A store may refuse to open, fail a read, or repair the damage. It may even return a damaged frame, whose checksum
- * the group verifies. But it must not present less than it has acknowledged.
+ * Cases for damaged files. A store may refuse to open, fail a read, or repair the damage. It may even return
+ * a damaged frame, whose checksum the group verifies. But it must not present less than it has acknowledged.
  */
 export const damageCases: readonly LogStoreCase[] = [
   ...Object.entries(FRAME_OFFSETS).map(([field, offset]) =>
@@ -101,7 +101,9 @@ async function writeAndClose(fixture: LogStoreFixture): Promise<Written> {
   return { files, incarnation, frame: Buffer.from((entries[DAMAGED_INDEX - 1] as Entry).frame) };
 }
 
-/** Opens the store, and describes the data that it has dropped without notice. Returns null if there is none. */
+/**
+ * Opens the store, and describes the data that it has dropped without notice. Returns null if there is none.
+ */
 async function describeLoss(fixture: LogStoreFixture): Promise<string | null> {
   const store = await fixture.open();
   if (store.groups.length === 0) return 'has no log';
@@ -132,8 +134,9 @@ function findIdentity(written: Written): Place[] {
 }
 
 /**
- * Finds a byte in each copy of an id that ends with an incarnation. It prefers the quote or length before the text, whose damage makes a
- * parser fail even without a checksum. Any other byte there is left alone, because it may belong to a database key.
+ * Finds a byte in each copy of an id that ends with an incarnation. It prefers the quote or length before the
+ * text, whose damage makes a parser fail even without a checksum. Any other byte there is left alone, because
+ * it may belong to a database key.
  */
 function findId(written: Written, id: string): Place[] {
   const prefixed = [QUOTE, id.length].flatMap((prefix) =>

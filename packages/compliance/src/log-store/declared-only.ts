@@ -11,7 +11,10 @@ const ABILITY_BY_METHOD = {
   flipBit: 'files',
 } as const satisfies Partial<Record<keyof LogStoreHarness, LogStoreAbility>>;
 
-/** Wraps a harness so that it rejects the use of undeclared abilities. No case can then depend on an ability that the case does not list. */
+/**
+ * Wraps a harness so that it rejects the use of undeclared abilities. No case can then depend on an ability
+ * that the case does not list.
+ */
 export function restrictToDeclared(
   harness: LogStoreHarness,
   abilities: readonly LogStoreAbility[],

@@ -101,7 +101,10 @@ export function compactionCases(maxUnfreedBytes: number): readonly LogStoreCase[
   ];
 }
 
-/** Writes to a failing disk until the store reports an error. Every entry that was acknowledged until then must be stored. */
+/**
+ * Writes to a failing disk until the store reports an error. Every entry that was acknowledged until then
+ * must be stored.
+ */
 async function checkFailingWrites(fixture: LogStoreFixture, when: 'at once' | 'partway'): Promise<void> {
   const { disk } = fixture;
   const { log } = await fixture.openLog();
@@ -130,8 +133,8 @@ async function checkFailingWrites(fixture: LogStoreFixture, when: 'at once' | 'p
 }
 
 /**
- * Writes and removes entries until the files are clearly smaller than the bytes written. The rounds grow, so a store with small files passes
- * early, and one with large segments still gets to drop some.
+ * Writes and removes entries until the files are clearly smaller than the bytes written. The rounds grow, so
+ * a store with small files passes early, and one with large segments still gets to drop some.
  */
 async function checkGrowth(
   fixture: LogStoreFixture,
@@ -168,7 +171,10 @@ function resetTo(index: number): Change {
   return { kind: 'reset', cursor: cursor(1, index), hardState: hardState(1, 'n1'), configuration: null };
 }
 
-/** Returns false if the store reports an error. A native library that ends its process has acknowledged nothing either. */
+/**
+ * Returns false if the store reports an error. A native library that ends its process has acknowledged
+ * nothing either.
+ */
 function isAcknowledged(fixture: LogStoreFixture, log: GroupLog, change: Change): Promise<boolean> {
   return fixture.apply(log, change).then(
     () => true,

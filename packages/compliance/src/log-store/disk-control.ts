@@ -6,14 +6,17 @@ import type { StoreCallback } from '@smalti/core';
 import type { StoreFiles } from '../suite/refusal.ts';
 import type { LogStoreHarness } from './harness.ts';
 
-/** The number of syncs that succeed after `failSyncs`, so that the store can open. On a real disk, each thread has its own count. */
+/**
+ * The number of syncs that succeed after `failSyncs`, so that the store can open. On a real disk, each thread
+ * has its own count.
+ */
 export const SYNCS_BEFORE_FAILURE = 30;
 /** The bytes by which the files may grow before a write fails partway. */
 export const PARTIAL_WRITE_BYTES = 5000;
 
 /**
- * The faults and measurements that this package's own harnesses provide, whichever abilities are declared. A method that the system does not
- * support skips the case.
+ * The faults and measurements that this package's own harnesses provide, whichever abilities are declared. A
+ * method that the system does not support skips the case.
  */
 export interface DiskControl extends Required<StoreFiles> {
   /** Returns the space that the store's files occupy. */
@@ -24,7 +27,10 @@ export interface DiskControl extends Required<StoreFiles> {
   losePowerAfter(submit: (done: StoreCallback) => void): Promise<void>;
   /** Makes the open store's writes fail. With `partway`, the disk first accepts a part of one write. */
   failWrites(when: 'at once' | 'partway'): Promise<void>;
-  /** Makes the syncs of the next store fail after a while. Returns a function that counts the failed syncs of files. */
+  /**
+   * Makes the syncs of the next store fail after a while. Returns a function that counts the failed syncs of
+   * files.
+   */
   failSyncs(): () => number;
   /** Makes the next store fail to read these files. */
   failReads(paths: readonly string[]): void;

@@ -65,7 +65,10 @@ export function configurationEntry(index: number, term: number): Entry {
   return framer.seal([draft], index as Index, term as Term, TIMESTAMP)[0] as Entry;
 }
 
-/** Returns entries of random size and kind. The entries share one buffer, as the entries that a leader creates do. */
+/**
+ * Returns entries of random size and kind. The entries share one buffer, as the entries that a leader creates
+ * do.
+ */
 export function randomEntries(random: SimRandom, first: number, count: number, term: number): Entry[] {
   const longest = random.chance(0.05) ? 30_000 : random.chance(0.45) ? 3000 : 200;
   const drafts = Array.from({ length: count }, (_, i) =>

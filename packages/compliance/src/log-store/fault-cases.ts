@@ -155,7 +155,10 @@ export const faultCases: readonly LogStoreCase[] = [
   },
 ];
 
-/** Writes several changes at a time until one is refused, and checks that the later changes are refused too. Returns the accepted state. */
+/**
+ * Writes several changes at a time until one is refused, and checks that the later changes are refused too.
+ * Returns the accepted state.
+ */
 async function writeUntilFull(
   fixture: LogStoreFixture,
   log: GroupLog,

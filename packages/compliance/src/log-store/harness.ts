@@ -12,23 +12,30 @@ import type { StoreFiles } from '../suite/refusal.ts';
  * - `foreign`: opening the store as another node is refused;
  * - `files`: the harness can read and damage the files of a store that is not open.
  *
- * Cases that need an undeclared ability are reported as skipped. A store with `durable: true` must support at least `reopen` and `crash`.
- * With `files`, the case `refusal` flips bits, and checks that a store which then refuses to open has changed no file.
+ * Cases that need an undeclared ability are reported as skipped. A store with `durable: true` must support at
+ * least `reopen` and `crash`. With `files`, the case `refusal` flips bits, and checks that a store which then
+ * refuses to open has changed no file.
  */
 export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 
 /** A log store under test, on a fresh storage medium of its own. */
 export interface LogStoreHarness extends StoreFiles {
-  /** Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when the ability `lock` is tested. */
+  /**
+   * Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when
+   * the ability `lock` is tested.
+   */
   open(node: PeerId): Promise<LogStore>;
   /** Advances time until `work` settles. With real time, it can simply return `work`. */
   drive<T>(work: Promise<T>): Promise<T>;
   /**
-   * Advances the store's work in flight by about `steps` small steps. The suite uses this to choose crash points, so smaller
-   * steps give better coverage.
+   * Advances the store's work in flight by about `steps` small steps. The suite uses this to choose crash
+   * points, so smaller steps give better coverage.
    */
   pass(steps: number): Promise<void>;
-  /** Crashes the store immediately. The same seed must lose the same data, and no callback of the old store may run afterwards. */
+  /**
+   * Crashes the store immediately. The same seed must lose the same data, and no callback of the old store
+   * may run afterwards.
+   */
   crash(seed: number): Promise<void>;
   /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
@@ -45,8 +52,8 @@ export interface LogStoreFactory {
   /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly LogStoreAbility[];
   /**
-   * Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. Where possible, the same seed should
-   * give the same behaviour.
+   * Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. Where
+   * possible, the same seed should give the same behaviour.
    */
   create(seed: number): Promise<LogStoreHarness>;
 }

@@ -80,7 +80,10 @@ export function configurationsOf(state: GroupState): readonly Entry[] {
   return state.inForce === null ? later : [state.inForce, ...later];
 }
 
-/** Renders a log's base and entries as a string. Two logs give the same string exactly when their bases and entries are equal. */
+/**
+ * Renders a log's base and entries as a string. Two logs give the same string exactly when their bases and
+ * entries are equal.
+ */
 export function formatLog(base: Cursor, entries: readonly Entry[]): string {
   return `${base.index}@${base.term} ${entries.map(formatEntry).join(' ')}`;
 }
@@ -90,7 +93,10 @@ export function formatEntry({ index, term, frame }: Entry): string {
   return `${index}@${term}#${simHasher.crc32(frame).toString(16)}`;
 }
 
-/** Returns the configuration entry that is active at `index`, or null if that entry is unknown. `index` must be in the log. */
+/**
+ * Returns the configuration entry that is active at `index`, or null if that entry is unknown. `index` must
+ * be in the log.
+ */
 export function configurationAt(state: GroupState, index: number): Entry | null {
   return state.entries.findLast((entry) => isConfiguration(entry) && entry.index <= index) ?? state.inForce;
 }

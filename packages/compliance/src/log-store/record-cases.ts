@@ -6,7 +6,10 @@ import type { LogStoreCase } from './case-list.ts';
 import { commands, hardState } from './entries.ts';
 import type { Change } from './model.ts';
 
-/** Cases for the node record. The record is optional, so these cases are skipped for a store that has no node record. */
+/**
+ * Cases for the node record. The record is optional, so these cases are skipped for a store that has no node
+ * record.
+ */
 export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record',

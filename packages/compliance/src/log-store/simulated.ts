@@ -11,13 +11,22 @@ import {
 } from './disk-control.ts';
 import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
 
-/** The options for testing a log store that does all its I/O through the platform ports (interfaces such as disk and clock). */
+/**
+ * The options for testing a log store that does all its I/O through the platform ports (interfaces such as
+ * disk and clock).
+ */
 export interface SimulatedLogStore {
-  /** Opens the store with the platform ports of one simulated process. The disk is as the previous process left it. */
+  /**
+   * Opens the store with the platform ports of one simulated process. The disk is as the previous process
+   * left it.
+   */
   readonly open: (ports: SimPorts, node: PeerId) => Promise<LogStore>;
   /** The abilities to test. The default is all of them. */
   readonly abilities?: readonly LogStoreAbility[];
-  /** The options of the simulated disk. With `ignoreSync`, every store should fail the suite, which shows that the suite detects data loss. */
+  /**
+   * The options of the simulated disk. With `ignoreSync`, every store should fail the suite, which shows that
+   * the suite detects data loss.
+   */
   readonly disk?: SimDiskOptions;
   /** If true, crashes can also leave torn (partly written) sectors. Default false. */
   readonly tornSectors?: boolean;

@@ -33,13 +33,17 @@ export interface LogStoreSuiteOptions {
   readonly seeds?: number;
   /** The first seed. The default is 1. */
   readonly firstSeed?: number;
-  /** The bytes by which the store's files may grow before it must free the space of removed entries. The default is 256 MiB. */
+  /**
+   * The bytes by which the store's files may grow before it must free the space of removed entries. The
+   * default is 256 MiB.
+   */
   readonly maxUnfreedBytes?: number;
 }
 
 /**
- * Returns the log store suite, which tests every externally visible guarantee of the `LogStore` contract. A case that cannot
- * run is skipped, with its reason. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
+ * Returns the log store suite, which tests every externally visible guarantee of the `LogStore` contract. A
+ * case that cannot run is skipped, with its reason. A failing randomized case names its seed; rerun it with
+ * `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example
  * ```ts

@@ -3,7 +3,10 @@ import type { SimRandom } from '@smalti/simulator';
 import { configurationEntry, hardState, randomEntries } from './entries.ts';
 import { type Change, configurationAt, type GroupState, lastCursor, termOf } from './model.ts';
 
-/** Returns a random change that a runtime could make in `state`: it never truncates committed entries or lowers the term. */
+/**
+ * Returns a random change that a runtime could make in `state`: it never truncates committed entries or
+ * lowers the term.
+ */
 export function randomChange(random: SimRandom, state: GroupState): Change {
   const last = lastCursor(state);
   const { commit, term } = state.hardState;
@@ -59,8 +62,8 @@ function randomReset(random: SimRandom, state: GroupState): Change {
 }
 
 /**
- * Returns a hard state with a term of at least `atLeast`. The vote changes only with the term, and the commit index never
- * decreases.
+ * Returns a hard state with a term of at least `atLeast`. The vote changes only with the term, and the commit
+ * index never decreases.
  */
 function nextHardState(random: SimRandom, state: GroupState, atLeast: number): HardState {
   const before = state.hardState;

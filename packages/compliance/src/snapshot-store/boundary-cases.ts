@@ -4,7 +4,10 @@ import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint } from './checkpoints.ts';
 import type { SnapshotStoreFixture } from './fixture.ts';
 
-/** Commits a checkpoint on each side of every boundary, and drops the lower ones. `restart` runs before each check. */
+/**
+ * Commits a checkpoint on each side of every boundary, and drops the lower ones. `restart` runs before each
+ * check.
+ */
 async function crossBoundaries(
   fixture: SnapshotStoreFixture,
   restart: (store: SnapshotStore) => Promise<SnapshotStore>,

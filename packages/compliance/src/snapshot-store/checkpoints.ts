@@ -19,7 +19,10 @@ export interface Checkpoint {
   readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
 }
 
-/** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
+/**
+ * Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most
+ * of their chunks.
+ */
 export function checkpoint(
   index: number,
   seed = index,

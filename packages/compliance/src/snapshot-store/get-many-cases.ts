@@ -10,7 +10,9 @@ type Fixture = Parameters<SnapshotStoreCase['run']>[0];
 const unknownChunk = '00'.repeat(32) as ChunkName;
 const toNumbers = (bytes: Uint8Array | null) => bytes && [...bytes];
 
-/** Returns the contents of the chunks, or the error. The buffers are overwritten as soon as `done` is called. */
+/**
+ * Returns the contents of the chunks, or the error. The buffers are overwritten as soon as `done` is called.
+ */
 function getMany({ harness }: Fixture, store: SnapshotStore, names: readonly ChunkName[]): Promise<unknown> {
   const loan = new BufferPool().startLoan();
   return harness.drive(

@@ -16,7 +16,10 @@ export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lo
 
 /** A snapshot store under test, on a fresh storage medium of its own. */
 export interface SnapshotStoreHarness extends StoreFiles {
-  /** Opens the store on this medium. The previous store has been closed or has crashed, except when the ability `lock` is tested. */
+  /**
+   * Opens the store on this medium. The previous store has been closed or has crashed, except when the
+   * ability `lock` is tested.
+   */
   open(): Promise<SnapshotStore>;
   /** Advances time until `work` settles. */
   drive<T>(work: Promise<T>): Promise<T>;
@@ -26,7 +29,10 @@ export interface SnapshotStoreHarness extends StoreFiles {
   wait(ms: number): Promise<void>;
   /** The store's clock, in milliseconds. */
   now(): number;
-  /** Crashes the store immediately. The same seed must lose the same data, and no callback of the old store may run afterwards. */
+  /**
+   * Crashes the store immediately. The same seed must lose the same data, and no callback of the old store
+   * may run afterwards.
+   */
   crash(seed: number): Promise<void>;
   /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
@@ -44,6 +50,9 @@ export interface SnapshotStoreHarness extends StoreFiles {
 export interface SnapshotStoreFactory {
   /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly SnapshotStoreAbility[];
-  /** Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. The same seed must give the same behaviour. */
+  /**
+   * Creates a harness with a fresh, isolated storage medium, such as a directory or a simulated disk. The
+   * same seed must give the same behaviour.
+   */
   create(seed: number): Promise<SnapshotStoreHarness>;
 }

@@ -3,11 +3,20 @@ import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smal
 import { simulatedFiles } from '../suite/refusal.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory, SnapshotStoreHarness } from './harness.ts';
 
-/** The options for testing a snapshot store that does all its I/O through the platform ports (interfaces such as disk and clock). */
+/**
+ * The options for testing a snapshot store that does all its I/O through the platform ports (interfaces such
+ * as disk and clock).
+ */
 export interface SimulatedSnapshotStore {
-  /** Opens the store with the platform ports of one simulated process. The disk is as the previous process left it. */
+  /**
+   * Opens the store with the platform ports of one simulated process. The disk is as the previous process
+   * left it.
+   */
   readonly open: (ports: SimPorts) => Promise<SnapshotStore>;
-  /** The abilities to test. The default is all of them. Omit `damage` if the store does not write chunks verbatim. */
+  /**
+   * The abilities to test. The default is all of them. Omit `damage` if the store does not write chunks
+   * verbatim.
+   */
   readonly abilities?: readonly SnapshotStoreAbility[];
   /** The options of the simulated disk. */
   readonly disk?: SimDiskOptions;

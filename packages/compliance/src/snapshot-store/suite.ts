@@ -31,9 +31,9 @@ export interface SnapshotStoreSuiteOptions {
 }
 
 /**
- * Returns the snapshot store suite, which tests every externally visible guarantee of the `SnapshotStore` contract. Cases that
- * need an undeclared ability are skipped. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1
- * }`.
+ * Returns the snapshot store suite, which tests every externally visible guarantee of the `SnapshotStore`
+ * contract. Cases that need an undeclared ability are skipped. A failing randomized case names its seed;
+ * rerun it with `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example
  * ```ts

@@ -286,8 +286,8 @@ export const basicCases: readonly MachineCase[] = [
 ];
 
 /**
- * Wraps a codec so that it decodes the way the runtime decodes trusted bytes (bytes that the same codec has written). Trusted decoding
- * allows `void` queries and results.
+ * Wraps a codec so that it decodes the way the runtime decodes trusted bytes (bytes that the same codec has
+ * written). Trusted decoding allows `void` queries and results.
  */
 function withTrustedDecoding<T>(codec: Codec<T>): Codec<T> {
   return { encode: (value) => codec.encode(value), decode: (bytes) => decodeTrusted(codec, bytes) };

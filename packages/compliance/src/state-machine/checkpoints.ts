@@ -21,7 +21,10 @@ const HEADER = {
   configuration: new Uint8Array(0),
 };
 
-/** The checkpoints of one paged replica, with the runtime's own cutter and views. Equal items give equal roots. */
+/**
+ * The checkpoints of one paged replica, with the runtime's own cutter and views. Equal items give equal
+ * roots.
+ */
 export class Checkpoints {
   readonly views: CheckpointViews;
   /** While this is true, no chunk can be read. */

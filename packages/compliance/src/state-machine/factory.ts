@@ -2,7 +2,8 @@ import type { StateMachine } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 
 /**
- * The optional features of a state machine. A state machine must declare exactly the features that it has, so that no feature goes untested.
+ * The optional features of a state machine. A state machine must declare exactly the features that it has, so
+ * that no feature goes untested.
  *
  * - `rejects`: some of the factory's commands are rejected with `RejectCommand`;
  * - `batches`: it has `applyBatch`;
@@ -17,21 +18,24 @@ export type StateMachineAbility = 'rejects' | 'batches' | 'group-commit' | 'time
 export interface StateMachineFactory<Command, Query, Result> {
   /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */
   readonly abilities: readonly StateMachineAbility[];
-  /** Creates an empty state machine that shares no state with other instances. The suite calls its `close` at the end of the case. */
+  /**
+   * Creates an empty state machine that shares no state with other instances. The suite calls its `close` at
+   * the end of the case.
+   */
   create(): StateMachine<Command, Query, Result>;
   /**
-   * Generates a command, using only `random`. Use few keys so that commands conflict, and cover every kind of command, including
-   * any that are rejected.
+   * Generates a command, using only `random`. Use few keys so that commands conflict, and cover every kind of
+   * command, including any that are rejected.
    */
   command(random: SimRandom): Command;
   /**
-   * Generates a query, using only `random`. States are compared by the results of 100 queries, which together should cover the whole
-   * state.
+   * Generates a query, using only `random`. States are compared by the results of 100 queries, which together
+   * should cover the whole state.
    */
   query(random: SimRandom): Query;
   /**
-   * The previous release of the state machine, which supports fewer versions and still runs on other nodes during a rolling upgrade. Required
-   * if `abilities` includes `versions`.
+   * The previous release of the state machine, which supports fewer versions and still runs on other nodes
+   * during a rolling upgrade. Required if `abilities` includes `versions`.
    */
   readonly older?: OlderMachine<Command, Query, Result>;
 }

@@ -19,7 +19,10 @@ const TICK_PROBABILITY = 0.1;
 /** The probability that the state machine version is raised before a step, if a newer version exists. */
 const VERSION_RAISE_PROBABILITY = 0.02;
 
-/** Generates a random log. The log of a service carries the writes of its handlers, and any other log the commands themselves. */
+/**
+ * Generates a random log. The log of a service carries the writes of its handlers, and any other log the
+ * commands themselves.
+ */
 export function randomHistory<C, Q, R>(
   factory: StateMachineFactory<C, Q, R>,
   seed: number,
@@ -31,8 +34,8 @@ export function randomHistory<C, Q, R>(
 }
 
 /**
- * Generates random steps from the factory's commands. Group time never decreases, and often stays the same. If the state machine
- * supports several versions, the version is raised along the way.
+ * Generates random steps from the factory's commands. Group time never decreases, and often stays the same.
+ * If the state machine supports several versions, the version is raised along the way.
  */
 export function randomCalls<C, Q, R>(
   factory: StateMachineFactory<C, Q, R>,
@@ -43,7 +46,8 @@ export function randomCalls<C, Q, R>(
   const random = new SimRandom(`history ${seed}`);
   const { commands } = machine;
   const { oldest, newest } = versionsOf(machine);
-  // Use a separate random generator, so that version changes do not affect the history of a single-version state machine.
+  // Use a separate random generator, so that version changes do not affect the history of a single-version
+  // state machine.
   const raises = new SimRandom(`versions ${seed}`);
   let version = oldest;
   let time = 1_700_000_000_000;

@@ -21,7 +21,10 @@ interface HistoryPoint {
   readonly version: number;
 }
 
-/** A replica with paging, and the correct behaviour at each point of its history. That comes from a replica that reads no checkpoint. */
+/**
+ * A replica with paging, and the correct behaviour at each point of its history. That comes from a replica
+ * that reads no checkpoint.
+ */
 class PagingTrial {
   readonly replica: AnyReplica;
   readonly random: SimRandom;
@@ -49,7 +52,10 @@ class PagingTrial {
     return this.#model.items().map(formatItem);
   }
 
-  /** Advances the history by a few steps that the replica does not apply, and returns them with their outcomes. */
+  /**
+   * Advances the history by a few steps that the replica does not apply, and returns them with their
+   * outcomes.
+   */
   skip(): { readonly steps: readonly Step[]; readonly outcomes: readonly string[] } {
     const steps = this.#steps.slice(this.#position, this.#position + 1 + this.random.below(MAX_RUN_STEPS));
     this.#position += steps.length;
@@ -88,7 +94,10 @@ class PagingTrial {
   }
 }
 
-/** Returns a case that is skipped for a state machine without `openSnapshot`. It declares no ability, so that older factories stay valid. */
+/**
+ * Returns a case that is skipped for a state machine without `openSnapshot`. It declares no ability, so that
+ * older factories stay valid.
+ */
 function pagingCase(
   id: string,
   title: string,

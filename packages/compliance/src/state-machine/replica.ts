@@ -70,7 +70,10 @@ export class Replica<C, Q, R> {
     return this.#checkpoints;
   }
 
-  /** Turns a call of a service into the entry that a leader with this state would log. Other steps stay as they are. */
+  /**
+   * Turns a call of a service into the entry that a leader with this state would log. Other steps stay as
+   * they are.
+   */
   prepare({ command, context }: Step): Step {
     const { commands, descriptor } = this.machine;
     if (command === null || !(SERVICE in descriptor)) return { command, context };
@@ -84,7 +87,8 @@ export class Replica<C, Q, R> {
     try {
       call = commands.encode(service.outgoing(commands.decode(command)) as C);
     } catch (error) {
-      // Before `logWritesSince`, a node refuses an invalid call. The leader logs a rejection for it, which keeps the history's length.
+      // Before `logWritesSince`, a node refuses an invalid call. The leader logs a rejection for it, which
+      // keeps the history's length.
       if (!(error instanceof SmaltiError)) throw error;
     }
     return { command: prepareAlone(service, call, context), context };
@@ -282,7 +286,10 @@ export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
 }
 
-/** Passes the items to `appendFrom` in one view of a larger buffer, as a chunk holds them, and then overwrites that view. */
+/**
+ * Passes the items to `appendFrom` in one view of a larger buffer, as a chunk holds them, and then overwrites
+ * that view.
+ */
 function appendInPlace(snapshot: Snapshot, items: readonly SnapshotItem[]): void {
   const content = items.flatMap(({ key, value }) => [0xee, ...key, 0xee, ...value]);
   const bytes = Uint8Array.from([0xee, 0xee, 0xee, ...content, 0xee]).subarray(3, -1);

@@ -1,7 +1,10 @@
 /** The clock offset of the imitated other host: 40 days. */
 const CLOCK_OFFSET_MS = 40 * 86_400_000;
 
-/** Runs `work` as if on another host, by shifting every global clock that code could read without going through the `Clock` port. */
+/**
+ * Runs `work` as if on another host, by shifting every global clock that code could read without going
+ * through the `Clock` port.
+ */
 export function withShiftedClocks<T>(work: () => T): T {
   const world = globalThis as unknown as { Date: DateConstructor; performance?: { now(): number } };
   const { Date: here, performance } = world;

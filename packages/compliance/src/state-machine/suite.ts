@@ -29,12 +29,14 @@ export interface StateMachineSuiteOptions {
 }
 
 /**
- * Returns the state machine suite. It checks that replicas never diverge, that no input can crash a replica, and that all replicas
- * produce identical snapshots. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
+ * Returns the state machine suite. It checks that replicas never diverge, that no input can crash a replica,
+ * and that all replicas produce identical snapshots. A failing randomized case names its seed; rerun it with
+ * `{ firstSeed: seed, seeds: 1 }`.
  *
  * For a service from `defineService`, one replica runs each handler, and all others apply its writes.
  *
- * The case `poison` bypasses the schemas of a defined machine, so it passes only if the handlers check their input themselves.
+ * The case `poison` bypasses the schemas of a defined machine, so it passes only if the handlers check their
+ * input themselves.
  *
  * @example
  * ```ts

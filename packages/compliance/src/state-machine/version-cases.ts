@@ -7,7 +7,10 @@ import { formatItem, Replica } from './replica.ts';
 
 const HISTORY_STEPS = 200;
 
-/** Returns a factory for the older release. It keeps the current factory's queries, so that the states of both releases can be compared. */
+/**
+ * Returns a factory for the older release. It keeps the current factory's queries, so that the states of both
+ * releases can be compared.
+ */
 function olderFactory(factory: AnyMachineFactory): AnyMachineFactory {
   check(factory.older !== undefined, 'it declares `versions`, but has no `older` to compare it with');
   return { ...factory, ...factory.older };
@@ -22,7 +25,9 @@ function olderReleaseLog(older: AnyMachineFactory, seed: number): Step[] {
   }));
 }
 
-/** Returns the same steps at a higher version, as after an upgrade that all replicas apply at the same index. */
+/**
+ * Returns the same steps at a higher version, as after an upgrade that all replicas apply at the same index.
+ */
 function withRaisedVersion(steps: readonly Step[], version: number): Step[] {
   return steps.map(({ command, context }) => ({ command, context: { ...context, version } }));
 }

@@ -12,8 +12,8 @@ interface Cause {
 }
 
 /**
- * Collects the errors of strategies and the warnings of nodes. A node survives them, so without this record a case would only time out.
- * Lines that differ only in their numbers are counted as one.
+ * Collects the errors of strategies and the warnings of nodes. A node survives them, so without this record a
+ * case would only time out. Lines that differ only in their numbers are counted as one.
  */
 export class FailureCauses {
   readonly #errors = new Map<string, Cause>();
@@ -24,7 +24,10 @@ export class FailureCauses {
     countCause(this.#errors, `${where} ${String(error)}`);
   }
 
-  /** Returns a logger that records a node's warnings and errors. These include every throw that the sync host catches. */
+  /**
+   * Returns a logger that records a node's warnings and errors. These include every throw that the sync host
+   * catches.
+   */
   createLogger(node: string): Logger {
     const record = (message: string): void =>
       countCause(this.#warnings, `${node} logged: ${message.replace(REPEAT_SUFFIX, '')}`);

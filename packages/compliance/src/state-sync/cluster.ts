@@ -51,8 +51,8 @@ export interface ClusterOptions {
   readonly messageBytes?: number;
   readonly network?: SimNetworkOptions;
   /**
-   * Returns a node's disk write time in milliseconds per KiB of entries. Each write's time is rounded up to a whole millisecond. By
-   * default writes take no time.
+   * Returns a node's disk write time in milliseconds per KiB of entries. Each write's time is rounded up to a
+   * whole millisecond. By default writes take no time.
    */
   readonly diskMsPerKib?: (node: string) => number;
   /** Whether nodes take a checkpoint every 50 entries and prune their logs. The default is false. */
@@ -86,7 +86,9 @@ const NO_TOTALS: SyncTotals = {
   dropped: 0,
 };
 
-/** A cluster of complete nodes on virtual time, each with the strategy under test as its only sync strategy. */
+/**
+ * A cluster of complete nodes on virtual time, each with the strategy under test as its only sync strategy.
+ */
 export class SyncCluster {
   readonly sim: Simulation;
   readonly observer: Observer;
@@ -196,7 +198,8 @@ export class SyncCluster {
         bootstrap: old === undefined && id === this.ids[0],
         ...(snapshots && { checkpoints: { store: snapshots, everyEntries: 50, keepBytes: 0 } }),
         timing: TIMING,
-        // Keep only the newest entry in memory, so that all other committed entries must be fetched by the strategy.
+        // Keep only the newest entry in memory, so that all other committed entries must be fetched by the
+        // strategy.
         limits: { windowBytes: 1, maxAppendBytes: MESSAGE_BYTES / 4 },
       }),
     );
@@ -237,7 +240,10 @@ export class SyncCluster {
     this.#snapshotsByNode.delete(id);
   }
 
-  /** Prunes all of a node's committed entries except the newest, bypassing its runtime, to imitate badly timed compaction. */
+  /**
+   * Prunes all of a node's committed entries except the newest, bypassing its runtime, to imitate badly timed
+   * compaction.
+   */
   async prune(id: string): Promise<void> {
     const [log] = this.member(id).logs;
     if (log === undefined) throw new Error(`${id} has no log`);

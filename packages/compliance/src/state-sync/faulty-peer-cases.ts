@@ -6,8 +6,8 @@ import type { Scenario, SyncFixture } from './fixture.ts';
 import type { Replacement, TransitMessage } from './tampering.ts';
 
 /**
- * Returns the messages that a faulty peer sends instead of the genuine message. `earlier` holds the peer's previous messages to the
- * lagging node, oldest first.
+ * Returns the messages that a faulty peer sends instead of the genuine message. `earlier` holds the peer's
+ * previous messages to the lagging node, oldest first.
  */
 type Falsifier = (
   passing: TransitMessage,
@@ -80,8 +80,8 @@ function falsifyReplies(scenario: Scenario, faultyPeers: readonly string[], lie:
 }
 
 /**
- * Runs the scenario twice. First, one follower starts to send wrong data during the sync session. Then, all followers send wrong data.
- * The leader stays honest.
+ * Runs the scenario twice. First, one follower starts to send wrong data during the sync session. Then, all
+ * followers send wrong data. The leader stays honest.
  */
 async function runWithFaultyPeer(fixture: SyncFixture, lie: Falsifier): Promise<void> {
   for (const all of [false, true]) {

@@ -98,13 +98,19 @@ export class Scenario {
     for (const id of this.joiners) await this.cluster.boot(id);
   }
 
-  /** Returns the number of bytes that node `id` has sent to the lagging node since the lagging node fell behind. */
+  /**
+   * Returns the number of bytes that node `id` has sent to the lagging node since the lagging node fell
+   * behind.
+   */
   bytesFrom(id: string): number {
     const direction = `${id} ${this.joiner}`;
     return (this.cluster.tampering.sentBytes.get(direction) ?? 0) - (this.#baselineBytes.get(direction) ?? 0);
   }
 
-  /** Starts the lagging nodes, and runs until the first lagging node has fetched `share` of its missing entries. */
+  /**
+   * Starts the lagging nodes, and runs until the first lagging node has fetched `share` of its missing
+   * entries.
+   */
   async untilFetched(share: number): Promise<void> {
     await this.boot();
     const { cluster, joiner, entries } = this;
@@ -114,7 +120,10 @@ export class Scenario {
     same(over(), false, `whether a session ended before ${share * 100} % of ${entries} entries`);
   }
 
-  /** Returns the follower that has sent the most to the lagging node, or the leader if no follower has sent anything. */
+  /**
+   * Returns the follower that has sent the most to the lagging node, or the leader if no follower has sent
+   * anything.
+   */
   provider(): string {
     const { leader, running } = this.cluster;
     const ids = running.map(({ id }) => id).filter((id) => !this.joiners.includes(id));
@@ -154,8 +163,8 @@ export class Scenario {
   }
 
   /**
-   * Asserts that each lagging node caught up through a sync session. If the strategy claims to tolerate the given `fault`, the node's
-   * first session must have succeeded.
+   * Asserts that each lagging node caught up through a sync session. If the strategy claims to tolerate the
+   * given `fault`, the node's first session must have succeeded.
    */
   checkCaughtUp(fault: 'none' | 'peers' | 'messages' | 'the node' = 'none'): void {
     const ability = fault === 'peers' ? 'tolerant' : 'asks-again';

@@ -6,7 +6,10 @@ import type { Scenario, SyncFixture } from './fixture.ts';
 interface Fault {
   readonly id: string;
   readonly title: string;
-  /** Whether the fault hits the peers or the lagging node itself. In the second case the node's sync session ends. */
+  /**
+   * Whether the fault hits the peers or the lagging node itself. In the second case the node's sync session
+   * ends.
+   */
   readonly target: 'peers' | 'the node';
   readonly inject: (scenario: Scenario, provider: string) => Promise<void> | void;
 }
@@ -105,7 +108,10 @@ const FAULTS: readonly Fault[] = [
   },
 ];
 
-/** Checks that fetched entries survive a restart, so that only the entries still missing are fetched afterwards. */
+/**
+ * Checks that fetched entries survive a restart, so that only the entries still missing are fetched
+ * afterwards.
+ */
 async function checkProgressKept(fixture: SyncFixture, share: number): Promise<void> {
   const scenario = await fixture.withGap();
   const { cluster, joiner, entries } = scenario;

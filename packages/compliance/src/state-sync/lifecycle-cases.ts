@@ -3,7 +3,10 @@ import type { SyncCase } from './case-list.ts';
 import { copyStrategy, HEARTBEAT_MS } from './cluster.ts';
 import type { Scenario, SyncFixture } from './fixture.ts';
 
-/** The time within which a stalled sync session must end: the sync host's timeout of 30 seconds, plus a margin. */
+/**
+ * The time within which a stalled sync session must end: the sync host's timeout of 30 seconds, plus a
+ * margin.
+ */
 const DEADLINE_MS = 35_000;
 const OBSERVE_MS = 20_000;
 const DEFAULT_HELD_BYTES = 1024 * 1024;

@@ -12,13 +12,16 @@ import type { SyncFixture } from './fixture.ts';
 import type { TransitMessage } from './tampering.ts';
 
 /**
- * The number of messages sampled for each distinct message length. A few are enough, because messages with batches of entries are long
- * and similar.
+ * The number of messages sampled for each distinct message length. A few are enough, because messages with
+ * batches of entries are long and similar.
  */
 const SAMPLES_PER_LENGTH = 2;
 const MAX_SAMPLED_MESSAGES = 80;
 
-/** Returns a sample of the messages exchanged while a node catches up, with a few messages of each distinct length. */
+/**
+ * Returns a sample of the messages exchanged while a node catches up, with a few messages of each distinct
+ * length.
+ */
 async function sampleMessages(fixture: SyncFixture): Promise<readonly TransitMessage[]> {
   const scenario = await fixture.withGap({ entries: 150 });
   await scenario.boot();

@@ -11,7 +11,8 @@ export interface ObservedLifecycle {
 /**
  * Returns a function that wraps contexts so that every use is observed. `instead` overrides some members.
  *
- * A sync session or provider sees the same context object for its whole life, so each context always gets the same wrapper.
+ * A sync session or provider sees the same context object for its whole life, so each context always gets the
+ * same wrapper.
  */
 export function createContextWrapper<C extends object>(
   seen: ObservedLifecycle,

@@ -29,7 +29,10 @@ export class ObservedSession implements ObservedLifecycle {
   readonly role = 'session';
   isClosed = false;
   inFlight = 0;
-  /** The bytes received, excluding duplicates: a session that asks two peers for the same data holds only one reply. */
+  /**
+   * The bytes received, excluding duplicates: a session that asks two peers for the same data holds only one
+   * reply.
+   */
   receivedBytes = 0;
   readonly #pieces = new Set<string>();
   /** The bytes of the entry frames that the session has appended and that are durable. */
@@ -63,8 +66,8 @@ export interface ObserverDeps {
 }
 
 /**
- * Observes every call between the sync host and the strategies of a cluster. It forwards the calls unchanged, and records contract
- * violations in `problems`.
+ * Observes every call between the sync host and the strategies of a cluster. It forwards the calls unchanged,
+ * and records contract violations in `problems`.
  */
 export class Observer {
   readonly sessions: ObservedSession[] = [];
@@ -104,7 +107,10 @@ export class Observer {
     };
   }
 
-  /** Reports closed sync providers and sessions whose work is still running. Read this getter after they have had time to stop. */
+  /**
+   * Reports closed sync providers and sessions whose work is still running. Read this getter after they have
+   * had time to stop.
+   */
   get leaks(): readonly string[] {
     return this.#closedInstances.flatMap(({ seen, isAlive }) =>
       seen.inFlight > 0 && isAlive()

@@ -5,14 +5,14 @@ export interface Piece {
 }
 
 /**
- * The number of leading bytes that identify a piece (a content-defined chunk of a message). So few bytes are enough, because the suite's
- * log data does not repeat.
+ * The number of leading bytes that identify a piece (a content-defined chunk of a message). So few bytes are
+ * enough, because the suite's log data does not repeat.
  */
 const NAME_BYTES = 12;
 
 /**
- * Splits a message into content-defined pieces, omitting the first and the last piece. Peers frame and split the same data differently,
- * but the pieces are the same, so data that arrives twice can be counted once.
+ * Splits a message into content-defined pieces, omitting the first and the last piece. Peers frame and split
+ * the same data differently, but the pieces are the same, so data that arrives twice can be counted once.
  */
 export function splitIntoPieces(message: Uint8Array): readonly Piece[] {
   const pieces: Piece[] = [];

@@ -1,6 +1,9 @@
 import type { SyncProgress } from '@smalti/core';
 
-/** Returns what is wrong with a progress report, given the previous report. Returns null if the report is valid. */
+/**
+ * Returns what is wrong with a progress report, given the previous report. Returns null if the report is
+ * valid.
+ */
 export function progressProblem(before: SyncProgress | undefined, now: SyncProgress): string | null {
   const { phase, bytesDone, bytesTotal, partsReused, remainingMs, sources } = now;
   if (typeof phase !== 'string' || phase === '') return 'no phase';

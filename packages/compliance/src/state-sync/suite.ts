@@ -23,9 +23,10 @@ const ABILITIES: readonly StateSyncAbility[] = [
 ];
 
 /**
- * Returns the state sync suite. Each case runs the strategy in complete nodes with the real sync host, on virtual time and with an in-memory
- * store and transport. The suite drops, delays, duplicates, corrupts and reorders the encoded messages, so it needs no knowledge of their
- * format. A case that fails also shows what the providers, sessions and codecs threw, and what the nodes logged.
+ * Returns the state sync suite. Each case runs the strategy in complete nodes with the real sync host, on
+ * virtual time and with an in-memory store and transport. The suite drops, delays, duplicates, corrupts and
+ * reorders the encoded messages, so it needs no knowledge of their format. A case that fails also shows what
+ * the providers, sessions and codecs threw, and what the nodes logged.
  *
  * @example
  * ```ts

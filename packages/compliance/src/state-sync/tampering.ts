@@ -22,7 +22,10 @@ export interface Replacement {
 /** Returns the replacements for a message, or null if the rule does not apply to it. */
 export type Rule = (passing: TransitMessage) => readonly Replacement[] | null;
 
-/** Sits between the nodes and their transports, and applies rules to the messages of strategies. All other messages pass unchanged. */
+/**
+ * Sits between the nodes and their transports, and applies rules to the messages of strategies. All other
+ * messages pass unchanged.
+ */
 export class Tampering {
   /** The first rule that applies to a message is used. */
   readonly rules = new Set<Rule>();

@@ -46,7 +46,10 @@ export class Writer {
     this.#isRunning = false;
   }
 
-  /** Returns any problems with the commands that the running nodes have applied. All nodes must have applied the same commands. */
+  /**
+   * Returns any problems with the commands that the running nodes have applied. All nodes must have applied
+   * the same commands.
+   */
   problems(): string[] {
     const problems: string[] = [];
     const [first, ...others] = this.#cluster.running;

@@ -10,8 +10,8 @@ export function undeclaredAbilities<Ability extends string>(
 }
 
 /**
- * Returns a case that checks that the suite knows every declared ability. A misspelt ability would otherwise skip its cases
- * silently.
+ * Returns a case that checks that the suite knows every declared ability. A misspelt ability would otherwise
+ * skip its cases silently.
  */
 export function abilityCase(suite: string, declared: readonly string[], known: readonly string[]): SuiteCase {
   return {

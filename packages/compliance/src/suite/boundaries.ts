@@ -1,6 +1,7 @@
 /**
- * The numbers at which an index or a term needs one more decimal digit, one more byte, or the sign bit of an integer, in ascending order.
- * A store whose keys sort wrongly or are truncated fails at one of them. Indices and terms may be any safe integers.
+ * The numbers at which an index or a term needs one more decimal digit, one more byte, or the sign bit of an
+ * integer, in ascending order. A store whose keys sort wrongly or are truncated fails at one of them. Indices
+ * and terms may be any safe integers.
  */
 export const BOUNDARIES: readonly number[] = [
   ...Array.from({ length: 15 }, (_, i) => 10 ** (i + 1)),

@@ -1,6 +1,9 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
 
-/** The error thrown by a failing case. Its message states the contract's requirement and the plugin's actual behaviour. */
+/**
+ * The error thrown by a failing case. Its message states the contract's requirement and the plugin's actual
+ * behaviour.
+ */
 export class ComplianceError extends Error {
   override readonly name = 'ComplianceError';
 }

@@ -10,11 +10,14 @@ export interface StoreFiles {
 }
 
 /**
- * The maximum number of bit flips, with one flip before each start of the store. If the store still opens after the last flip, the case
- * concludes that the store tolerates the damage.
+ * The maximum number of bit flips, with one flip before each start of the store. If the store still opens
+ * after the last flip, the case concludes that the store tolerates the damage.
  */
 const MAX_FLIPS = 6;
-/** Lock files are left out of the comparison, because a lock file may record the process that last tried to open the store. */
+/**
+ * Lock files are left out of the comparison, because a lock file may record the process that last tried to
+ * open the store.
+ */
 const LOCK_FILE = /(^|[^a-z])lock[^/]*$/i;
 
 /** Returns the file access of a harness on a simulated disk. */
@@ -26,8 +29,9 @@ export function simulatedFiles(disk: SimDisk): Required<StoreFiles> {
 }
 
 /**
- * Damages a store's files until the store refuses to open. Then checks that the refusal changed no file, and that the next start is
- * refused in the same way. The check also passes if the store keeps opening, because the damage may be in unused bytes, or look like a torn write.
+ * Damages a store's files until the store refuses to open. Then checks that the refusal changed no file, and
+ * that the next start is refused in the same way. The check also passes if the store keeps opening, because
+ * the damage may be in unused bytes, or look like a torn write.
  *
  * @param start opens the store, and ends its process whether or not the store opened.
  */

@@ -11,15 +11,18 @@ export interface CaseReport {
   readonly reason?: string;
   /** The required abilities that were not declared. */
   readonly missing: readonly string[];
-  /** The reason for a failure, with the expected and actual behaviour and any random seed. Null if the case did not fail. */
+  /**
+   * The reason for a failure, with the expected and actual behaviour and any random seed. Null if the case
+   * did not fail.
+   */
   readonly error: { readonly name: string; readonly message: string } | null;
   /** The duration in whole milliseconds. Null if the case was skipped or no clock was given. */
   readonly ms: number | null;
 }
 
 /**
- * The results of a suite as JSON-compatible data, for storing and comparing. Later releases may add fields. If a field changes
- * its meaning, `format` changes.
+ * The results of a suite as JSON-compatible data, for storing and comparing. Later releases may add fields.
+ * If a field changes its meaning, `format` changes.
  */
 export interface ComplianceReport {
   readonly format: 1;
@@ -38,7 +41,9 @@ export interface ComplianceReport {
 export interface ReportOptions {
   /** The descriptor of the tested plugin, which the report names. */
   readonly plugin?: PluginDescriptor;
-  /** The clock for timing cases. By default nothing is timed, so that identical runs give identical reports. */
+  /**
+   * The clock for timing cases. By default nothing is timed, so that identical runs give identical reports.
+   */
   readonly clock?: Pick<Clock, 'now'>;
   /** Called after each case, for showing progress. */
   readonly onCase?: (report: CaseReport) => void;

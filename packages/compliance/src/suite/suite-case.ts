@@ -10,7 +10,10 @@ export interface SuiteCase {
   readonly missing: readonly string[];
   /** Runs the case, and rejects if it fails. Cases are independent and may run in any order. */
   readonly run: () => Promise<void>;
-  /** Returns the reason why the last `run` resolved without making its check, such as a missing tool. Returns null if the check was made. */
+  /**
+   * Returns the reason why the last `run` resolved without making its check, such as a missing tool. Returns
+   * null if the check was made.
+   */
   readonly skipReason?: () => string | null;
 }
 
@@ -27,8 +30,9 @@ export interface Runner {
 }
 
 /**
- * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its reason. Jest cannot skip a test
- * that has started. Under Jest, if a case finds out only after its start that it cannot run, the reason is therefore printed as a warning.
+ * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its
+ * reason. Jest cannot skip a test that has started. Under Jest, if a case finds out only after its start that
+ * it cannot run, the reason is therefore printed as a warning.
  *
  * @example
  * ```ts
@@ -69,7 +73,10 @@ export interface CaseFailure {
   readonly error: unknown;
 }
 
-/** Runs the applicable cases sequentially, and returns the failures. Use it in scripts, or to check that a planted bug is detected. */
+/**
+ * Runs the applicable cases sequentially, and returns the failures. Use it in scripts, or to check that a
+ * planted bug is detected.
+ */
 export async function failuresOf(cases: readonly SuiteCase[]): Promise<readonly CaseFailure[]> {
   const failures: CaseFailure[] = [];
   for (const { id, missing, run, skipReason } of cases) {

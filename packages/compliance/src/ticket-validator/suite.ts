@@ -7,7 +7,10 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 export interface TicketValidatorHarness {
   /** The validator under test. */
   readonly validator: TicketValidator;
-  /** Returns a ticket with these claims, which the validator trusts. The `expiresAt` that the suite passes is always a multiple of 1,000 ms. */
+  /**
+   * Returns a ticket with these claims, which the validator trusts. The `expiresAt` that the suite passes is
+   * always a multiple of 1,000 ms.
+   */
   issue(claims: TicketClaims): Promise<string>;
   /** Returns a well-formed ticket with these claims, from an issuer that the validator does not trust. */
   forge(claims: TicketClaims): Promise<string>;
@@ -90,7 +93,8 @@ const CASES: readonly (readonly [id: string, title: string, run: CaseBody])[] = 
     'denies a ticket that was changed or truncated',
     async (harness, now) => {
       const ticket = await harness.issue(sampleClaims('ada', now));
-      // Leave the end of the ticket alone. The last characters of base64 can hold padding, which decoders ignore.
+      // Leave the end of the ticket alone. The last characters of base64 can hold padding, which decoders
+      // ignore.
       for (let at = 0; at < ticket.length - 3; at += Math.ceil(ticket.length / 64)) {
         const changed = ticket.slice(0, at) + (ticket[at] === '0' ? '1' : '0') + ticket.slice(at + 1);
         await denies(harness.validator, changed, now, `a ticket with another character at ${at}`);

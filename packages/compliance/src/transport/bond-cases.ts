@@ -196,8 +196,9 @@ export const bondCases: readonly TransportCase[] = [
 ];
 
 /**
- * Sends a message as soon as the bond (peer connection) has capacity for it. The side that accepted the connection may have to hold back its
- * first bulk messages until the dialling side knows that the bond is established.
+ * Sends a message as soon as the bond (peer connection) has capacity for it. The side that accepted the
+ * connection may have to hold back its first bulk messages until the dialling side knows that the bond is
+ * established.
  */
 async function sendWhenWritable(
   fixture: Parameters<TransportCase['run']>[0],

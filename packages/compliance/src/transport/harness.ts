@@ -18,7 +18,10 @@ export interface TransportHarness {
   readonly hasher: Hasher;
   /** Starts a node, and resolves once it is listening. Running nodes have unique names. */
   start(name: string, limits?: Partial<BondLimits>): Promise<Transport>;
-  /** Starts a node whose transport gets the option `advertise`. Without this method, the case `advertise` is skipped. */
+  /**
+   * Starts a node whose transport gets the option `advertise`. Without this method, the case `advertise` is
+   * skipped.
+   */
   startAdvertising?(name: string, advertise: string): Promise<Transport>;
   /** Returns the address on which the node will listen, or null if that is unknown before it starts. */
   addressOf(name: string): string | null;

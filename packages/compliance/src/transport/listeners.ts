@@ -4,7 +4,10 @@ import type { Server, Socket } from 'node:net';
 
 const LISTEN_CHANNEL = 'tracing:net.server.listen:asyncStart';
 
-/** Finds the servers that a transport opens, and their connections, without help from the transport or its harness. */
+/**
+ * Finds the servers that a transport opens, and their connections, without help from the transport or its
+ * harness.
+ */
 export class Listeners {
   readonly servers: Server[] = [];
   readonly #sockets = new Set<Socket>();

@@ -20,15 +20,24 @@ import { check } from '../suite/expect.ts';
 /** Overrides of a group member's default credentials. */
 export interface MemberOptions {
   readonly network?: string;
-  /** The groups, each given as a small number that stands for a group id, with the member's own group first. The default is group 1. */
+  /**
+   * The groups, each given as a small number that stands for a group id, with the member's own group first.
+   * The default is group 1.
+   */
   readonly groups?: readonly number[];
-  /** The shared keys, each given as a small number that stands for a key, with the preferred key first. The default is key 1. */
+  /**
+   * The shared keys, each given as a small number that stands for a key, with the preferred key first. The
+   * default is key 1.
+   */
   readonly keys?: readonly number[];
   /** A small number that stands for the member's cluster id. By default the member belongs to no cluster. */
   readonly cluster?: number;
   /** A small number that stands for the boot id of the member's process. The default is 1. */
   readonly boot?: number;
-  /** A small number that stands for the incarnation of the member's data directory. The default is derived from the member's name. */
+  /**
+   * A small number that stands for the incarnation of the member's data directory. The default is derived
+   * from the member's name.
+   */
   readonly incarnation?: number;
   readonly protocol?: { readonly min: number; readonly max: number };
 }
@@ -47,7 +56,10 @@ export function testGroupId(number: number): GroupId {
   return toGroupId(hex(number, 64));
 }
 
-/** One node's membership of one group. It records all transport events, and checks them against the `Transport` contract. */
+/**
+ * One node's membership of one group. It records all transport events, and checks them against the
+ * `Transport` contract.
+ */
 export class Member implements BondEvents {
   readonly name: string;
   readonly group: TransportGroup;

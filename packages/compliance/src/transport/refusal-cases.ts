@@ -103,8 +103,8 @@ export const refusalCases: readonly TransportCase[] = [
       check(refusal?.detail.includes('b1') === true, `the refusal should name both: ${refusal?.detail}`);
       await fixture.sleep(300);
       same([a.openedBonds.length, a.closedBonds.length], [1, 0], 'bonds made and ended');
-      // The transport may also refuse the duplicate after authentication. Its bonds (peer connections) then close as soon as they are
-      // established.
+      // The transport may also refuse the duplicate after authentication. Its bonds (peer connections) then
+      // close as soon as they are established.
       const codes = second.closedBonds.map(({ reason }) => reason.code);
       same(
         codes,

@@ -93,7 +93,10 @@ async function exchange(fixture: TransportFixture, from: Member, to: Member): Pr
   }
 }
 
-/** Rejects if an exception goes uncaught during `work`. A parser that reads beyond its buffer throws in a socket's listener. */
+/**
+ * Rejects if an exception goes uncaught during `work`. A parser that reads beyond its buffer throws in a
+ * socket's listener.
+ */
 async function catchUncaught(work: () => Promise<void>): Promise<void> {
   if (process.hasUncaughtExceptionCaptureCallback()) return await work();
   const uncaught = new Promise<never>((_, reject) => process.setUncaughtExceptionCaptureCallback(reject));

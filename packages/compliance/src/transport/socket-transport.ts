@@ -21,11 +21,17 @@ export interface SocketTransportContext extends NodePlatform {
 export interface SocketTransport {
   /** The function that users pass as `plugins.transport`. */
   readonly open: (context: SocketTransportContext) => Transport | Promise<Transport>;
-  /** Returns the address on which a node listens. `directory` is a temporary one, for Unix sockets. The default is `127.0.0.1:0`. */
+  /**
+   * Returns the address on which a node listens. `directory` is a temporary one, for Unix sockets. The
+   * default is `127.0.0.1:0`.
+   */
   readonly listen?: (name: string, directory: string) => string;
 }
 
-/** Creates a factory that runs every case on a transport that listens with a server of Node.js: TCP, TLS, HTTP or a Unix socket. */
+/**
+ * Creates a factory that runs every case on a transport that listens with a server of Node.js: TCP, TLS, HTTP
+ * or a Unix socket.
+ */
 export function socketTransport(options: SocketTransport): TransportFactory {
   return {
     abilities: ['kill', 'break'],

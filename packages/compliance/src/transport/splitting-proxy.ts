@@ -28,7 +28,8 @@ export class SplittingProxy {
     for (const place of servers.map((server) => server.address())) {
       if (typeof place === 'string') {
         if (!existsSync(place)) continue;
-        // The proxy takes over the path of a Unix socket, so the form of the transport's addresses does not matter.
+        // The proxy takes over the path of a Unix socket, so the form of the transport's addresses does not
+        // matter.
         const moved = `${place.slice(0, -1)}~`;
         renameSync(place, moved);
         this.#restorePath = () => renameSync(moved, place);

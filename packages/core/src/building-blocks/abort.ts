@@ -8,10 +8,12 @@ interface Subscribers {
 const subscribers = new WeakMap<AbortSignal, Subscribers>();
 
 /**
- * Calls `listener` once, when the first of the signals aborts, or at once if one already has. Returns a function that unsubscribes.
+ * Calls `listener` once, when the first of the signals aborts, or at once if one already has. Returns a
+ * function that unsubscribes.
  *
- * All subscribers of a signal share one event listener, because `addEventListener` is linear in the number of listeners and warns about
- * many. `AbortSignal.any` is no alternative: on Node.js 22 a long-lived source keeps a record of every signal that was derived from it.
+ * All subscribers of a signal share one event listener, because `addEventListener` is linear in the number of
+ * listeners and warns about many. `AbortSignal.any` is no alternative: on Node.js 22 a long-lived source
+ * keeps a record of every signal that was derived from it.
  */
 export function onAbort(
   signals: readonly (AbortSignal | null | undefined)[],
@@ -49,7 +51,10 @@ export async function withSignal<T>(
   }
 }
 
-/** Returns the `ABORTED` error of a call whose caller has aborted its signal. `errorClass` selects a subclass of `SmaltiError`. */
+/**
+ * Returns the `ABORTED` error of a call whose caller has aborted its signal. `errorClass` selects a subclass
+ * of `SmaltiError`.
+ */
 export function abortedError(facts?: ErrorFacts, errorClass: typeof SmaltiError = SmaltiError): SmaltiError {
   return new errorClass('ABORTED', 'the call was aborted by its caller', facts);
 }

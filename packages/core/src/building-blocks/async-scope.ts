@@ -19,7 +19,10 @@ interface Host {
 
 const AsyncResource = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
 
-/** Holds an async context. Jest reports each live resource as an open handle, unless its `hasRef` returns false. */
+/**
+ * Holds an async context. Jest reports each live resource as an open handle, unless its `hasRef` returns
+ * false.
+ */
 const Scope =
   AsyncResource &&
   class extends AsyncResource {
@@ -28,7 +31,10 @@ const Scope =
     }
   };
 
-/** Returns a function that runs work in the current async context, not in that of its caller. In a browser, it only runs the work. */
+/**
+ * Returns a function that runs work in the current async context, not in that of its caller. In a browser, it
+ * only runs the work.
+ */
 export function captureContext(): <Result>(work: () => Result) => Result {
   if (Scope === undefined) return (work) => work();
   const captured = new Scope('Smalti');
@@ -37,5 +43,8 @@ export function captureContext(): <Result>(work: () => Result) => Result {
   return (work) => captured.runInAsyncScope(createScope).runInAsyncScope(work);
 }
 
-/** Runs work in a fresh async scope that belongs to no request. Node.js offers no empty context, so it has that in which Smalti was loaded. */
+/**
+ * Runs work in a fresh async scope that belongs to no request. Node.js offers no empty context, so it has
+ * that in which Smalti was loaded.
+ */
 export const runDetached = captureContext();

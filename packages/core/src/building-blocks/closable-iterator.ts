@@ -17,8 +17,9 @@ interface Waiter<T> {
 const DONE = Object.freeze({ done: true, value: undefined } as const);
 
 /**
- * An async iterator that can be closed at any moment. A generator cannot: it queues `return` and `throw` behind a pending `next`, and skips
- * its `finally` if it was never started. Here every way of ending aborts {@link closed} synchronously, and settles the pending calls.
+ * An async iterator that can be closed at any moment. A generator cannot: it queues `return` and `throw`
+ * behind a pending `next`, and skips its `finally` if it was never started. Here every way of ending aborts
+ * {@link closed} synchronously, and settles the pending calls.
  */
 export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDisposable, Disposable {
   readonly #openSource: (iterator: ClosableIterator<T>) => IteratorSource<T>;
@@ -29,12 +30,18 @@ export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDispo
   #failure: { readonly error: unknown } | null = null;
   #cleanupPromise: Promise<unknown> | undefined;
 
-  /** @param open is called at the first `next`, unless the iterator has closed. If it throws, that `next` rejects. */
+  /**
+   * @param open is called at the first `next`, unless the iterator has closed. If it throws, that `next`
+   * rejects.
+   */
   constructor(open: (iterator: ClosableIterator<T>) => IteratorSource<T>) {
     this.#openSource = open;
   }
 
-  /** Aborts when the iterator ends, for any reason. Its owner releases resources and stops waiting on this signal. */
+  /**
+   * Aborts when the iterator ends, for any reason. Its owner releases resources and stops waiting on this
+   * signal.
+   */
   get closed(): AbortSignal {
     return this.#abortOnClose.signal;
   }
@@ -74,7 +81,10 @@ export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDispo
     this.#end();
   };
 
-  /** Ends the iteration, and makes the oldest pending `next`, or else the next one, reject. It has no effect on a closed iterator. */
+  /**
+   * Ends the iteration, and makes the oldest pending `next`, or else the next one, reject. It has no effect
+   * on a closed iterator.
+   */
   fail(error: unknown): void {
     if (this.closed.aborted) return;
     const [oldest] = this.#waiters;

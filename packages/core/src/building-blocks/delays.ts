@@ -9,7 +9,10 @@ export function backoffMs(firstMs: number, failures: number, maxMs = Number.POSI
   return Math.min(maxMs, firstMs * 2 ** Math.min(failures, 53));
 }
 
-/** Returns a random delay between half of `ms` and all of it, so that nodes which failed together do not retry together. */
+/**
+ * Returns a random delay between half of `ms` and all of it, so that nodes which failed together do not retry
+ * together.
+ */
 export function withJitter(ms: number, random: Random): number {
   return ms * (0.5 + random.next() / 2);
 }

@@ -7,10 +7,12 @@ export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 const MAX_EDIT_RATIO = 0.4;
 
 /**
- * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that have always rejected unknown options,
- * because existing programs may pass extra properties to other entry points.
+ * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that
+ * have always rejected unknown options, because existing programs may pass extra properties to other entry
+ * points.
  *
- * @param where the receiver of the options, for the message, e.g. `map users`. Pass an empty string if it is obvious.
+ * @param where the receiver of the options, for the message, e.g. `map users`. Pass an empty string if it is
+ * obvious.
  * @throws SmaltiError `BAD_OPTION` naming the unknown option and the closest known one.
  */
 export function checkOptions(where: string, given: object, known: Readonly<Record<string, true>>): void {
@@ -39,7 +41,10 @@ export function checkOptionsObject(
   throw new SmaltiError('BAD_OPTION', text, { outcome });
 }
 
-/** Returns true for an object that holds its content as properties. A list, a `Map`, a promise or a `Date` would pass for an empty one. */
+/**
+ * Returns true for an object that holds its content as properties. A list, a `Map`, a promise or a `Date`
+ * would pass for an empty one.
+ */
 export function isOptionsObject(given: unknown): given is Readonly<Record<string, unknown>> {
   if (typeof given !== 'object' || given === null) return false;
   const isPromise = 'then' in given && !Object.hasOwn(given, 'then');
@@ -65,7 +70,10 @@ function findNearestName(name: string, known: readonly string[]): string | null 
   return nearest?.each ?? null;
 }
 
-/** Returns the edit distance (insertions, deletions, substitutions and transpositions) as a fraction of the longer word. */
+/**
+ * Returns the edit distance (insertions, deletions, substitutions and transpositions) as a fraction of the
+ * longer word.
+ */
 function editRatio(a: string, b: string): number {
   let [before, last]: [number[], number[]] = [[], Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {

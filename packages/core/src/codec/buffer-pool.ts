@@ -3,7 +3,10 @@ import { HEADROOM_BYTES, viewWithHeadroom } from './headroom.ts';
 
 /** A pool keeps at most this many bytes of unused buffers. */
 const MAX_SPARE_BYTES = 16 * 1024 * 1024;
-/** Released bytes are overwritten with this value, so that a use after the release fails at once, and not only after a reuse. */
+/**
+ * Released bytes are overwritten with this value, so that a use after the release fails at once, and not only
+ * after a reuse.
+ */
 const RELEASED_BYTE = 0xdb;
 
 type AnyFunction = (...args: never[]) => unknown;
@@ -24,14 +27,17 @@ const { usages, borrowers } = sharedState('pooledBuffers', {
 export interface BufferLoan {
   /** Returns an array with arbitrary contents, and with headroom as from {@link allocateWithHeadroom}. */
   readonly allocate: (length: number) => Uint8Array;
-  /** Releases the arrays that were allocated so far. An array is reused only once every `retainBuffer` of it has been released too. */
+  /**
+   * Releases the arrays that were allocated so far. An array is reused only once every `retainBuffer` of it
+   * has been released too.
+   */
   release(): void;
 }
 
 /**
- * A pool reuses the buffers of a large transfer, because V8 collects the whole heap after about every 64 MiB of new buffers. Its arrays
- * may be passed only to functions for which {@link isBorrower} returns true. To free the memory, drop the pool. A buffer that is never
- * released is collected like any other.
+ * A pool reuses the buffers of a large transfer, because V8 collects the whole heap after about every 64 MiB
+ * of new buffers. Its arrays may be passed only to functions for which {@link isBorrower} returns true. To
+ * free the memory, drop the pool. A buffer that is never released is collected like any other.
  */
 export class BufferPool {
   /** The unused buffers, in the order of their release. */
@@ -84,9 +90,10 @@ function addReference(usage: Usage): () => void {
 }
 
 /**
- * Declares that a function may receive arrays from a {@link BufferPool}, and returns that function. The function must not use the arrays
- * after it has returned, unless it calls {@link retainBuffer}, and must pass them on only to functions that are declared in the same way
- * (borrowers). A function that is no borrower receives copies.
+ * Declares that a function may receive arrays from a {@link BufferPool}, and returns that function. The
+ * function must not use the arrays after it has returned, unless it calls {@link retainBuffer}, and must pass
+ * them on only to functions that are declared in the same way (borrowers). A function that is no borrower
+ * receives copies.
  *
  * The declaration belongs to this function object, so a wrapper or an overriding method does not inherit it.
  */
@@ -100,7 +107,10 @@ export function isBorrower(value: unknown): boolean {
   return borrowers.has(value as AnyFunction);
 }
 
-/** Keeps a pooled array from being reused, and returns the function that releases it. Returns null for an array that is not pooled. */
+/**
+ * Keeps a pooled array from being reused, and returns the function that releases it. Returns null for an
+ * array that is not pooled.
+ */
 export function retainBuffer(bytes: Uint8Array): (() => void) | null {
   const usage = usages.get(bytes.buffer);
   return usage === undefined ? null : addReference(usage);
@@ -113,7 +123,10 @@ export function lendTo(receiver: unknown, bytes: Uint8Array): Uint8Array {
     : bytes.slice();
 }
 
-/** Returns a wrapper that passes its arguments only to `targets`, and declares it a borrower if all of them are borrowers. */
+/**
+ * Returns a wrapper that passes its arguments only to `targets`, and declares it a borrower if all of them
+ * are borrowers.
+ */
 export function forwardingTo<F extends AnyFunction>(targets: readonly unknown[], wrapper: F): F {
   return targets.every(isBorrower) ? declareBorrower(wrapper) : wrapper;
 }

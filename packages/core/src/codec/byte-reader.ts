@@ -17,7 +17,10 @@ export class DecodeError extends Error {
   }
 }
 
-/** Reads what {@link ByteWriter} wrote, and throws {@link DecodeError} on malformed or truncated input. Never reads past the end. */
+/**
+ * Reads what {@link ByteWriter} wrote, and throws {@link DecodeError} on malformed or truncated input. Never
+ * reads past the end.
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   /** Created lazily, because many inputs have no fixed-width numbers. */
@@ -97,7 +100,10 @@ export class ByteReader {
     return this.raw(length);
   }
 
-  /** Reads UTF-8 text with a length prefix. It throws `DecodeError` if the text is invalid, or longer than `limit` bytes. */
+  /**
+   * Reads UTF-8 text with a length prefix. It throws `DecodeError` if the text is invalid, or longer than
+   * `limit` bytes.
+   */
   text(limit: number = Number.MAX_SAFE_INTEGER): string {
     const start = this.#offset;
     const bytes = this.bytes(limit);
@@ -139,8 +145,8 @@ export class ByteReader {
 export function readSafeInteger(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true);
   const low = view.getUint32(at, true);
-  // Avoid the multiplication: V8 treats the product as a float, changes the representation of the fields that store it, and deoptimizes
-  // the code that reads those fields.
+  // Avoid the multiplication: V8 treats the product as a float, changes the representation of the fields that
+  // store it, and deoptimizes the code that reads those fields.
   if (high === 0) return low;
   if (high > 0x1f_ffff) throw new DecodeError('a number exceeds 2^53 - 1', at);
   return high * 0x1_0000_0000 + low;

@@ -1,6 +1,9 @@
 import { textCodec } from './codec.ts';
 
-/** ASCII text up to this length has a one-byte length prefix and is copied by hand, which is faster than calling an encoder. */
+/**
+ * ASCII text up to this length has a one-byte length prefix and is copied by hand, which is faster than
+ * calling an encoder.
+ */
 const SHORT_TEXT = 0x7f;
 
 /** Up to this length, copying bytes in a loop is faster than calling `set`. */
@@ -90,14 +93,17 @@ export class ByteWriter {
     return this.#writeShortAscii(text) ? this : this.bytes(textCodec.encode(text));
   }
 
-  /** Returns a view of the bytes written. Write nothing more afterwards, unless you are done with the view and call {@link reset}. */
+  /**
+   * Returns a view of the bytes written. Write nothing more afterwards, unless you are done with the view and
+   * call {@link reset}.
+   */
   finish(): Uint8Array {
     return this.#bytes.subarray(this.#pieceStart, this.#offset);
   }
 
   /**
-   * Returns the bytes written since the last `cut` (a piece), as `finish` does, and starts a new piece after them. Many small pieces can thus
-   * share one buffer, which is freed once none of them is referenced.
+   * Returns the bytes written since the last `cut` (a piece), as `finish` does, and starts a new piece after
+   * them. Many small pieces can thus share one buffer, which is freed once none of them is referenced.
    */
   cut(): Uint8Array {
     const written = this.finish();
@@ -106,8 +112,8 @@ export class ByteWriter {
   }
 
   /**
-   * Discards the bytes written since the last `cut`, or all bytes if there was no cut. It keeps the memory, so later writes overwrite the
-   * view that `finish` returned. Reserves space for `capacity` bytes.
+   * Discards the bytes written since the last `cut`, or all bytes if there was no cut. It keeps the memory,
+   * so later writes overwrite the view that `finish` returned. Reserves space for `capacity` bytes.
    */
   reset(capacity = 0): this {
     this.#offset = this.#pieceStart;

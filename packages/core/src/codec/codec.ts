@@ -1,12 +1,13 @@
 import { sharedState } from '../vocabulary/shared-state.ts';
 
 /**
- * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`. A codec for untrusted input
- * must throw on any bytes it could not have produced, and never read past their end. Both methods are synchronous, and their result may
- * share memory with their argument.
+ * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`.
+ * A codec for untrusted input must throw on any bytes it could not have produced, and never read past their
+ * end. Both methods are synchronous, and their result may share memory with their argument.
  *
- * For the codec of a state machine or a sync strategy, the runtime copies the result of `encode` and the argument of `decode`. Such a
- * codec may therefore reuse its buffers, and the decoded values may be kept and changed.
+ * For the codec of a state machine or a sync strategy, the runtime copies the result of `encode` and the
+ * argument of `decode`. Such a codec may therefore reuse its buffers, and the decoded values may be kept and
+ * changed.
  */
 export interface Codec<T> {
   /** Returns the bytes of a value. The same value must always give the same bytes. */
@@ -18,12 +19,12 @@ export interface Codec<T> {
 const copyFreeCodecs = sharedState('copyFreeCodecs', new WeakSet<object>());
 
 /**
- * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
- * does not copy those bytes.
+ * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode`
+ * receives. The runtime then does not copy those bytes.
  *
- * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without the copies, **a change to the
- * encoded bytes corrupts the log.** This function marks the codec object itself, so if other code uses the codec, pass a copy:
- * `withoutCopies({ ...bytesCodec })`.
+ * The copies take about a quarter of the CPU time of a trivial machine with commands of 128 bytes. Without
+ * the copies, **a change to the encoded bytes corrupts the log.** This function marks the codec object
+ * itself, so if other code uses the codec, pass a copy: `withoutCopies({ ...bytesCodec })`.
  */
 export function withoutCopies<T>(codec: Codec<T>): Codec<T> {
   copyFreeCodecs.add(codec);
@@ -51,10 +52,12 @@ export const textCodec: Codec<string> = {
 const ENCODED_UNDEFINED = new Uint8Array(0);
 
 /**
- * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in the order of their keys).
+ * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in
+ * the order of their keys).
  *
- * `undefined` is encoded as one shared, empty `Uint8Array`, and only that very object decodes as `undefined`. Empty bytes from a file or the network
- * are invalid JSON, so they never become a command. Results and queries may be `void`: see {@link decodeTrusted}.
+ * `undefined` is encoded as one shared, empty `Uint8Array`, and only that very object decodes as `undefined`.
+ * Empty bytes from a file or the network are invalid JSON, so they never become a command. Results and
+ * queries may be `void`: see {@link decodeTrusted}.
  */
 export function jsonCodec<T>(): Codec<T> {
   return withoutCopies({
@@ -68,8 +71,9 @@ export function jsonCodec<T>(): Codec<T> {
 }
 
 /**
- * Decodes bytes that `codec` is known to have written, such as a stored result or a committed command. If the codec writes
- * `undefined` as empty bytes but rejects empty input, as `jsonCodec` does, empty bytes decode as `undefined`.
+ * Decodes bytes that `codec` is known to have written, such as a stored result or a committed command. If the
+ * codec writes `undefined` as empty bytes but rejects empty input, as `jsonCodec` does, empty bytes decode as
+ * `undefined`.
  *
  * @throws what the codec throws for any other bytes.
  */

@@ -1,6 +1,6 @@
 /**
- * Compares two arrays lexicographically as unsigned bytes, and returns a negative number, 0 or a positive number. A prefix sorts first.
- * This is the order of snapshot keys.
+ * Compares two arrays lexicographically as unsigned bytes, and returns a negative number, 0 or a positive
+ * number. A prefix sorts first. This is the order of snapshot keys.
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);

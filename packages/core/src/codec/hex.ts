@@ -15,8 +15,8 @@ export function toHex(bytes: Uint8Array): string {
     text[2 * i] = DIGIT_CODES[byte >> 4] as number;
     text[2 * i + 1] = DIGIT_CODES[byte & 15] as number;
   }
-  // Decode in one call. Concatenation would build a V8 rope string for every chunk name, and the rope would be retained until the string
-  // is used as a key.
+  // Decode in one call. Concatenation would build a V8 rope string for every chunk name, and the rope would
+  // be retained until the string is used as a key.
   return decoder.decode(text);
 }
 

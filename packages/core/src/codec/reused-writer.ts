@@ -10,8 +10,8 @@ export interface ReusableWriter {
 const MAX_REUSED_BYTES = 2 * 1024 * 1024;
 
 /**
- * Reuses one writer to encode many messages. A new writer per message grows by doubling, and so allocates several times the message size
- * off-heap, which triggers full garbage collections.
+ * Reuses one writer to encode many messages. A new writer per message grows by doubling, and so allocates
+ * several times the message size off-heap, which triggers full garbage collections.
  *
  * @param create creates a writer.
  * @returns a function that runs its callback on the writer and returns the bytes.

@@ -36,8 +36,8 @@ export class PluginMismatch extends SmaltiError {
 }
 
 /**
- * Checks that a plugin implements the wanted contract in the supported version. The runtime calls it before using any plugin, when a node
- * is created or a group is joined.
+ * Checks that a plugin implements the wanted contract in the supported version. The runtime calls it before
+ * using any plugin, when a node is created or a group is joined.
  *
  * @throws PluginMismatch naming both the actual and the wanted contract.
  */

@@ -1,6 +1,7 @@
 /**
- * Makes `instanceof` recognize a class by a brand symbol. An application may load several copies of a package, each with its own
- * classes, and `instanceof` must accept instances from all of them. Call this in a static block of the class.
+ * Makes `instanceof` recognize a class by a brand symbol. An application may load several copies of a
+ * package, each with its own classes, and `instanceof` must accept instances from all of them. Call this in a
+ * static block of the class.
  *
  * @param isOlder recognizes errors from releases that had no brands.
  */

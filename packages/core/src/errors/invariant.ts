@@ -1,6 +1,8 @@
 import { brand } from './brand.ts';
 
-/** Thrown when an invariant is violated. This always indicates a bug, never bad input, and it stops the node. */
+/**
+ * Thrown when an invariant is violated. This always indicates a bug, never bad input, and it stops the node.
+ */
 export class InvariantError extends Error {
   static {
     brand(InvariantError, 'InvariantError');
@@ -10,8 +12,8 @@ export class InvariantError extends Error {
 }
 
 /**
- * Asserts a condition. The caller builds `message` even if the condition holds, so on a hot path test the condition yourself and call
- * {@link violated}.
+ * Asserts a condition. The caller builds `message` even if the condition holds, so on a hot path test the
+ * condition yourself and call {@link violated}.
  *
  * @throws InvariantError if the condition is falsy.
  */

@@ -21,8 +21,8 @@ export interface ErrorFacts {
 }
 
 /**
- * The base class of all expected errors. Bugs throw `InvariantError` instead. `code` is stable across releases. The message describes what
- * failed, where, and what to do. Its text may change between releases.
+ * The base class of all expected errors. Bugs throw `InvariantError` instead. `code` is stable across
+ * releases. The message describes what failed, where, and what to do. Its text may change between releases.
  */
 export class SmaltiError extends Error {
   static {
@@ -35,11 +35,15 @@ export class SmaltiError extends Error {
   /** True if the same call may succeed later. Check `outcome` before you repeat a write. */
   readonly retryable: boolean;
   /**
-   * Shows whether a failed write took effect. After `not-applied`, nothing has changed. After `unknown`, the write may have been applied or
-   * may still be, so repeating it could apply it twice. The value is `none` if the error concerns no write.
+   * Shows whether a failed write took effect. After `not-applied`, nothing has changed. After `unknown`, the
+   * write may have been applied or may still be, so repeating it could apply it twice. The value is `none` if
+   * the error concerns no write.
    */
   readonly outcome: Outcome;
-  /** Values that describe the failure, for programs. The fields depend on the [code](docs/reference/errors.md). */
+  /**
+   * Values that describe the failure, for programs. The fields depend on the
+   * [code](docs/reference/errors.md).
+   */
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(code: ErrorCode, message: string, facts: ErrorFacts = {}) {
@@ -115,8 +119,8 @@ export type ErrorCode =
   | 'SYNC_REFUSED';
 
 /**
- * Thrown by a state machine to reject a command, before it changes any state. A rejection is an ordinary result: every replica produces it,
- * and applying continues.
+ * Thrown by a state machine to reject a command, before it changes any state. A rejection is an ordinary
+ * result: every replica produces it, and applying continues.
  *
  * @example
  * ```ts
@@ -150,8 +154,8 @@ export class RejectCommand extends Error {
 }
 
 /**
- * Recognizes a `RejectCommand` from release 0.1.0, which has no brand symbol. Mistaking it for another error would stop the state
- * machine permanently.
+ * Recognizes a `RejectCommand` from release 0.1.0, which has no brand symbol. Mistaking it for another error
+ * would stop the state machine permanently.
  */
 function isUnbrandedRejection(value: object): boolean {
   return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;

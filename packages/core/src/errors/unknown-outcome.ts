@@ -10,8 +10,8 @@ const NO_EFFECT_CODES: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /**
- * Returns the error for a write that may have taken effect. Its outcome is `unknown`, it is not retryable, and its code does not promise
- * the opposite. An error that already follows this rule is returned as it is.
+ * Returns the error for a write that may have taken effect. Its outcome is `unknown`, it is not retryable,
+ * and its code does not promise the opposite. An error that already follows this rule is returned as it is.
  *
  * @param effect starts the message, and describes what may have been applied.
  */
@@ -26,7 +26,10 @@ export function withUnknownOutcome(
   return new errorClass(code, `${effect}: ${message}`, { outcome: 'unknown', details, cause });
 }
 
-/** Awaits one command of a call that takes several. `changed` counts the items that the earlier commands have changed. */
+/**
+ * Awaits one command of a call that takes several. `changed` counts the items that the earlier commands have
+ * changed.
+ */
 export async function awaitNextPart<T>(command: Promise<T>, changed: number): Promise<T> {
   try {
     return await command;

@@ -3,7 +3,9 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { fromHex } from '../codec/hex.ts';
 import { CLIENT_SESSION_BYTES, type SessionKey, sessionKeyAt, writeSessionKey } from './session-key.ts';
 
-/** The position of a command in an atomic run, a sequence of commands that are applied together or not at all. */
+/**
+ * The position of a command in an atomic run, a sequence of commands that are applied together or not at all.
+ */
 export interface RunPart {
   /** The zero-based position in the run. */
   readonly part: number;
@@ -12,8 +14,8 @@ export interface RunPart {
 }
 
 /**
- * A command outside any client session. It is appended to the log at most once. The sending node recognizes the command by (origin,
- * request), whatever log index the command gets.
+ * A command outside any client session. It is appended to the log at most once. The sending node recognizes
+ * the command by (origin, request), whatever log index the command gets.
  */
 export interface PlainCommand extends RunPart {
   readonly type: 'plain';
@@ -28,13 +30,18 @@ export interface PlainCommand extends RunPart {
 export interface SessionPlace {
   /** The client session in which the command is numbered. */
   readonly session: SessionKey;
-  /** The sequence number, starting at 1. All commands of an atomic run (one `executeMany`) share one number. */
+  /**
+   * The sequence number, starting at 1. All commands of an atomic run (one `executeMany`) share one number.
+   */
   readonly sequence: number;
-  /** The client no longer needs the replies up to and including this sequence number, which is less than `sequence`. */
+  /**
+   * The client no longer needs the replies up to and including this sequence number, which is less than
+   * `sequence`.
+   */
   readonly through: number;
   /**
-   * The log index that the client's node had applied when the session id was created. If this field is not null, the entry opens the
-   * session, unless the session already exists.
+   * The log index that the client's node had applied when the session id was created. If this field is not
+   * null, the entry opens the session, unless the session already exists.
    */
   readonly opening: number | null;
 }
@@ -44,13 +51,16 @@ export interface SessionCommand extends SessionPlace, RunPart {
   readonly type: 'command';
   readonly command: Uint8Array;
   /**
-   * True if the run holds one split command: the command's bytes are those of all parts together, and it is applied at the run's last entry.
-   * Only a leader splits commands.
+   * True if the run holds one split command: the command's bytes are those of all parts together, and it is
+   * applied at the run's last entry. Only a leader splits commands.
    */
   readonly isSplit?: boolean;
 }
 
-/** A no-op that uses up a sequence number, unless the number is already used. Sequence number 0 only opens the session. */
+/**
+ * A no-op that uses up a sequence number, unless the number is already used. Sequence number 0 only opens the
+ * session.
+ */
 export interface SessionFill extends SessionPlace {
   readonly type: 'fill';
 }
@@ -64,8 +74,9 @@ export interface SessionClose {
 /**
  * The payload of a command entry. It identifies the sender and the command's position in an atomic run.
  *
- * A run of `of` > 1 commands occupies that many consecutive entries of one term, and takes effect when its last entry is applied. If
- * another entry interrupts the run, because its leader failed before replicating the rest, the run has no effect on any replica.
+ * A run of `of` > 1 commands occupies that many consecutive entries of one term, and takes effect when its
+ * last entry is applied. If another entry interrupts the run, because its leader failed before replicating
+ * the rest, the run has no effect on any replica.
  */
 export type CommandEnvelope = PlainCommand | SessionCommand | SessionFill | SessionClose;
 

@@ -7,7 +7,8 @@ import { type MemberKey, memberKey, type PeerId, toIncarnation, toPeerId } from 
  * A member's preferred role.
  *
  * - `normal` may vote and lead.
- * - `reluctant` may also vote and lead, but waits three times as long before it campaigns, and is the last choice for a leadership transfer.
+ * - `reluctant` may also vote and lead, but waits three times as long before it campaigns, and is the last
+ *   choice for a leadership transfer.
  * - `observer` always stays a learner.
  */
 export type Preference = 'normal' | 'reluctant' | 'observer';
@@ -19,14 +20,17 @@ const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];
 export interface Member {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
-  /** The address that the member advertised, e.g. `127.0.0.1:9001`. It is only a hint: the handshake establishes who answers there. */
+  /**
+   * The address that the member advertised, e.g. `127.0.0.1:9001`. It is only a hint: the handshake
+   * establishes who answers there.
+   */
   readonly address: string;
   readonly preference: Preference;
 }
 
 /**
- * The membership of a group, as set by a log entry. In a joint configuration (Raft §6) `outgoing` is not empty, and every decision needs a
- * majority of `voters` and a majority of `outgoing`.
+ * The membership of a group, as set by a log entry. In a joint configuration (Raft §6) `outgoing` is not
+ * empty, and every decision needs a majority of `voters` and a majority of `outgoing`.
  */
 export interface Configuration {
   /** The members whose votes count towards a quorum. */
@@ -36,13 +40,16 @@ export interface Configuration {
   /** Members that receive the log but count towards no quorum. */
   readonly learners: readonly Member[];
   /**
-   * The configuration's newer fields. The extension is absent until the group first uses one of those fields, and present from then on.
-   * The genesis entry never has an extension.
+   * The configuration's newer fields. The extension is absent until the group first uses one of those fields,
+   * and present from then on. The genesis entry never has an extension.
    */
   readonly extension?: ConfigurationExtension;
 }
 
-/** The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored after the members. */
+/**
+ * The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored after the
+ * members.
+ */
 export interface ConfigurationExtension {
   /** The number of voters that the group aims for, or null if none is set. */
   readonly targetVoters: number | null;
@@ -55,7 +62,10 @@ export const MAX_MEMBERS = 256;
 /** The longest address of a member, in bytes of UTF-8. */
 export const MAX_ADDRESS_BYTES = 256;
 
-/** Returns true if the text is short enough for a member's address. An empty address means that the node cannot be dialled. */
+/**
+ * Returns true if the text is short enough for a member's address. An empty address means that the node
+ * cannot be dialled.
+ */
 export function isAddress(text: string): boolean {
   return new TextEncoder().encode(text).length <= MAX_ADDRESS_BYTES;
 }
@@ -85,7 +95,10 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
   }
 }
 
-/** @throws DecodeError if the bytes are not a configuration, or if the configuration has no voter or lists a member twice in one role. */
+/**
+ * @throws DecodeError if the bytes are not a configuration, or if the configuration has no voter or lists a
+ * member twice in one role.
+ */
 export function readConfiguration(reader: ByteReader): Configuration {
   const voters = readMembers(reader);
   const outgoing = readMembers(reader);
@@ -116,7 +129,10 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   return { ...configuration, extension };
 }
 
-/** @param unlisted the keys of all members. Each ephemeral member's key is removed from this set as it is read. */
+/**
+ * @param unlisted the keys of all members. Each ephemeral member's key is removed from this set as it is
+ * read.
+ */
 function readExtension(reader: ByteReader, unlisted: Set<MemberKey>): ConfigurationExtension {
   const target = reader.varint();
   if (target > MAX_MEMBERS)

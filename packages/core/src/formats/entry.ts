@@ -1,8 +1,8 @@
 import type { Index, Term } from '../vocabulary/cursor.ts';
 
 /**
- * The kinds of log entries. The numbers are stored on disk and sent to peers, so their meaning never changes. A node stops applying at an
- * entry of an unknown kind, because continuing would make its state diverge.
+ * The kinds of log entries. The numbers are stored on disk and sent to peers, so their meaning never changes.
+ * A node stops applying at an entry of an unknown kind, because continuing would make its state diverge.
  */
 export const EntryKind = {
   /** Entry 1, which bootstraps a cluster. Payload: see `Genesis`. */
@@ -29,8 +29,9 @@ export const EntryKind = {
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
 /**
- * One entry of the log. The leader encodes it once, and its `frame` then travels unchanged through the network, storage and state sync. The
- * frame's checksum covers the cluster id, index, term, kind, stamp and payload.
+ * One entry of the log. The leader encodes it once, and its `frame` then travels unchanged through the
+ * network, storage and state sync. The frame's checksum covers the cluster id, index, term, kind, stamp and
+ * payload.
  */
 export interface Entry {
   /** The position in the log. The first entry has index 1. */
@@ -39,8 +40,14 @@ export interface Entry {
   readonly term: Term;
   /** Determines how the payload is interpreted. */
   readonly kind: EntryKind;
-  /** The entry's timestamp, in milliseconds of [group time](docs/reference/words.md#group-time). It is never less than the previous entry's stamp. */
+  /**
+   * The entry's timestamp, in milliseconds of [group time](docs/reference/words.md#group-time). It is never
+   * less than the previous entry's stamp.
+   */
   readonly stamp: number;
-  /** The entry's encoded header and payload, as a view into the buffer in which the entry was created or read together with others. */
+  /**
+   * The entry's encoded header and payload, as a view into the buffer in which the entry was created or read
+   * together with others.
+   */
   readonly frame: Uint8Array;
 }

@@ -46,8 +46,8 @@ export class Framer {
   }
 
   /**
-   * Creates entries `first`, `first + 1`, … with one term and stamp. Their frames are contiguous in one buffer. The leader seals each entry
-   * exactly once.
+   * Creates entries `first`, `first + 1`, … with one term and stamp. Their frames are contiguous in one
+   * buffer. The leader seals each entry exactly once.
    */
   seal(drafts: readonly EntryDraft[], first: Index, term: Term, stamp: number): Entry[] {
     let total = 0;
@@ -75,7 +75,10 @@ export class Framer {
     return entries;
   }
 
-  /** Returns true if the checksum matches, so the entry belongs to this cluster and is unchanged since it was sealed. */
+  /**
+   * Returns true if the checksum matches, so the entry belongs to this cluster and is unchanged since it was
+   * sealed.
+   */
   verify(entry: Entry): boolean {
     return checksumOf(entry) === this.#crc(entry.frame);
   }
@@ -101,8 +104,8 @@ export class Framer {
 }
 
 /**
- * Decodes consecutive frames without verifying their checksums, and returns views into `bytes`. Use it only for bytes that another checksum
- * has just verified.
+ * Decodes consecutive frames without verifying their checksums, and returns views into `bytes`. Use it only
+ * for bytes that another checksum has just verified.
  *
  * @throws DecodeError if the bytes are not whole frames.
  */
@@ -155,8 +158,8 @@ export function isKnownKind(kind: number): kind is EntryKind {
 }
 
 /**
- * Concatenates the entries' frames. Returns a view if the frames are already contiguous in memory, as those from one call of
- * `readFrames` are, and a copy otherwise.
+ * Concatenates the entries' frames. Returns a view if the frames are already contiguous in memory, as those
+ * from one call of `readFrames` are, and a copy otherwise.
  */
 export function joinFrames(entries: readonly Entry[]): Uint8Array {
   const first = entries[0]?.frame;

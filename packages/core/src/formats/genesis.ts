@@ -4,8 +4,8 @@ import { type ClusterId, type GroupId, toClusterId, toGroupId } from '../vocabul
 import { type Configuration, readConfiguration, writeConfiguration } from './configuration.ts';
 
 /**
- * The payload of entry 1 (term 1), which bootstraps a cluster. One node writes it once, and every other member copies it before taking part
- * in the protocol. The first election is in term 2.
+ * The payload of entry 1 (term 1), which bootstraps a cluster. One node writes it once, and every other
+ * member copies it before taking part in the protocol. The first election is in term 2.
  */
 export interface Genesis {
   readonly cluster: ClusterId;

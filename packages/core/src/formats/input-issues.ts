@@ -19,7 +19,10 @@ export function joinIssues(message: string, issues: readonly InputIssue[] | unde
   return issues === undefined ? message : message + LINE_START + JSON.stringify(issues);
 }
 
-/** Reverses {@link joinIssues}, and returns the cause and the details for the caller's error. Any other rejection is left as it is. */
+/**
+ * Reverses {@link joinIssues}, and returns the cause and the details for the caller's error. Any other
+ * rejection is left as it is.
+ */
 export function splitIssues(rejection: RejectCommand): {
   readonly cause: RejectCommand;
   readonly details: { readonly issues?: readonly InputIssue[] };

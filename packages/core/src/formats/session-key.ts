@@ -4,7 +4,10 @@ import { fromHex } from '../codec/hex.ts';
 /** The id of a client session: 16 random bytes as 32 hex digits. Ids are never reused. */
 export type ClientSessionId = string & { readonly __brand: 'ClientSessionId' };
 
-/** A session id packed into 8 two-byte characters, which is cheap to create and look up. Keys sort like the id's bytes. */
+/**
+ * A session id packed into 8 two-byte characters, which is cheap to create and look up. Keys sort like the
+ * id's bytes.
+ */
 export type SessionKey = string & { readonly __brand: 'SessionKey' };
 
 /** The size of a client session id, in bytes. */

@@ -12,8 +12,8 @@ export interface EntryName extends Cursor {
 }
 
 /**
- * The payload of a `skip` entry, which keeps every replica from applying the command in an earlier entry. It has no effect if the log holds
- * a different entry at that index.
+ * The payload of a `skip` entry, which keeps every replica from applying the command in an earlier entry. It
+ * has no effect if the log holds a different entry at that index.
  */
 export interface Skip {
   readonly entry: EntryName;
@@ -26,7 +26,10 @@ export interface Skip {
 /** The longest reason, in bytes of UTF-8. */
 export const MAX_SKIP_REASON_BYTES = 1024;
 
-/** The `reason` of the `RejectCommand` that a skipped command produces. State machines must not use this reason. */
+/**
+ * The `reason` of the `RejectCommand` that a skipped command produces. State machines must not use this
+ * reason.
+ */
 export const SKIPPED_REASON = 'COMMAND_SKIPPED';
 
 const FORMAT_VERSION = 1;

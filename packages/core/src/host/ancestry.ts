@@ -6,8 +6,8 @@
 import type { ClusterId } from '../vocabulary/ids.ts';
 
 /**
- * An epoch is a range of entries that one leader appended without a step of the clock. An epoch and an index name one entry, even among
- * copies of a cluster. Times are in milliseconds.
+ * An epoch is a range of entries that one leader appended without a step of the clock. An epoch and an index
+ * name one entry, even among copies of a cluster. Times are in milliseconds.
  */
 export interface Epoch {
   /** Sixteen hexadecimal digits. */
@@ -56,9 +56,15 @@ export interface AncestryPort {
   current(): Ancestry | null;
   /** Returns the members that prevent the switch. A group that has switched has none. */
   blockers(): readonly { readonly id: string; readonly reason: 'old' | 'unconnected' }[];
-  /** Logs the switch unless the group has switched, and resolves once it is applied. Rejects if this node does not lead, or is blocked. */
+  /**
+   * Logs the switch unless the group has switched, and resolves once it is applied. Rejects if this node does
+   * not lead, or is blocked.
+   */
   switchLayout(signal: AbortSignal): Promise<void>;
-  /** Logs an entry without effect, and resolves once it is applied. Rejects if this node does not lead, or has stopped applying. */
+  /**
+   * Logs an entry without effect, and resolves once it is applied. Rejects if this node does not lead, or has
+   * stopped applying.
+   */
   appendEntry(signal: AbortSignal): Promise<void>;
   /** Records that the archive has this epoch and its ancestors, so that the log may forget them. */
   noteRecorded(throughEpoch: string): void;

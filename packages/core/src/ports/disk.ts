@@ -40,28 +40,32 @@ export class DiskError extends Error {
 export type DiskCallback<T = void> = (error: DiskError | null, value: T) => void;
 
 /**
- * An open file. Operations may complete in any order. `sync` covers every write, truncate and allocate that had *completed* before the
- * `sync` was submitted.
+ * An open file. Operations may complete in any order. `sync` covers every write, truncate and allocate that
+ * had *completed* before the `sync` was submitted.
  *
- * After a failed `sync`, everything written since the last successful `sync` has unknown contents, so callers must not just retry the
- * `sync`. If the `sync` failed with `full`, callers may write everything since the last successful `sync` again, and then sync.
+ * After a failed `sync`, everything written since the last successful `sync` has unknown contents, so callers
+ * must not just retry the `sync`. If the `sync` failed with `full`, callers may write everything since the
+ * last successful `sync` again, and then sync.
  */
 export interface DiskFile {
   /** The path under which the file was opened. */
   readonly path: string;
-  /** Writes all bytes at the offset. A short write is a failure. The caller must not modify the bytes until `done` is called. */
+  /**
+   * Writes all bytes at the offset. A short write is a failure. The caller must not modify the bytes until
+   * `done` is called.
+   */
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /**
    * Reads `length` bytes; fewer only at the end of the file.
    *
-   * @param target an array of `length` bytes into which the method may read, until it calls `done`. It is passed only if the method was
-   *   passed to `declareBorrower`.
+   * @param target an array of `length` bytes into which the method may read, until it calls `done`. It is
+   *   passed only if the method was passed to `declareBorrower`.
    */
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void;
   /**
-   * Reads as `readAt` does, but synchronously, so it blocks the event loop for the latency of the device. It sees every write that has
-   * completed, and may be called while other operations are in flight. The caller owns the returned bytes. Either all files of a disk
-   * have this method, or none has.
+   * Reads as `readAt` does, but synchronously, so it blocks the event loop for the latency of the device. It
+   * sees every write that has completed, and may be called while other operations are in flight. The caller
+   * owns the returned bytes. Either all files of a disk have this method, or none has.
    *
    * @throws DiskError. The code `full` means a temporary lack of resources.
    */
@@ -69,14 +73,14 @@ export interface DiskFile {
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**
-   * Does `writeAt` and then `sync` in one submission, as a log does for each batch. An implementation may do both without going through a
-   * thread pool.
+   * Does `writeAt` and then `sync` in one submission, as a log does for each batch. An implementation may do
+   * both without going through a thread pool.
    */
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /**
-   * Extends the file to `length` bytes with real, zero-filled blocks, so that later writes in that range cannot run out of space. On a
-   * copy-on-write file system such as btrfs writes can still run out of space. Existing contents are kept, and a longer file is not
-   * shortened.
+   * Extends the file to `length` bytes with real, zero-filled blocks, so that later writes in that range
+   * cannot run out of space. On a copy-on-write file system such as btrfs writes can still run out of space.
+   * Existing contents are kept, and a longer file is not shortened.
    */
   allocate(length: number, done: DiskCallback): void;
   /** Shortens the file, or extends it sparsely. */
@@ -84,8 +88,9 @@ export interface DiskFile {
   /** Passes the length of the file in bytes to `done`. */
   size(done: DiskCallback<number>): void;
   /**
-   * Lets the disk close the file's descriptor between reads, so that many files can stay open. No operation that changes the file may be in
-   * flight. Afterwards the caller uses only `readAt`, `readNow` and `close`, and does not read the file once it is renamed or unlinked.
+   * Lets the disk close the file's descriptor between reads, so that many files can stay open. No operation
+   * that changes the file may be in flight. Afterwards the caller uses only `readAt`, `readNow` and `close`,
+   * and does not read the file once it is renamed or unlinked.
    */
   park?(): void;
   /** Closes the file, without making its writes durable. */
@@ -106,20 +111,21 @@ export type OpenMode =
   | 'create';
 
 /**
- * The port (injected interface) for disk access. Paths use `/` and are relative to the folder the disk was opened on; `''` is that
- * folder. Names that were created, renamed or unlinked are durable after `syncDirectory` of their folder, and not before.
+ * The port (injected interface) for disk access. Paths use `/` and are relative to the folder the disk was
+ * opened on; `''` is that folder. Names that were created, renamed or unlinked are durable after
+ * `syncDirectory` of their folder, and not before.
  */
 export interface Disk {
   /** The location of the disk for messages, e.g. an absolute path. */
   readonly location: string;
   /**
-   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` if the file to open
-   * does not exist, and with `exists` if the file to create already exists.
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with
+   * `missing` if the file to open does not exist, and with `exists` if the file to create already exists.
    */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void;
   /**
-   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable after `syncDirectory` of its
-   * parent.
+   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable
+   * after `syncDirectory` of its parent.
    */
   makeDirectory(path: string, done: DiskCallback): void;
   /** Names in a folder, sorted by code unit, without `.` and `..`. */
@@ -130,7 +136,10 @@ export interface Disk {
   unlink(path: string, done: DiskCallback): void;
   /** Makes the names that were created, renamed or unlinked in this folder durable. */
   syncDirectory(path: string, done: DiskCallback): void;
-  /** Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where possible. */
+  /**
+   * Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where
+   * possible.
+   */
   lock(path: string, done: DiskCallback<DiskLock>): void;
   /** Calls `done` with the number of bytes that can still be written to the disk's volume. */
   measureFreeSpace?(done: DiskCallback<number>): void;

@@ -5,8 +5,8 @@ export interface Hasher {
   /** SHA-256 of the parts, one after the other: 32 bytes. */
   sha256(...parts: readonly Uint8Array[]): Uint8Array;
   /**
-   * Returns the SHA-256 of the bytes in lower-case hex. Implement it if it is faster than converting the result of `sha256`: every
-   * checkpoint chunk is hashed this way when it is received, stored and read.
+   * Returns the SHA-256 of the bytes in lower-case hex. Implement it if it is faster than converting the
+   * result of `sha256`: every checkpoint chunk is hashed this way when it is received, stored and read.
    */
   sha256Hex?(bytes: Uint8Array): string;
   /** HMAC-SHA-256 of the parts, one after the other: 32 bytes. */

@@ -15,7 +15,10 @@ export interface Logger {
   with(fields: LogFields): Logger;
 }
 
-/** The port (injected interface) for metrics. Names are dotted, units are in the name (`wal.fsync_ms`). Calls never throw. */
+/**
+ * The port (injected interface) for metrics. Names are dotted, units are in the name (`wal.fsync_ms`). Calls
+ * never throw.
+ */
 export interface Meter {
   /** Adds to a counter. */
   count(name: string, by?: number, labels?: Readonly<Record<string, string>>): void;
@@ -24,8 +27,8 @@ export interface Meter {
   /** Records one observation of a distribution. */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /**
-   * Records the same value as `times` separate observations. High-volume metrics, such as command latency, are reported only through
-   * this method, once per turn of the event loop.
+   * Records the same value as `times` separate observations. High-volume metrics, such as command latency,
+   * are reported only through this method, once per turn of the event loop.
    */
   observeMany?(name: string, value: number, times: number, labels?: Readonly<Record<string, string>>): void;
 }

@@ -1,22 +1,31 @@
 /** The name of a node, chosen by its operator: 1 to 64 characters of `A-Z a-z 0-9 . _ -`, e.g. `n1`. */
 export type PeerId = string & { readonly __brand: 'PeerId' };
 
-/** The name of a network. Nodes of different networks never connect. It has 1 to 64 characters, like a {@link PeerId}. */
+/**
+ * The name of a network. Nodes of different networks never connect. It has 1 to 64 characters, like a
+ * {@link PeerId}.
+ */
 export type NetworkId = string & { readonly __brand: 'NetworkId' };
 
 /** The id of a group: 64 hex digits, derived at bootstrap (see `deriveGroupId`) and stored in entry 1. */
 export type GroupId = string & { readonly __brand: 'GroupId' };
 
-/** A random id generated when a group is bootstrapped: 32 hex digits. Every bootstrap gets a different one. */
+/**
+ * A random id generated when a group is bootstrapped: 32 hex digits. Every bootstrap gets a different one.
+ */
 export type ClusterId = string & { readonly __brand: 'ClusterId' };
 
 /**
- * The random, permanent id of a data directory: 32 hex digits. Consensus identifies a member by (id, incarnation). A node that lost its
- * disk returns under its old id as a new incarnation, and does not inherit the old incarnation's votes and acknowledgements.
+ * The random, permanent id of a data directory: 32 hex digits. Consensus identifies a member by (id,
+ * incarnation). A node that lost its disk returns under its old id as a new incarnation, and does not inherit
+ * the old incarnation's votes and acknowledgements.
  */
 export type Incarnation = string & { readonly __brand: 'Incarnation' };
 
-/** A random id for one start of a process: 16 hex digits. Peers use it to distinguish a restart of the process from a reconnection. */
+/**
+ * A random id for one start of a process: 16 hex digits. Peers use it to distinguish a restart of the process
+ * from a reconnection.
+ */
 export type BootNonce = string & { readonly __brand: 'BootNonce' };
 
 /** A node id and incarnation as one string, e.g. `n1@0f…`. Consensus identifies members by this key. */

@@ -1,6 +1,7 @@
 /**
- * Returns the value that all copies of this package share under `name`. A program has several copies if it uses the bundle `smalti` beside a
- * separate package. They may have different versions, so a value that changes its shape or meaning needs a new name.
+ * Returns the value that all copies of this package share under `name`. A program has several copies if it
+ * uses the bundle `smalti` beside a separate package. They may have different versions, so a value that
+ * changes its shape or meaning needs a new name.
  */
 export function sharedState<T extends object>(name: string, initial: T): T {
   const key = Symbol.for(`@smalti/${name}`);

@@ -100,7 +100,8 @@ describe('a walk over split items', () => {
           }
         }
         expect(formatItems(seen)).toEqual(formatItems(given));
-        // Expect a few read requests for each group of items, and one read request for each batch of segments.
+        // Expect a few read requests for each group of items, and one read request for each batch of
+        // segments.
         const bytes = all.reduce((sum, length) => sum + length, 0);
         expect(gets).toBeLessThan(8 + 4 * Math.ceil(bytes / (128 * 1024)) + all.length / 4);
       }),
@@ -149,7 +150,8 @@ describe('a checkpoint', () => {
         cutter.step(10_000).reduce((sum, { bytes }) => sum + bytes.length, 0),
       );
     }
-    // The last step may overshoot its budget by a segment, and by the segment lists and leaves above that segment.
+    // The last step may overshoot its budget by a segment, and by the segment lists and leaves above that
+    // segment.
     expect(largest).toBeLessThanOrEqual(10_000 + 4 * FORMAT.maxBytes);
     expect(Math.max(...asked)).toBe(1);
   });

@@ -11,7 +11,9 @@ import type { SnapshotItem, SnapshotSpan } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { type Chunks, header, item } from './fixtures.ts';
 
-/** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
+/**
+ * In this format, tree nodes have about eight children, and often end because the next entry does not fit.
+ */
 const LOW_FANOUT = header({ version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 });
 
 /** A state with one span per item. */
@@ -46,8 +48,8 @@ function filled(count: number, bytes: (at: number) => number): State {
 
 describe('an incremental checkpoint', () => {
   it('equals a full one after any chain of changes, and returns every chunk that is new', () => {
-    // The sizes lie on both sides of two thresholds: the size at which an item is split into segments, and a size at which a varint
-    // needs another byte.
+    // The sizes lie on both sides of two thresholds: the size at which an item is split into segments, and a
+    // size at which a varint needs another byte.
     const sizes = [14, 15, 34, 141, 142, 200, 370, 400, 2_000];
     const change = fc.record({
       at: fc.nat(900),

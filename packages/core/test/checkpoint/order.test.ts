@@ -32,7 +32,8 @@ describe('items', () => {
     writeEntry(writer, item(1));
     const leaf = decodeChunk(writer.finish());
     if (leaf.kind !== 'leaf') throw new Error('it is no leaf');
-    // A getter defined on the leaf itself would stay in memory, together with the leaf's bytes, long after the leaf is gone.
+    // A getter defined on the leaf itself would stay in memory, together with the leaf's bytes, long after
+    // the leaf is gone.
     expect(Object.getOwnPropertyDescriptor(leaf, 'entries')).toBeUndefined();
     expect(leaf.entries).toEqual([item(1)]);
   });

@@ -31,8 +31,8 @@ describe('the data shared by two states', () => {
   });
 
   it('is everything except one path and a few neighbours when one item changes', () => {
-    // On each of the tree's three levels, the node that contains the change is rewritten. So are the following nodes, until the chunk
-    // boundaries realign.
+    // On each of the tree's three levels, the node that contains the change is rewritten. So are the
+    // following nodes, until the chunk boundaries realign.
     const bytes = (items: readonly SnapshotItem[]): number =>
       addedBytes(before.chunks, cutTree(items).chunks);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {

@@ -159,7 +159,8 @@ describe('the tree of a checkpoint', () => {
   });
 
   it('splits an item that exceeds a chunk, exactly at the limit', () => {
-    // The key has 4 bytes, and the value's length prefix has 2. So the item takes 7 bytes besides its value, and the leaf adds 1 more.
+    // The key has 4 bytes, and the value's length prefix has 2. So the item takes 7 bytes besides its value,
+    // and the leaf adds 1 more.
     const key = textCodec.encode('edge');
     const fits: SnapshotItem = { key, value: seededBytes(FORMAT.maxBytes - 8, 1) };
     const exceeds: SnapshotItem = { key, value: seededBytes(FORMAT.maxBytes - 7, 1) };

@@ -19,7 +19,9 @@ import {
 import { nodeHasher } from '../node-hasher.ts';
 import { cutAll, FORMAT, header, item, SMALL_FORMAT, seededBytes, ViewStore } from './fixtures.ts';
 
-/** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
+/**
+ * In this format, tree nodes have about eight children, and often end because the next entry does not fit.
+ */
 const LOW_FANOUT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
 /** In this format, almost every node ends because the next entry does not fit. */
 const OVERFLOWING: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 499, maxBytes: 500 };
@@ -187,8 +189,9 @@ describe('a checkpoint over a view', () => {
   });
 
   it('equals a full one when the child after an inner node that overflowed shrinks so much that it fits', () => {
-    // Leaves alternate between one long item and two short ones. The entry of a leaf with fewer than 128 bytes is a byte shorter, and with
-    // this limit, that byte decides whether the twelfth entry fits. The second item changes, which no leaf's lookahead covers.
+    // Leaves alternate between one long item and two short ones. The entry of a leaf with fewer than 128
+    // bytes is a byte shorter, and with this limit, that byte decides whether the twelfth entry fits. The
+    // second item changes, which no leaf's lookahead covers.
     const format = { version: 1, minBytes: 419, targetBytes: 420, maxBytes: 421 };
     const before = evenItems(150, (i) => [390, 40, 110][i % 3] as number);
     const view = new ViewStore().open(before, format);

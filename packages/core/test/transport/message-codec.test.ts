@@ -63,7 +63,8 @@ const message: fc.Arbitrary<HandshakeMessage> = fc.oneof(
 /** Returns whether the bytes decode. Any error other than a coded refusal fails the test. */
 function readable(input: Uint8Array): boolean {
   try {
-    // Decoded input encodes to the same bytes. The encoding is canonical, so a transcript matches what was sent.
+    // Decoded input encodes to the same bytes. The encoding is canonical, so a transcript matches what was
+    // sent.
     expect(Buffer.from(encodeHandshake(decodeHandshake(input))).equals(input)).toBe(true);
     return true;
   } catch (error) {

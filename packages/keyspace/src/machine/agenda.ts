@@ -10,11 +10,14 @@ import { readDeclarations, readScheduleRecord } from '../types/schedules/declare
 import { dueSchedules } from '../types/schedules/due-index.ts';
 import type { Databases } from './databases.ts';
 
-/** What a state is waiting for. A test cluster reads it to decide how much idle time it may skip. All times are group time. */
+/**
+ * What a state is waiting for. A test cluster reads it to decide how much idle time it may skip. All times
+ * are group time.
+ */
 export interface Agenda {
   /**
-   * The first time at which a key expires, or a job or a schedule becomes due; Infinity if there is none. It is not in the future while
-   * such work is overdue, or while different declarations compete for a schedule.
+   * The first time at which a key expires, or a job or a schedule becomes due; Infinity if there is none. It
+   * is not in the future while such work is overdue, or while different declarations compete for a schedule.
    */
   readonly nextAt: number;
   /** The end of each lock and job lease, by a name that stays the same when the lease is renewed. */

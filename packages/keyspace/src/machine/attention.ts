@@ -4,10 +4,16 @@ import { type QueuePart, queueKey } from '../types/jobs/queue-keys.ts';
 import { readSettings } from '../types/jobs/queue-settings.ts';
 import { queuePart } from '../types/jobs/stored-part.ts';
 
-/** One page reads the settings of at most this many queues. A queue whose settings all have their defaults is not read. */
+/**
+ * One page reads the settings of at most this many queues. A queue whose settings all have their defaults is
+ * not read.
+ */
 const MAX_SETTINGS_EXAMINED = 5_000;
 
-/** Queues that have dead jobs or are paused, in the order of their names. A short or empty page can still have a next page. */
+/**
+ * Queues that have dead jobs or are paused, in the order of their names. A short or empty page can still have
+ * a next page.
+ */
 export interface AttentionPage {
   readonly names: readonly string[];
   /** The name after which the next page starts; null on the last page. */

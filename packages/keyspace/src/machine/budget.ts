@@ -6,15 +6,17 @@ import { error, type KvError } from '../operation/result.ts';
 import type { KvStep } from './types.ts';
 
 /**
- * The limits on the work and memory that a command may use when it is applied. The gateway puts the limits into the log entry, because
- * `apply` must not look at the memory or the clock of its process. Requires state machine version 4.
+ * The limits on the work and memory that a command may use when it is applied. The gateway puts the limits
+ * into the log entry, because `apply` must not look at the memory or the clock of its process. Requires state
+ * machine version 4.
  */
 export interface KvLimits {
   /** The work of all steps together, in units of about a microsecond. */
   readonly work: number;
   /**
-   * The bytes by which the state may grow. The allowance is also charged for every other command with limits that has been applied since
-   * `spent` was read. So concurrent commands, from any node, cannot each use the same free memory.
+   * The bytes by which the state may grow. The allowance is also charged for every other command with limits
+   * that has been applied since `spent` was read. So concurrent commands, from any node, cannot each use the
+   * same free memory.
    */
   readonly allowance: number;
   /** `KvMachine.spentBytes` when the allowance was computed. */
@@ -48,7 +50,10 @@ export class Budget {
     this.#spareBytes = spare;
   }
 
-  /** The size of the largest answer that fits in the remaining memory, assuming that each byte of the answer is copied once. */
+  /**
+   * The size of the largest answer that fits in the remaining memory, assuming that each byte of the answer
+   * is copied once.
+   */
   get maxAnswerBytes(): number {
     return Math.floor((this.#bytesLeft + this.#spareBytes) / 2);
   }
@@ -63,8 +68,8 @@ export class Budget {
     const cost = costOf(database, operation, step, this.#workLeft);
     const { work, temporaryBytes = 0, answerBytes = 0, retainedBytes = 0 } = cost;
     if (work > this.#workLeft) {
-      // Computing the cost of a refused step takes time too. Halving the remaining work budget bounds the total time spent on that,
-      // however many steps are refused.
+      // Computing the cost of a refused step takes time too. Halving the remaining work budget bounds the
+      // total time spent on that, however many steps are refused.
       this.#workLeft = Math.floor(this.#workLeft / 2);
       return TOO_MUCH_WORK;
     }

@@ -3,8 +3,9 @@ import type { OperationRow } from './operations.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
 /*
- * A client runs in browsers, and must not load the operation table. This file therefore repeats the few facts of the rows that a client
- * needs. Its types are derived from the rows, so a fact that is missing here, or differs, is a compile error.
+ * A client runs in browsers, and must not load the operation table. This file therefore repeats the few facts
+ * of the rows that a client needs. Its types are derived from the rows, so a fact that is missing here, or
+ * differs, is a compile error.
  */
 
 type FactsOf<Row extends OperationRow> = NonNullable<Row['client']>;

@@ -20,7 +20,10 @@ const ATOMIC_OPCODE = 12;
 const LIMITS_OPCODE = 150;
 const limitFields = tuple(natural, position, position, position);
 
-/** This opcode precedes a command that holds a script, so that a leader can recognise such a command by its first byte. */
+/**
+ * This opcode precedes a command that holds a script, so that a leader can recognise such a command by its
+ * first byte.
+ */
 const UNPREPARED_OPCODE = 200;
 
 /** Returns true for an encoded command that holds a script. */

@@ -19,8 +19,9 @@ export function conditionOn(key: string, databases: Databases, member?: string, 
 }
 
 /**
- * Returns the collection's revision, counting a swap of its database as a write. Otherwise a swap could go unnoticed: one log entry can
- * write the same key in two databases, which gives both collections the same revision.
+ * Returns the collection's revision, counting a swap of its database as a write. Otherwise a swap could go
+ * unnoticed: one log entry can write the same key in two databases, which gives both collections the same
+ * revision.
  */
 function revisionOf({ revision }: Collection, databases: Databases, db = 0): number {
   return Math.max(revision, databases.swappedAt(db));

@@ -4,12 +4,15 @@ import { textOf } from '../storage/values/item.ts';
 import { KeyWatches } from './key-watch.ts';
 
 /**
- * The key of a hash in the system database. For each database, the hash stores the index of the last log entry that swapped that
- * database.
+ * The key of a hash in the system database. For each database, the hash stores the index of the last log
+ * entry that swapped that database.
  */
 export const SWAPS_KEY = '#swaps';
 
-/** Receives an estimate of the memory that a write leaves to earlier snapshots. A null key stands for all keys of the database. */
+/**
+ * Receives an estimate of the memory that a write leaves to earlier snapshots. A null key stands for all keys
+ * of the database.
+ */
 export type ReplacedListener = (db: number, key: string | null, bytes: number) => void;
 
 /** The data of all databases at one moment. Code that receives this object takes ownership of it. */
@@ -24,8 +27,8 @@ export interface KvContent {
 }
 
 /**
- * The numbered databases and the system database, which share one group time. Databases 1 to 15 are created on first use, even by a local read,
- * so nothing that is replicated may depend on which of them exist.
+ * The numbered databases and the system database, which share one group time. Databases 1 to 15 are created
+ * on first use, even by a local read, so nothing that is replicated may depend on which of them exist.
  */
 export class Databases {
   /** Database 0, which the typed API and HTTP use. */
@@ -51,7 +54,10 @@ export class Databases {
     return [[0, this.main], ...this.#others];
   }
 
-  /** Returns this node's watches of a database. The watches stay with the database number when databases are swapped. */
+  /**
+   * Returns this node's watches of a database. The watches stay with the database number when databases are
+   * swapped.
+   */
   watchesAt(db = 0): KeyWatches {
     this.#watches[db] ??= new KeyWatches();
     return this.#watches[db];
@@ -85,8 +91,8 @@ export class Databases {
   }
 
   /**
-   * Advances group time. The numbered databases together remove up to `max` expired keys and fields, and the system database removes up
-   * to `max` more.
+   * Advances group time. The numbered databases together remove up to `max` expired keys and fields, and the
+   * system database removes up to `max` more.
    */
   advanceTime(time: number, max: number): void {
     let left = this.main.moveTo(time, max);
@@ -118,7 +124,8 @@ export class Databases {
     this.system.replace(system, time);
     for (const db of others.keys()) this.at(db);
     for (const [db, state] of this.#others) state.replace(others.get(db) ?? emptyState(), time);
-    // The new content stands in for log entries that this node did not apply. Those entries may have written any key.
+    // The new content stands in for log entries that this node did not apply. Those entries may have written
+    // any key.
     for (const watches of this.#watches) watches?.allWritten();
   }
 

@@ -23,9 +23,14 @@ export function sizeOf(operation: KvCommand | KvQuery): number {
 
 /** The resources that a command needs, estimated from its arguments alone. */
 export interface Demands {
-  /** An estimate of the memory that the arguments add to the state; 0 if the command cannot grow the state. */
+  /**
+   * An estimate of the memory that the arguments add to the state; 0 if the command cannot grow the state.
+   */
   bytes: number;
-  /** Set if operations in the command draw on the memory reserve. `bytes` estimates what their arguments add to the state. */
+  /**
+   * Set if operations in the command draw on the memory reserve. `bytes` estimates what their arguments add
+   * to the state.
+   */
   reserve?: { readonly kind: Reserve; readonly bytes: number };
   /** The number of keys, members, conditions and steps. */
   elements: number;
@@ -69,8 +74,8 @@ function addDemands(demands: Demands, step: KvStep): Demands {
     const kind = demands.reserve?.kind === 'limited' ? 'limited' : reserve;
     demands.reserve = { kind, bytes: bytes + (demands.reserve?.bytes ?? 0) };
   }
-  // Replicas replay a script's `effects` command without limits, so only the leader may create that command. Counting it as infinitely
-  // many elements makes every gateway reject it from clients.
+  // Replicas replay a script's `effects` command without limits, so only the leader may create that command.
+  // Counting it as infinitely many elements makes every gateway reject it from clients.
   demands.elements += step.op === 'effects' ? Number.POSITIVE_INFINITY : elements;
   demands.hasScript ||= step.op === 'eval';
   demands.shortens ||= operation.shortens === true;
@@ -79,8 +84,8 @@ function addDemands(demands: Demands, step: KvStep): Demands {
 }
 
 /**
- * Returns the priority of a command. A transaction never overtakes other calls: it has the priority `completion` if one of its steps
- * does, and `normal` otherwise.
+ * Returns the priority of a command. A transaction never overtakes other calls: it has the priority
+ * `completion` if one of its steps does, and `normal` otherwise.
  */
 export function priorityOf(command: KvCommand): Priority {
   if (isRenewal(command)) return 'renewal';
@@ -98,9 +103,9 @@ export function isBatchable(command: KvCommand): command is Exclude<KvCommand, K
 }
 
 /**
- * Returns the names of the keys, locks and queues that a command or query uses, including the steps and conditions of a transaction. An
- * operation whose `touches` function returns no name counts as `all`, so that tickets deny it. The exception is `exists` without keys,
- * which serves as a read barrier.
+ * Returns the names of the keys, locks and queues that a command or query uses, including the steps and
+ * conditions of a transaction. An operation whose `touches` function returns no name counts as `all`, so that
+ * tickets deny it. The exception is `exists` without keys, which serves as a read barrier.
  */
 export function touchesOf(operation: KvCommand | KvQuery): Touches {
   if (operation.op === 'transaction') {

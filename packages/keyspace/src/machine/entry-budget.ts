@@ -1,11 +1,15 @@
 /**
- * The maximum bytes of values in the answer to one log entry. The limit is fixed, and part of the commands' semantics: a short command can
- * request a long value many times, and every replica retains the answer in case the command is retried.
+ * The maximum bytes of values in the answer to one log entry. The limit is fixed, and part of the commands'
+ * semantics: a short command can request a long value many times, and every replica retains the answer in
+ * case the command is retried.
  */
 export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The overhead that is charged for each value. */
 const VALUE_OVERHEAD_BYTES = 16;
-/** The total number of collection entries that one log entry may examine, not counting its first call of `mayLook`. */
+/**
+ * The total number of collection entries that one log entry may examine, not counting its first call of
+ * `mayLook`.
+ */
 const MAX_EXAMINED_ENTRIES = 1_000_000;
 
 /** The log entry being applied, or the query being answered, and its remaining budget. */
@@ -14,7 +18,10 @@ export class EntryBudget {
   version = 1;
   #index = 0;
   #bytesLeft = 0;
-  /** A lower bound on `#bytesLeft`, the remaining answer budget. Only the first item of the answer may take the budget below this bound. */
+  /**
+   * A lower bound on `#bytesLeft`, the remaining answer budget. Only the first item of the answer may take
+   * the budget below this bound.
+   */
   #minBytesLeft = 0;
   #examineBudget = 0;
   #hasExamined = false;
@@ -63,8 +70,8 @@ export class EntryBudget {
   }
 
   /**
-   * Returns false if examining `entries` more would exceed the budget. The first call always succeeds, because a single command must
-   * always be able to run.
+   * Returns false if examining `entries` more would exceed the budget. The first call always succeeds,
+   * because a single command must always be able to run.
    */
   mayLook(entries: number): boolean {
     if (this.#hasExamined && entries > this.#examineBudget) return false;

@@ -1,4 +1,7 @@
-/** Finds the transactions that may free more memory than they add. A gateway lets them run while memory is full. */
+/**
+ * Finds the transactions that may free more memory than they add. A gateway lets them run while memory is
+ * full.
+ */
 import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { isQueryOpcode, operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
@@ -11,7 +14,10 @@ export interface HeldJob {
   readonly token: number;
 }
 
-/** Returns true for a transaction with a step that completes a job or can remove data. A `MULTI` never counts, because Redis refuses it. */
+/**
+ * Returns true for a transaction with a step that completes a job or can remove data. A `MULTI` never counts,
+ * because Redis refuses it.
+ */
 export function mayFree(command: KvCommand): command is KvCommand & KvTransaction {
   return command.op === 'transaction' && command.whole === true && command.steps.some(mayRemove);
 }
@@ -23,8 +29,8 @@ function mayRemove(step: KvStep): boolean {
 }
 
 /**
- * Returns the jobs that a transaction is certain to complete if it writes at all. Each needs a condition on its lease, and must come before
- * any other kind of step, which could end that lease.
+ * Returns the jobs that a transaction is certain to complete if it writes at all. Each needs a condition on
+ * its lease, and must come before any other kind of step, which could end that lease.
  */
 export function completedJobs({ conditions, steps }: KvTransaction): HeldJob[] {
   const held = new Set(

@@ -33,11 +33,13 @@ interface WatchedState {
 }
 
 /**
- * The keys that one client watches, as with Redis's `WATCH`: any write counts as a change, even if it is undone.
+ * The keys that one client watches, as with Redis's `WATCH`: any write counts as a change, even if it is
+ * undone.
  *
- * A collection has a revision, which a transaction can use as its condition. Strings and absent keys have no revision, so two mechanisms
- * together detect writes to them. This node tracks their writes until it has applied the {@link guards} commands, and the replicated guards
- * detect writes from then until the transaction.
+ * A collection has a revision, which a transaction can use as its condition. Strings and absent keys have no
+ * revision, so two mechanisms together detect writes to them. This node tracks their writes until it has
+ * applied the {@link guards} commands, and the replicated guards detect writes from then until the
+ * transaction.
  */
 export class KeyWatch {
   readonly #watchesAt: (db?: number) => KeyWatches;
@@ -59,16 +61,16 @@ export class KeyWatch {
   }
 
   /**
-   * Transaction conditions that require each key to have the same value as when it was first watched. Without guards, these conditions
-   * miss a string that was changed and changed back.
+   * Transaction conditions that require each key to have the same value as when it was first watched. Without
+   * guards, these conditions miss a string that was changed and changed back.
    */
   get conditions(): readonly KvCondition[] {
     return [...this.#conditions.values()];
   }
 
   /**
-   * The `guard` commands for the watched keys that held a string or were absent. There is one command for each database that has such
-   * keys.
+   * The `guard` commands for the watched keys that held a string or were absent. There is one command for
+   * each database that has such keys.
    */
   get guards(): readonly { readonly op: 'guard'; readonly keys: readonly string[]; readonly db: number }[] {
     const keysByDatabase = new Map<number, string[]>();

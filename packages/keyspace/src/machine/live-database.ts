@@ -12,7 +12,10 @@ import { type Databases, SWAPS_KEY } from './databases.ts';
 import type { EntryBudget } from './entry-budget.ts';
 import type { KeyWatches } from './key-watch.ts';
 
-/** The views of all databases for one `EntryBudget`, which belongs to the log entry being applied or the query being answered. */
+/**
+ * The views of all databases for one `EntryBudget`, which belongs to the log entry being applied or the query
+ * being answered.
+ */
 export class LiveDatabases {
   readonly databases: Databases;
   readonly entry: EntryBudget;
@@ -140,7 +143,8 @@ export class LiveDatabase implements Database {
 
   clearAll(): void {
     for (const [, state] of this.#databases.databases.numbered) state.clear();
-    // A database that this process has not created can still have guards: a checkpoint stores those, but not an empty database.
+    // A database that this process has not created can still have guards: a checkpoint stores those, but not
+    // an empty database.
     for (let db = 0; db < DATABASE_COUNT; db++) this.system.remove(guardsKey(db));
   }
 

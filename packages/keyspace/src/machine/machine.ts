@@ -48,23 +48,25 @@ import { runTransaction } from './transaction.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
 /**
- * The newest machine version. Each row of the operation table names the version that introduced it. Version 2 added transactions.
- * Version 3 added collections, locks and job queues, which are stored after the strings in a checkpoint. Version 4 added databases 1 to
- * 15, and streams. Version 5 added calendar time and stored schedules. Version 6 added batches, steps and intervals. Versions 1 to 6 are
- * released and frozen, so new operations and changed results belong to version 7.
+ * The newest machine version. Each row of the operation table names the version that introduced it. Version 2
+ * added transactions. Version 3 added collections, locks and job queues, which are stored after the strings
+ * in a checkpoint. Version 4 added databases 1 to 15, and streams. Version 5 added calendar time and stored
+ * schedules. Version 6 added batches, steps and intervals. Versions 1 to 6 are released and frozen, so new
+ * operations and changed results belong to version 7.
  */
 const KV_VERSION = 7;
 
 /*
- * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. A command
- * can add one expiry, so each command removes more than one expired key. Ticks remove the rest, and repeat until none are left.
+ * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds
+ * on every node. A command can add one expiry, so each command removes more than one expired key. Ticks
+ * remove the rest, and repeat until none are left.
  */
 const MAX_EXPIRED_PER_COMMAND = 8;
 const MAX_EXPIRED_PER_TICK = 4_096;
 
 /**
- * Leases are extended when group time jumps, but the length of the jump may be greatly overestimated. So an extended lease's remaining
- * time may exceed its remaining time at the last command by at most this much.
+ * Leases are extended when group time jumps, but the length of the jump may be greatly overestimated. So an
+ * extended lease's remaining time may exceed its remaining time at the last command by at most this much.
  */
 const MAX_EXTRA_LEASE_MS = 100;
 
@@ -82,10 +84,11 @@ export interface KvContext {
 type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
 /**
- * The state machine of the collections and the key-value server. Keys and values are binary-safe, and commands have Redis semantics.
+ * The state machine of the collections and the key-value server. Keys and values are binary-safe, and
+ * commands have Redis semantics.
  *
- * Pass a new instance to `node.join`, and then the same instance to {@link openCollections} or {@link openServers}. From then on, only the
- * group may apply commands to it.
+ * Pass a new instance to `node.join`, and then the same instance to {@link openCollections} or
+ * {@link openServers}. From then on, only the group may apply commands to it.
  */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
@@ -100,7 +103,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly queries = withoutCopies(kvQueries);
   readonly results = withoutCopies(kvResults);
   readonly freshResults = true;
-  /** Called after stored schedules were set, paused or resumed, while the entry is being applied. It must not use the machine. */
+  /**
+   * Called after stored schedules were set, paused or resumed, while the entry is being applied. It must not
+   * use the machine.
+   */
   onSchedulesSet: (() => void) | null = null;
   readonly #entryBudget = new EntryBudget();
   readonly #databases = new Databases();
@@ -109,15 +115,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly #liveDatabases = new LiveDatabases(this.#databases, this.#entryBudget);
   readonly #mainDatabase = this.#liveDatabases.at(0);
   /**
-   * Costs are computed on the same state, but with a separate `EntryBudget`, so that computing them does not count against the log
-   * entry's answer limit.
+   * Costs are computed on the same state, but with a separate `EntryBudget`, so that computing them does not
+   * count against the log entry's answer limit.
    */
   readonly #costBudget = new EntryBudget();
   readonly #costDatabases = new LiveDatabases(this.#databases, this.#costBudget);
   #notifier: Notifier | null = null;
   /**
-   * The index of the newest entry that was applied before a snapshot was installed. A repair installs an older snapshot, so the entries
-   * up to this index are then applied a second time.
+   * The index of the newest entry that was applied before a snapshot was installed. A repair installs an
+   * older snapshot, so the entries up to this index are then applied a second time.
    */
   #reappliedThrough = 0;
   #writtenBytes = 0;
@@ -140,21 +146,25 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * The net bytes that this process has added to {@link memory} by installing checkpoints and by commands that are refused while memory is
-   * full. All other growth draws on the memory reserve. The count is local, so no result may depend on it.
+   * The net bytes that this process has added to {@link memory} by installing checkpoints and by commands
+   * that are refused while memory is full. All other growth draws on the memory reserve. The count is local,
+   * so no result may depend on it.
    */
   get writtenBytes(): number {
     return this.#writtenBytes;
   }
 
-  /** The bytes by which transactions that may free memory have grown the state instead. The count is local, like {@link writtenBytes}. */
+  /**
+   * The bytes by which transactions that may free memory have grown the state instead. The count is local,
+   * like {@link writtenBytes}.
+   */
   get gainedBytes(): number {
     return this.#gainedBytes;
   }
 
   /**
-   * The number of write commands that this process has applied. Each write of a transaction counts, and a script counts once. The count is
-   * local, like {@link writtenBytes}.
+   * The number of write commands that this process has applied. Each write of a transaction counts, and a
+   * script counts once. The count is local, like {@link writtenBytes}.
    * @internal
    */
   get appliedWrites(): number {
@@ -171,7 +181,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new StoredQueue(this.#mainDatabase.system, name).part('running').content?.at(0)?.[0] === id;
   }
 
-  /** Returns true if the job has recorded steps, and was put before all other running jobs of its queue that have some. */
+  /**
+   * Returns true if the job has recorded steps, and was put before all other running jobs of its queue that
+   * have some.
+   */
   isOldestWithSteps({ name, id }: HeldJob): boolean {
     const queue = new StoredQueue(this.#mainDatabase.system, name);
     const hasSteps = (job: string): boolean => queue.notesOf(job).steps !== undefined;
@@ -180,7 +193,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return false;
   }
 
-  /** Returns true if a live job of the queue has recorded steps. It examines only the oldest `count` jobs that have notes. */
+  /**
+   * Returns true if a live job of the queue has recorded steps. It examines only the oldest `count` jobs that
+   * have notes.
+   */
   hasHalfFinishedJob(name: string, count: number): boolean {
     const queue = new StoredQueue(this.#mainDatabase.system, name);
     let left = count;
@@ -207,8 +223,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * The databases that hold keys, in ascending order. Each has three counts: all keys, keys that expire, and hashes with expiring
-   * fields.
+   * The databases that hold keys, in ascending order. Each has three counts: all keys, keys that expire, and
+   * hashes with expiring fields.
    */
   get keyCounts(): readonly Readonly<Record<'db' | 'size' | 'expiring' | 'expiringHashes', number>>[] {
     const all = this.#databases.numbered.map(([db, { size, expiring, expiringHashes }]) => ({
@@ -220,7 +236,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return all.filter(({ size }) => size > 0);
   }
 
-  /** The change feed of database 0, which starts on first access. It is local to this node and not part of the replicated state. */
+  /**
+   * The change feed of database 0, which starts on first access. It is local to this node and not part of the
+   * replicated state.
+   */
   get changes(): Changes {
     return this.changesAt(0);
   }
@@ -231,8 +250,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Starts a change feed with a short history before any watcher exists. The first watcher can then resume from a log position that it
-   * got from another process.
+   * Starts a change feed with a short history before any watcher exists. The first watcher can then resume
+   * from a log position that it got from another process.
    */
   keepRecentChanges(): void {
     this.#mainState.follow(() => this.#entryBudget.index, RECENT_CHANGE_LIMITS);
@@ -253,19 +272,25 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return lastMessageIndex(this.#mainDatabase);
   }
 
-  /** The index of the last log entry that this machine has applied itself. An installed snapshot does not change it. */
+  /**
+   * The index of the last log entry that this machine has applied itself. An installed snapshot does not
+   * change it.
+   */
   get lastIndex(): number {
     return this.#entryBudget.index;
   }
 
-  /** Returns the number of a stream's entries that are new to a consumer group; null if there is no such group. */
+  /**
+   * Returns the number of a stream's entries that are new to a consumer group; null if there is no such
+   * group.
+   */
   undelivered(key: string, group: string, db = 0): number | null {
     return undeliveredCount(this.#liveDatabases.at(db), key, group);
   }
 
   /**
-   * Sends the keyspace notifications and messages of the entries that are applied from now on to `sink`. Null stops them. The state is
-   * unaffected.
+   * Sends the keyspace notifications and messages of the entries that are applied from now on to `sink`. Null
+   * stops them. The state is unaffected.
    */
   notifyTo(sink: NotificationSink | null): void {
     const notifier = sink === null ? null : new Notifier(this.#liveDatabases, sink);
@@ -274,9 +299,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Applies a command. Failures are returned as error results, so apart from the case below, this never throws for a command that the codec accepts.
-   * @param evaluate runs a Lua script. It is given only when the leader applies the command to a temporary copy of its state. Without it, a
-   *   script is not run.
+   * Applies a command. Failures are returned as error results, so apart from the case below, this never
+   * throws for a command that the codec accepts.
+   * @param evaluate runs a Lua script. It is given only when the leader applies the command to a temporary
+   *   copy of its state. Without it, a script is not run.
    * @throws RejectCommand if the command is newer than the active machine version.
    */
   apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
@@ -302,7 +328,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return next.value;
   }
 
-  /** Applies a command to a fork, like {@link apply} with `evaluate`, but lets the caller pause at each script. */
+  /**
+   * Applies a command to a fork, like {@link apply} with `evaluate`, but lets the caller pause at each
+   * script.
+   */
   applyWithScripts(command: KvCommand, context: KvContext): PendingScripts<KvResult> {
     return this.#applyInSteps(command, context, true);
   }
@@ -340,7 +369,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return command.limits === undefined ? null : new Budget(this.#mainDatabase, command.limits);
   }
 
-  /** Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from an earlier entry. */
+  /**
+   * Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from
+   * an earlier entry.
+   */
   #beginEntry(at: KvContext['at'], version: number): void {
     this.#entryBudget.begin(at?.index ?? this.#entryBudget.index + 1);
     this.#entryBudget.version = version;
@@ -381,9 +413,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Runs a step of a script. Both the leader's fork and the replicas use this method, and each step gets a fresh budget. So a write that
-   * succeeded on the fork has the same effect when it is replayed. Reads, failed writes and no-ops are not logged, so they must not
-   * remove expired keys.
+   * Runs a step of a script. Both the leader's fork and the replicas use this method, and each step gets a
+   * fresh budget. So a write that succeeded on the fork has the same effect when it is replayed. Reads,
+   * failed writes and no-ops are not logged, so they must not remove expired keys.
    *
    * @param log is given on the fork, and receives the step if replicas must replay it.
    */
@@ -395,7 +427,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const { writes } = this.#liveDatabases;
     const result = this.#entryBudget.withFreshBudget(() => this.#execute(operation, step));
     if (result.kind === 'error' || isQueryOpcode(operation.number)) return result;
-    // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys after it.
+    // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys
+    // after it.
     if (log !== undefined && operation.mayBeNoOp && writes === this.#liveDatabases.writes) return result;
     log?.push(step);
     this.#advanceTime(this.time, MAX_EXPIRED_PER_COMMAND);
@@ -422,9 +455,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Checks the cost of each step of a command against `limits`, without changing the state. Returns the bytes by which the steps would
-   * grow the state, or the error of the first step that is refused. This is only an estimate: it sees neither the commands in flight nor
-   * the writes of earlier steps.
+   * Checks the cost of each step of a command against `limits`, without changing the state. Returns the bytes
+   * by which the steps would grow the state, or the error of the first step that is refused. This is only an
+   * estimate: it sees neither the commands in flight nor the writes of earlier steps.
    */
   estimate(command: KvCommand, limits: KvLimits): number | KvError {
     const budget = new Budget(this.#mainDatabase, limits);
@@ -437,7 +470,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return bytes;
   }
 
-  /** Estimates the work of a command's steps on the current state, like {@link estimate}. Returns infinity if it exceeds `limits`. */
+  /**
+   * Estimates the work of a command's steps on the current state, like {@link estimate}. Returns infinity if
+   * it exceeds `limits`.
+   */
   workOf(command: KvCommand, limits: KvLimits): number {
     const budget = new Budget(this.#mainDatabase, limits);
     let work = 0;
@@ -455,8 +491,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Extends the leases of locks and jobs by the length of a jump in group time. Expiries, delays and rate windows are not extended,
-   * because they follow the wall clock.
+   * Extends the leases of locks and jobs by the length of a jump in group time. Expiries, delays and rate
+   * windows are not extended, because they follow the wall clock.
    */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 4) return;
@@ -482,18 +518,26 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     storeCalendarOffset(this.#mainDatabase, ms);
   }
 
-  /** Returns the longest time that a lock or job lease had left at the last entry, in milliseconds. It reads every lease. */
+  /**
+   * Returns the longest time that a lock or job lease had left at the last entry, in milliseconds. It reads
+   * every lease.
+   */
   longestLeaseMs(): number {
     const { system } = this.#mainDatabase;
     return Math.max(0, lastLeaseEnd(system) - this.time, lastJobLeaseEnd(system) - this.time);
   }
 
-  /** Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule. */
+  /**
+   * Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule.
+   */
   agenda(now: number): Agenda {
     return collectAgenda(this.#databases, this.#mainDatabase.system, now, this.leadMs);
   }
 
-  /** Returns the names of up to `max` queues after the name `after` that have dead jobs or are paused. The work is bounded. */
+  /**
+   * Returns the names of up to `max` queues after the name `after` that have dead jobs or are paused. The
+   * work is bounded.
+   */
   queuesNeedingAttention(after: string | null, max: number): AttentionPage {
     return queuesNeedingAttention(this.#mainDatabase.system, after, max);
   }
@@ -503,7 +547,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return dueSchedules(this.#mainDatabase.system, now, max);
   }
 
-  /** Returns a page of the runs of batches whose results no job needs. `after` is the previous page's `next`. The work is bounded. */
+  /**
+   * Returns a page of the runs of batches whose results no job needs. `after` is the previous page's `next`.
+   * The work is bounded.
+   */
   unneededResults(after: string | null): UnneededResults {
     return unneededResults(this.#mainDatabase.system, after);
   }
@@ -531,8 +578,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Answers a query with a bounded amount of work. A small result is returned directly. A large one is returned as a stream over the current
-   * state, without the size limit of {@link query}; the caller must release the stream.
+   * Answers a query with a bounded amount of work. A small result is returned directly. A large one is
+   * returned as a stream over the current state, without the size limit of {@link query}; the caller must
+   * release the stream.
    *
    * @param defer streams even a small list, for a caller that could not send it yet.
    */
@@ -567,14 +615,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return { db, key, bytes: this.#liveDatabases.at(db).memoryOf(key) ?? 0 };
   }
 
-  /** Calls `listener` during each write, so that it can tell how much old data the open streams keep. It must not use the machine. */
+  /**
+   * Calls `listener` during each write, so that it can tell how much old data the open streams keep. It must
+   * not use the machine.
+   */
   reportReplacedTo(listener: ReplacedListener | null): void {
     this.#databases.onReplaced = listener;
   }
 
   /**
-   * Streams the keys that exist now and that `matches` accepts. If `among` is given, only those keys are considered. The caller must
-   * release the stream.
+   * Streams the keys that exist now and that `matches` accepts. If `among` is given, only those keys are
+   * considered. The caller must release the stream.
    */
   keys(matches: KeyFilter, among?: readonly string[], db = 0): KvStream {
     return new KvStream(
@@ -604,29 +655,34 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Adds up to `max` keys to the index that {@link scan} uses. Returns true once the index is complete; until then, scans return no keys.
+   * Adds up to `max` keys to the index that {@link scan} uses. Returns true once the index is complete; until
+   * then, scans return no keys.
    */
   prepareScan(max: number, db = 0): boolean {
     return this.#databases.at(db).prepareScan(max);
   }
 
   /**
-   * Examines `count` keys, or fewer if they are long. Keys are ordered by their hashes, from 0 to 2^32 - 1. That order is the same on
-   * every node and unaffected by other keys, so a key that exists throughout a full scan is returned exactly once. A full scan starts
-   * with `from` set to 0, and ends when `next` is null.
+   * Examines `count` keys, or fewer if they are long. Keys are ordered by their hashes, from 0 to 2^32 - 1.
+   * That order is the same on every node and unaffected by other keys, so a key that exists throughout a full
+   * scan is returned exactly once. A full scan starts with `from` set to 0, and ends when `next` is null.
    */
   scan(from: number, count: number, db = 0): ScanPage {
     return this.#databases.at(db).scan(from, count);
   }
 
-  /** Returns the reads of a database whose results may differ between replicas. `MemberScans` wraps those of collections. */
+  /**
+   * Returns the reads of a database whose results may differ between replicas. `MemberScans` wraps those of
+   * collections.
+   */
   scansAt(db = 0): Pick<KvState, 'prepareMemberScan' | 'scanMembers' | 'finishMemberScan' | 'randomKey'> {
     return this.#databases.at(db);
   }
 
   /**
-   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot of the state is held. The default is 0. With
-   * less heap the machine copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
+   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot of the state is
+   * held. The default is 0. With less heap the machine copies more blocks, which makes V8 run full
+   * collections more often. The setting does not affect the state.
    */
   allowHeap(bytes: number): void {
     this.#mainState.spareHeap = bytes;
@@ -639,7 +695,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new KvCapture(main.items, time, main.collections, system.collections, others);
   }
 
-  /** Returns a machine with the same state, in O(1), but without change feeds or watches. The caller must {@link release} it. */
+  /**
+   * Returns a machine with the same state, in O(1), but without change feeds or watches. The caller must
+   * {@link release} it.
+   */
   fork(): KvMachine {
     const fork = new KvMachine();
     const snapshot = this.createSnapshot();

@@ -20,18 +20,27 @@ export class MemberScan {
     this.usedAt = machine.time;
   }
 
-  /** Indexes up to `max` more members, or changes since the last scan. Returns true once the index is up to date. */
+  /**
+   * Indexes up to `max` more members, or changes since the last scan. Returns true once the index is up to
+   * date.
+   */
   grow(max: number): boolean {
     return this.#machine.scansAt(this.#db).prepareMemberScan(this.#key, max);
   }
 
-  /** Returns members starting at the hash `from`, some of which may be expired fields. Returns none until the index is complete. */
+  /**
+   * Returns members starting at the hash `from`, some of which may be expired fields. Returns none until the
+   * index is complete.
+   */
   page(from: number, count: number, maxBytes: number): ScanPage {
     return this.#machine.scansAt(this.#db).scanMembers(this.#key, from, count, maxBytes);
   }
 }
 
-/** Opens scans of a database's collections. The machine keeps their indexes, which are not part of the replicated state. */
+/**
+ * Opens scans of a database's collections. The machine keeps their indexes, which are not part of the
+ * replicated state.
+ */
 export class MemberScans {
   readonly #machine: KvMachine;
   readonly #db: number;

@@ -13,8 +13,8 @@ import type { KvStep } from './types.ts';
 type Message = Extract<KvStep, { readonly op: 'publish' }>;
 
 /**
- * Receives the keyspace notifications and the logged messages of one node, in log order. Its methods must neither throw nor change the
- * machine.
+ * Receives the keyspace notifications and the logged messages of one node, in log order. Its methods must
+ * neither throw nor change the machine.
  */
 export interface NotificationSink {
   /** The `notify-keyspace-events` flags that apply as long as the group has not stored any. */
@@ -22,7 +22,10 @@ export interface NotificationSink {
   /** If set, no keyspace notifications are generated. */
   readonly wantsOnlyMessages?: boolean;
   publish(channel: string, payload: string): void;
-  /** Called when a checkpoint has replaced the state, so that the events of the entries in between are missing. */
+  /**
+   * Called when a checkpoint has replaced the state, so that the events of the entries in between are
+   * missing.
+   */
   lost(): void;
   /** Receives a message of a script or a transaction. */
   message?(kind: 'channel' | 'shard', channel: string, payload: string): void;
@@ -37,8 +40,8 @@ export interface NotificationSink {
 const ABSENT: KeyState = { expiry: undefined, entries: 0, hasConsumer: false };
 
 /**
- * Derives keyspace notifications and messages from the commands that one node applies. The notifier never writes the state, and exists
- * only while the node has subscribers.
+ * Derives keyspace notifications and messages from the commands that one node applies. The notifier never
+ * writes the state, and exists only while the node has subscribers.
  */
 export class Notifier {
   readonly #databases: LiveDatabases;
@@ -158,7 +161,10 @@ function idOf(db: number, key: string): string {
   return `${db} ${key}`;
 }
 
-/** Returns the keys whose state must be recorded before a step runs, because the step's event rule may need it. */
+/**
+ * Returns the keys whose state must be recorded before a step runs, because the step's event rule may need
+ * it.
+ */
 function writableKeys(operation: AnyOperation, step: KvStep): string[] {
   const touches = operation.touches(step);
   if (touches === 'all') return 'to' in step && typeof step.to === 'string' ? [step.to] : [];

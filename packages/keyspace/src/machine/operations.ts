@@ -119,13 +119,19 @@ export type InDatabase = {
   readonly db?: number;
 };
 
-/** Any command but a transaction. Each command is described where it is declared: in `hashes/operations.ts`, for example. */
+/**
+ * Any command but a transaction. Each command is described where it is declared: in `hashes/operations.ts`,
+ * for example.
+ */
 export type KvPlainCommand = Sent<(typeof commands)[number]> & InDatabase;
 
 /** A read of the state. A key that has expired by group time does not exist. */
 export type KvQuery = Sent<(typeof queries)[number]> & InDatabase;
 
-/** Every row starts from these properties. V8 then gives all rows one shape, and reads their properties much faster. */
+/**
+ * Every row starts from these properties. V8 then gives all rows one shape, and reads their properties much
+ * faster.
+ */
 const ROW_DEFAULTS: Record<keyof AnyOperation | 'client', undefined> = {
   op: undefined,
   number: undefined,
@@ -229,7 +235,10 @@ export function encodeOperation(sent: { readonly op: string } & InDatabase): Uin
   return writer.finish();
 }
 
-/** Writes the bytes of {@link encodeOperation} in place. The caller has measured the operation, which validates it. */
+/**
+ * Writes the bytes of {@link encodeOperation} in place. The caller has measured the operation, which
+ * validates it.
+ */
 export function writeOperation(writer: Latin1Writer, sent: { readonly op: string } & InDatabase): void {
   const { operation, codec } = rowOf(sent.op);
   if (sent.db) writer.u8(DATABASE_OPCODE).u8(sent.db);

@@ -20,8 +20,8 @@ const ENQUEUE_DEFAULTS = {
 } as const;
 
 /**
- * Replaces the older operations that add jobs by `enqueue`, and draws the random part of all ids. A node does this for its callers, so
- * that the jobs of older clients get such ids too.
+ * Replaces the older operations that add jobs by `enqueue`, and draws the random part of all ids. A node does
+ * this for its callers, so that the jobs of older clients get such ids too.
  */
 export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes'>): KvCommand {
   const convert = <Step extends KvStep>(step: Step): Step => {

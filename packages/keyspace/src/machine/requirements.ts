@@ -3,8 +3,9 @@ import { operationOf } from './operations.ts';
 import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /**
- * Returns true if the command is refused as soon as memory is full. As in Redis, that includes storing a shorter value, but not setting an
- * expiry. A gateway makes an exception for a transaction that frees memory: see `mayFree`.
+ * Returns true if the command is refused as soon as memory is full. As in Redis, that includes storing a
+ * shorter value, but not setting an expiry. A gateway makes an exception for a transaction that frees memory:
+ * see `mayFree`.
  */
 export function needsMemory(command: KvCommand): boolean {
   const steps = command.op === 'transaction' ? command.steps : [command];
@@ -17,8 +18,9 @@ export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
 }
 
 /**
- * Returns the machine version that introduced the command. A node that does not know that version cannot decode the command and would
- * stop applying the log, so the command must not be sent before the version is active.
+ * Returns the machine version that introduced the command. A node that does not know that version cannot
+ * decode the command and would stop applying the log, so the command must not be sent before the version is
+ * active.
  */
 export function needsVersion(command: KvCommand): number {
   let version = command.limits === undefined ? 1 : 4;
@@ -36,7 +38,9 @@ export function downgrade(command: KvCommand, version: number): KvCommand {
   return { ...command, steps: command.steps.map((step) => downgradeStep(step, version)) };
 }
 
-/** Replaces each operation that needs memory by its `lighter` form, if it has one. Returns null if none has. */
+/**
+ * Replaces each operation that needs memory by its `lighter` form, if it has one. Returns null if none has.
+ */
 export function lighten(command: KvCommand): KvCommand | null {
   if (command.op !== 'transaction') return lightenStep(command);
   const steps = command.steps.map((step) => lightenStep(step) ?? step);

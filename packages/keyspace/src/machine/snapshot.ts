@@ -35,8 +35,9 @@ interface LoadTarget {
 }
 
 /**
- * The state as snapshot items: one for the group time (omitted if it is 0) and one per string. Each collection has a header item and one
- * item per entry. Expired data that is not removed yet is part of the state.
+ * The state as snapshot items: one for the group time (omitted if it is 0) and one per string. Each
+ * collection has a header item and one item per entry. Expired data that is not removed yet is part of the
+ * state.
  */
 export class KvSnapshot implements Snapshot {
   readonly #version: number;
@@ -51,7 +52,10 @@ export class KvSnapshot implements Snapshot {
   /** The loaders of all expiry indexes so far. */
   #expiryLoaders: DeadlineLoader[] = [];
 
-  /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
+  /**
+   * @param content the state to expose, or, for an empty snapshot, the version of the items that will be
+   * appended.
+   */
   constructor(content: KvContent | number) {
     this.#version = typeof content === 'number' ? content : DATABASES_VERSION;
     this.#content = typeof content === 'number' ? emptyContent() : content;

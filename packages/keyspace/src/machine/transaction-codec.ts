@@ -15,13 +15,14 @@ import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from '../sto
 import type { KvCondition, KvStep, KvTransaction } from './types.ts';
 
 /*
- * A transaction is encoded as its opcode, the number of conditions, the conditions, and then length-prefixed steps up to the end. A step
- * has the same encoding as a standalone command or query, so any future command can be a step.
+ * A transaction is encoded as its opcode, the number of conditions, the conditions, and then length-prefixed
+ * steps up to the end. A step has the same encoding as a standalone command or query, so any future command
+ * can be a step.
  */
 
 /**
- * The kinds of condition. New kinds may be appended. A condition on a database other than 0 is prefixed with `database` and the
- * database's number, from 1 to 15.
+ * The kinds of condition. New kinds may be appended. A condition on a database other than 0 is prefixed with
+ * `database` and the database's number, from 1 to 15.
  */
 const ConditionKind = Object.freeze({
   absent: 0,

@@ -11,7 +11,8 @@ const ANSWER_TOO_LONG = error(
 );
 
 /**
- * Runs the steps in order. A step that fails has changed nothing, and the remaining steps still run, unless `whole` is set.
+ * Runs the steps in order. A step that fails has changed nothing, and the remaining steps still run, unless
+ * `whole` is set.
  *
  * @param runScript is given only on a leader's fork. Without it, this never yields.
  */
@@ -24,8 +25,8 @@ export function* runTransaction(
 ): PendingScripts<{ readonly kind: 'results'; readonly results: readonly KvResult[] }> {
   const results: KvResult[] = [];
   for (const step of steps) {
-    // Check the size before running the step. If the step removes a value, its result is the only remaining copy and must not be
-    // dropped.
+    // Check the size before running the step. If the step removes a value, its result is the only remaining
+    // copy and must not be dropped.
     const bytes = operationOf(step.op).answerBytes?.(databases.at(step.db), step) ?? 0;
     let result: KvResult = ANSWER_TOO_LONG;
     if (turn.mayAnswer(bytes))

@@ -6,12 +6,15 @@ import { itemBytes, type Steps } from './reads/listing.ts';
 import type { KvScored } from './result.ts';
 
 /*
- * Costs decide whether a logged command is applied, so every number here and in the operations' `cost` functions is part of the
- * definition of state machine version 4. A cost may depend on what the state holds, but never on how it is stored or on how an operation
- * is implemented.
+ * Costs decide whether a logged command is applied, so every number here and in the operations' `cost`
+ * functions is part of the definition of state machine version 4. A cost may depend on what the state holds,
+ * but never on how it is stored or on how an operation is implemented.
  */
 
-/** The cost of running an operation on the current state, in addition to the cost that is evident from the operation's arguments. */
+/**
+ * The cost of running an operation on the current state, in addition to the cost that is evident from the
+ * operation's arguments.
+ */
 export interface Cost {
   /** The CPU work, in units of about a microsecond. */
   readonly work: number;
@@ -22,8 +25,8 @@ export interface Cost {
   /** Memory by which the state grows. */
   readonly retainedBytes?: number;
   /**
-   * A key for which this cost has to be paid only once. After the cost is charged, `isOneTimeCostPaid` returns true for the key, until the key
-   * is evicted from the short list of recently paid keys.
+   * A key for which this cost has to be paid only once. After the cost is charged, `isOneTimeCostPaid`
+   * returns true for the key, until the key is evicted from the short list of recently paid keys.
    */
   readonly paysFor?: string;
 }
@@ -36,7 +39,10 @@ export const SCAN_WORK = 1 / 8;
 export const VISIT_WORK = 1 / 2;
 /** The work of returning one item. */
 const ANSWER_WORK = 2;
-/** The work of finding a member of a sorted set from its place in the order of scores, or of choosing a member at random. */
+/**
+ * The work of finding a member of a sorted set from its place in the order of scores, or of choosing a member
+ * at random.
+ */
 const LOOKUP_WORK = 6;
 /** The work of adding or removing one member. */
 export const WRITE_WORK: Readonly<Record<Type, number>> = { hash: 1, list: 1, set: 1, zset: 5, stream: 1 };
@@ -52,7 +58,10 @@ const TEMP_BYTES_PER_REMOVAL = 64;
 /** An item longer than this is shared with the state rather than copied into the reply. */
 const MAX_COPIED_BYTES = 16 * 1024;
 
-/** Returns the cost of an operation on the collection at `key`. The cost is zero if the key holds no collection of that type. */
+/**
+ * Returns the cost of an operation on the collection at `key`. The cost is zero if the key holds no
+ * collection of that type.
+ */
 export function costAt(database: Database, key: string, type: Type, cost: (found: Content) => Cost): Cost {
   const found = database.read(key, type, (content) => (content === null ? FREE : cost(content)));
   return 'kind' in found ? FREE : found;
@@ -113,8 +122,8 @@ export function removalCost(type: Type, count: number): Cost {
 }
 
 /**
- * Returns the cost of removing a range. If the range covers most of the collection, the collection is rebuilt from the remaining members
- * instead.
+ * Returns the cost of removing a range. If the range covers most of the collection, the collection is rebuilt
+ * from the remaining members instead.
  */
 export function rangeRemovalCost(type: Type, removed: number, size: number): Cost {
   const kept = size - removed;
@@ -126,7 +135,10 @@ export function rebuildCost(type: Type, count: number): Cost {
   return { work: count * WRITE_WORK[type], temporaryBytes: count * TEMP_BYTES_PER_ITEM };
 }
 
-/** Returns the cost of replacing the key `to` by a collection of these members. It stops counting above `maxWork`. */
+/**
+ * Returns the cost of replacing the key `to` by a collection of these members. It stops counting above
+ * `maxWork`.
+ */
 export function storeCost(
   database: Database,
   to: string,

@@ -13,10 +13,16 @@ export interface Database {
   readonly time: number;
   /** The machine version that is active at the command being applied. A query must not read it. */
   readonly version: number;
-  /** The index of the log entry being applied. A query must not use it, because it is not part of a checkpoint. */
+  /**
+   * The index of the log entry being applied. A query must not use it, because it is not part of a
+   * checkpoint.
+   */
   readonly index: number;
 
-  /** Calls `visit` with the collection, or with null if the key is absent. Returns `WRONGTYPE` if the key holds another type. */
+  /**
+   * Calls `visit` with the collection, or with null if the key is absent. Returns `WRONGTYPE` if the key
+   * holds another type.
+   */
   read<Result = KvResult>(
     key: string,
     type: Type,
@@ -24,18 +30,22 @@ export interface Database {
   ): Result | KvError;
 
   /**
-   * Calls `work` to modify a collection, which starts empty if the key is absent and is removed if it ends up empty. `work` must do all its
-   * checks before it writes, because an error result means that nothing changed.
+   * Calls `work` to modify a collection, which starts empty if the key is absent and is removed if it ends up
+   * empty. `work` must do all its checks before it writes, because an error result means that nothing
+   * changed.
    *
-   * Returns `WRONGTYPE` if the key holds another type, and an error if a new collection's key is too long. An operation on two keys must
-   * therefore first change the key that it may create.
+   * Returns `WRONGTYPE` if the key holds another type, and an error if a new collection's key is too long. An
+   * operation on two keys must therefore first change the key that it may create.
    */
   change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult;
 
   /** Calls `visit` with the string at the key. Returns `WRONGTYPE` if the key holds a collection. */
   text(key: string, visit: (found: KvItem | undefined) => KvResult): KvResult;
 
-  /** Stores a string, replacing any value at the key. `at` is the group time at which it expires, or null for never. */
+  /**
+   * Stores a string, replacing any value at the key. `at` is the group time at which it expires, or null for
+   * never.
+   */
   put(key: string, value: string, at: KvInteger | null): void;
 
   /** Removes the key. Returns false if the key did not exist. */
@@ -45,12 +55,15 @@ export interface Database {
   expire(key: string, at: KvInteger | null): void;
 
   /**
-   * Renames a key, keeping its expiry and replacing any value at `to`. Returns null on success, or else an error, in which case nothing has
-   * changed.
+   * Renames a key, keeping its expiry and replacing any value at `to`. Returns null on success, or else an
+   * error, in which case nothing has changed.
    */
   rename(from: string, to: string): KvResult | null;
 
-  /** Copies a key with its expiry, replacing any value at `to` in the database `target`, by default this one. Returns null or an error, as `rename` does. */
+  /**
+   * Copies a key with its expiry, replacing any value at `to` in the database `target`, by default this one.
+   * Returns null or an error, as `rename` does.
+   */
   copy(from: string, to: string, target?: number): KvResult | null;
 
   /** Returns the string at the key; undefined if the key is absent or holds a collection. */
@@ -90,8 +103,9 @@ export interface Database {
   readonly system: Database;
 
   /**
-   * Reserves space for `values` more values, `bytes` in total, in the size-limited result of the current log entry. Call it before
-   * changing anything. If it returns false, the operation's result must be `ANSWER_TOO_LARGE`.
+   * Reserves space for `values` more values, `bytes` in total, in the size-limited result of the current log
+   * entry. Call it before changing anything. If it returns false, the operation's result must be
+   * `ANSWER_TOO_LARGE`.
    */
   mayAnswer(values: number, bytes: number): boolean;
 
@@ -100,8 +114,8 @@ export interface Database {
 }
 
 /**
- * Returns the collection at the key, or null if there is none of that type. The returned collection must not be used after the key has
- * been changed.
+ * Returns the collection at the key, or null if there is none of that type. The returned collection must not
+ * be used after the key has been changed.
  */
 export function contentAt(database: Database, key: string, type: Type): Content | null {
   let content: Content | null = null;

@@ -5,7 +5,10 @@ const OTHER_FLAGS = 'nKEm';
 /** A class of events: generic, string, list, set, hash, sorted set, expired, stream, or new key. */
 export type EventClass = 'g' | '$' | 'l' | 's' | 'h' | 'z' | 'x' | 't' | 'n';
 
-/** Returns a value of Redis's `notify-keyspace-events` in the form that Redis prints, or null if it is invalid. */
+/**
+ * Returns a value of Redis's `notify-keyspace-events` in the form that Redis prints, or null if it is
+ * invalid.
+ */
 export function normalizeEventFlags(flags: string): string | null {
   if (!/^[Ag$lshzxetdnKEm]*$/.test(flags)) return null;
   const given = (all: string): string => [...all].filter((flag) => flags.includes(flag)).join('');

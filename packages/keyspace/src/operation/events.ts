@@ -22,7 +22,10 @@ export interface KeyWrite {
   emit(eventClass: EventClass, event: string): void;
 }
 
-/** Emits the events of a command that has succeeded. `at` returns the command's effect on a key, by default in the command's database. */
+/**
+ * Emits the events of a command that has succeeded. `at` returns the command's effect on a key, by default in
+ * the command's database.
+ */
 export type EventRule<Command> = (
   command: Command,
   at: (key: string, db?: number) => KeyWrite,
@@ -36,8 +39,8 @@ function emitIfNew(write: KeyWrite): void {
 }
 
 /**
- * Emits an event if the key was written. The event is preceded by `new` if the write created the key, and followed by `del` if the write
- * emptied the key.
+ * Emits an event if the key was written. The event is preceded by `new` if the write created the key, and
+ * followed by `del` if the write emptied the key.
  */
 export function emitChange(write: KeyWrite, eventClass: EventClass, event: string): void {
   if (!write.isWritten) return;
@@ -65,7 +68,10 @@ export function emitExpiry({ isWritten, after: { expiry }, emit }: KeyWrite): vo
   if (isWritten) emit('g', expiry === undefined ? 'del' : expiry === null ? 'persist' : 'expire');
 }
 
-/** Emits the events of a key that is renamed, moved or copied. Redis emits `new` even if the key replaces an existing one. */
+/**
+ * Emits the events of a key that is renamed, moved or copied. Redis emits `new` even if the key replaces an
+ * existing one.
+ */
 export function emitMove(from: KeyWrite | null, to: KeyWrite, verb: string): void {
   if (!to.isWritten) return;
   to.emit('n', 'new');

@@ -9,8 +9,8 @@ import {
 } from '../storage/values/latin1-bytes.ts';
 
 /**
- * Encodes one field of an operation. The writer must reject every value that the decoder would reject, because an undecodable command in
- * the log would stop every node.
+ * Encodes one field of an operation. The writer must reject every value that the decoder would reject,
+ * because an undecodable command in the log would stop every node.
  */
 export interface Field<T> {
   /**

@@ -4,7 +4,10 @@ import type { Cost } from './cost.ts';
 import type { Database } from './database.ts';
 import { OK } from './result.ts';
 
-/** The key of a hash in the system database. Commands with limits record in that hash how much of their memory allowances they have used. */
+/**
+ * The key of a hash in the system database. Commands with limits record in that hash how much of their memory
+ * allowances they have used.
+ */
 const LEDGER_KEY = '#allowances';
 /** This field counts the allowance bytes used so far, modulo {@link SPENT_MODULUS}. */
 const SPENT_FIELD = 'spent';
@@ -23,7 +26,9 @@ export function spentSince(database: Database, spent: number): number {
   return (spentBytes(database) - (spent % SPENT_MODULUS) + SPENT_MODULUS) % SPENT_MODULUS;
 }
 
-/** Returns true if the key's one-time cost was paid recently, by a step whose cost had this key as `paysFor`. */
+/**
+ * Returns true if the key's one-time cost was paid recently, by a step whose cost had this key as `paysFor`.
+ */
 export function isOneTimeCostPaid(database: Database, key: string): boolean {
   return readField(database, PAID_FIELD).split(' ').includes(hashOf(key));
 }

@@ -1,7 +1,9 @@
 import { MAX_COLLECTION_KEY_BYTES } from '../storage/limits.ts';
 import type { KvInteger } from '../storage/values/integer.ts';
 
-/** The result of a command or query. An error is an ordinary result, and means that the state is unchanged. */
+/**
+ * The result of a command or query. An error is an ordinary result, and means that the state is unchanged.
+ */
 export type KvResult =
   | { readonly kind: 'ok' }
   | { readonly kind: 'value'; readonly value: string | null }
@@ -14,13 +16,15 @@ export type KvResult =
   /** A page of keys. `next` is the `after` of the next scan, or null if there are no more keys. */
   | { readonly kind: 'page'; readonly keys: readonly string[]; readonly next: string | null }
   /**
-   * An error in Redis's wording, `ERR …`. Errors about an expiry beyond 64 bits omit the suffix ` in '…' command`, because several Redis
-   * commands map to the same machine command.
+   * An error in Redis's wording, `ERR …`. Errors about an expiry beyond 64 bits omit the suffix
+   * ` in '…' command`, because several Redis commands map to the same machine command.
    */
   | { readonly kind: 'error'; readonly message: string }
   /** Never NaN. */
   | { readonly kind: 'float'; readonly value: number }
-  /** Members of a sorted set, with null for absent ones. `key` is set if the command chose among several keys. */
+  /**
+   * Members of a sorted set, with null for absent ones. `key` is set if the command chose among several keys.
+   */
   | { readonly kind: 'scored'; readonly key: string | null; readonly members: readonly (KvScored | null)[] }
   /** Jobs taken from a queue. */
   | { readonly kind: 'jobs'; readonly jobs: readonly KvJob[] };

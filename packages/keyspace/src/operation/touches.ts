@@ -1,15 +1,20 @@
 /**
- * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues. `inspect`
- * applies to the counters of a job queue, and is included in both `put` and `work`. `limit` applies to rate limiters, and `batch` to batches of jobs.
+ * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and
+ * `work` to job queues. `inspect` applies to the counters of a job queue, and is included in both `put` and
+ * `work`. `limit` applies to rate limiters, and `batch` to batches of jobs.
  */
 export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect' | 'limit' | 'batch';
 
-/** The names that an operation uses, each with the right that it needs. `all` stands for an operation that can use any key. */
+/**
+ * The names that an operation uses, each with the right that it needs. `all` stands for an operation that can
+ * use any key.
+ */
 export type Touches = readonly (readonly [right: Right, name: string])[] | 'all';
 
 /**
- * The touches of an operation that uses only the names in its fields `key`, `keys`, `name` and `to`. A client finds those names without the
- * operation's row. The property `ownNames` exists only as a type, by which the compiler recognises such a row.
+ * The touches of an operation that uses only the names in its fields `key`, `keys`, `name` and `to`. A client
+ * finds those names without the operation's row. The property `ownNames` exists only as a type, by which the
+ * compiler recognises such a row.
  */
 export type OwnNames = Exclude<Touches, 'all'> & { readonly ownNames?: true };
 
@@ -26,7 +31,10 @@ export function withRight(right: Right, names: readonly string[]): Exclude<Touch
   return names.map((name) => [right, name]);
 }
 
-/* Most operations use one of these functions as their `touches`. `write` includes `read`, because writes return data. */
+/*
+ * Most operations use one of these functions as their `touches`. `write` includes `read`, because writes
+ * return data.
+ */
 
 export const readsKey = ({ key }: Keyed): OwnNames => [['read', key]];
 export const writesKey = ({ key }: Keyed): OwnNames => [['write', key]];

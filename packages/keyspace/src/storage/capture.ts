@@ -9,9 +9,15 @@ import type { OrderedMap } from './ordered-map.ts';
 import type { StateContent } from './state.ts';
 import { isLive, type KvItem, textOf } from './values/item.ts';
 
-/** A snapshot of the keyspace at one moment. The methods that read keys see only one database. Only the digest covers all databases. */
+/**
+ * A snapshot of the keyspace at one moment. The methods that read keys see only one database. Only the digest
+ * covers all databases.
+ */
 export class KvCapture {
-  /** The strings, in the unsigned byte order of their keys. This includes expired strings that are not removed yet. */
+  /**
+   * The strings, in the unsigned byte order of their keys. This includes expired strings that are not removed
+   * yet.
+   */
   readonly items: OrderedMap;
   /** Group time in milliseconds. */
   readonly time: number;
@@ -41,8 +47,8 @@ export class KvCapture {
   }
 
   /**
-   * Releases this state snapshot, which may not be used afterwards. Until all snapshots are released, the state machine must copy string
-   * data on write, instead of overwriting it in place.
+   * Releases this state snapshot, which may not be used afterwards. Until all snapshots are released, the
+   * state machine must copy string data on write, instead of overwriting it in place.
    */
   release(): void {
     this.items.release();
@@ -74,14 +80,20 @@ export class KvCapture {
       if (isUnexpired(collection, this.time)) yield key;
   }
 
-  /** Returns the collection at the key, or null. Later writes do not change it, so it can be read incrementally. */
+  /**
+   * Returns the collection at the key, or null. Later writes do not change it, so it can be read
+   * incrementally.
+   */
   collection(key: string): { readonly type: Type; readonly content: Content } | null {
     const found = this.collections.get(key);
     if (found === undefined || !isUnexpired(found, this.time)) return null;
     return { type: found.type, content: this.collections.open(found.type, found, this.time) };
   }
 
-  /** Yields the snapshot items that follow the strings of database 0, in order: the collections, and then the other databases. */
+  /**
+   * Yields the snapshot items that follow the strings of database 0, in order: the collections, and then the
+   * other databases.
+   */
   *collectionItems(): IterableIterator<SnapshotItem> {
     for (const section of laterSections(this.collections, this.system, this.#others)) {
       for (let at = 0; at < section.length; at++) {
@@ -92,17 +104,22 @@ export class KvCapture {
     }
   }
 
-  /** Calls `visit` with each key in the order of `keys()`, until it returns false. Yields to the event loop every few milliseconds. */
+  /**
+   * Calls `visit` with each key in the order of `keys()`, until it returns false. Yields to the event loop
+   * every few milliseconds.
+   */
   async eachKey(visit: (key: string) => boolean): Promise<void> {
     await inSlices(this.keys(), (key) => (visit(key) ? 'next' : 'enough'));
   }
 
   /**
-   * Returns the SHA-256 of all items in order, in hex. Yields to the event loop every few milliseconds. Needs `node:crypto`.
+   * Returns the SHA-256 of all items in order, in hex. Yields to the event loop every few milliseconds. Needs
+   * `node:crypto`.
    *
-   * A string is hashed as the lengths of its key and value (4 bytes each, little-endian), its expiry in group time (8 bytes, -1 for
-   * none), the key and the value. An expired string counts until it is removed. Collections and the other databases follow as snapshot items, each preceded
-   * by the lengths of its key and value.
+   * A string is hashed as the lengths of its key and value (4 bytes each, little-endian), its expiry in group
+   * time (8 bytes, -1 for none), the key and the value. An expired string counts until it is removed.
+   * Collections and the other databases follow as snapshot items, each preceded by the lengths of its key and
+   * value.
    *
    * @throws the signal's reason, if it is aborted.
    */

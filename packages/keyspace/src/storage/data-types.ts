@@ -6,8 +6,8 @@ import { concatLatin1, currentText, decodeText, textItem } from './items/value.t
 import { expiryOf, type KvItem, textOf } from './values/item.ts';
 
 /**
- * Describes one type of collection. Checkpoints, memory estimates and costs are derived from this record, so its numbers and encodings must
- * not change once they are released.
+ * Describes one type of collection. Checkpoints, memory estimates and costs are derived from this record, so
+ * its numbers and encodings must not change once they are released.
  */
 export interface DataType {
   /** The first byte of the collection's head item in a checkpoint. */
@@ -25,9 +25,15 @@ export interface DataType {
   size(count: number, bytes: number): number;
   /** Returns an entry's key in the collection's `order` index; null if the entry is not indexed. */
   orderOf(member: string, item: KvItem): string | null;
-  /** Yields the elements in the order that clients see, starting at `rank`. Null if an entry is not a single element. */
+  /**
+   * Yields the elements in the order that clients see, starting at `rank`. Null if an entry is not a single
+   * element.
+   */
   readonly scan: ((content: Content, rank: number, backwards: boolean) => Iterable<string>) | null;
-  /** The encoding that Redis reports for a large value of this type. Smalti's own representation is not exposed. */
+  /**
+   * The encoding that Redis reports for a large value of this type. Smalti's own representation is not
+   * exposed.
+   */
   readonly redisEncoding: string;
 }
 
@@ -88,7 +94,10 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
   },
 };
 
-/** Returns the type that a checkpoint of machine version `version` stores as `tag`; undefined if there is none. */
+/**
+ * Returns the type that a checkpoint of machine version `version` stores as `tag`; undefined if there is
+ * none.
+ */
 export function typeWithTag(tag: number, version: number): Type | undefined {
   for (const type in DATA_TYPES) {
     const record = DATA_TYPES[type as Type];
@@ -123,7 +132,10 @@ function checkingLoader(
   };
 }
 
-/** Returns true if the text is a valid stored value of a sorted set: a score, optionally followed by a marker byte and a value. */
+/**
+ * Returns true if the text is a valid stored value of a sorted set: a score, optionally followed by a marker
+ * byte and a value.
+ */
 function isScored(text: string): boolean {
   if (text.length < 8 || Number.isNaN(decodeScore(text))) return false;
   return text.length === 8 || text.charCodeAt(8) === 1;

@@ -33,8 +33,9 @@ export function emptyState(): StateContent {
 const PAGE_BYTES = 1024 * 1024;
 
 /**
- * One database: its keys, their strings and collections, and their expiries. Data that has expired by group time is hidden at once and
- * removed incrementally. Only the log determines when it is removed, so all replicas hold the same state.
+ * One database: its keys, their strings and collections, and their expiries. Data that has expired by group
+ * time is hidden at once and removed incrementally. Only the log determines when it is removed, so all
+ * replicas hold the same state.
  */
 export class KvState {
   /** The heap bytes available for strings that are overwritten while a copy of the state is held. */
@@ -64,7 +65,8 @@ export class KvState {
 
   /**
    * @param onExpired is called when an expired key is removed or overwritten.
-   * @param onReplaced is called with an estimate of the memory that a write leaves to earlier snapshots. A null key stands for all keys.
+   * @param onReplaced is called with an estimate of the memory that a write leaves to earlier snapshots. A
+   * null key stands for all keys.
    */
   constructor(onExpired?: (key: string) => void, onReplaced?: (key: string | null, bytes: number) => void) {
     this.#onExpired = onExpired;
@@ -72,7 +74,8 @@ export class KvState {
   }
 
   /**
-   * Returns the change feed, which starts at the first call. From now on it keeps at least as much history as `limits` specifies.
+   * Returns the change feed, which starts at the first call. From now on it keeps at least as much history as
+   * `limits` specifies.
    *
    * @param index returns the index of the entry that is being applied, or was applied last.
    */
@@ -128,7 +131,10 @@ export class KvState {
     return this.#deadlines.rankOf({ at: this.#time + 1, key: '' });
   }
 
-  /** The group time at which the first key or field expires, or null. It is in the past while expired data awaits removal. */
+  /**
+   * The group time at which the first key or field expires, or null. It is in the past while expired data
+   * awaits removal.
+   */
   get deadline(): number | null {
     const key = this.#deadlines.minKey();
     const field = this.#collections.firstExpiring;
@@ -139,7 +145,10 @@ export class KvState {
     );
   }
 
-  /** Advances group time, and removes up to `max` expired keys and fields, keys first. Returns `max` minus the number removed. */
+  /**
+   * Advances group time, and removes up to `max` expired keys and fields, keys first. Returns `max` minus the
+   * number removed.
+   */
   moveTo(time: number, max: number): number {
     if (time > this.#time) {
       this.#time = time;
@@ -193,7 +202,8 @@ export class KvState {
 
   /**
    * Stores a string.
-   * @param at the group time at which it expires, or null for never. If that time has been reached, the key is removed.
+   * @param at the group time at which it expires, or null for never. If that time has been reached, the key
+   * is removed.
    */
   set(key: string, value: string, at: KvInteger | null): void {
     const item = at === null ? value : at > this.#time ? { value, at } : null;
@@ -221,8 +231,8 @@ export class KvState {
     this.#storeCollection(key, collection);
     if (collection !== null) this.#onReplaced?.(key, open.replacedBytes);
     if (this.#changeFeed === null) return;
-    // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal. Report the whole key as
-    // changed instead.
+    // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal.
+    // Report the whole key as changed instead.
     const dropsExpired = open.isNew
       ? this.#storedKeyCount < keys + (collection === null ? 0 : 1)
       : open.size === 0 && open.hasExpired;
@@ -243,7 +253,10 @@ export class KvState {
     return this.#strings.size + this.#collections.size;
   }
 
-  /** Sets the expiry of an existing key, with null for never. If that time has been reached, the key is removed. */
+  /**
+   * Sets the expiry of an existing key, with null for never. If that time has been reached, the key is
+   * removed.
+   */
   expire(key: string, at: KvInteger | null, revision: number): void {
     const item = this.get(key);
     const found = item === undefined ? this.collection(key) : undefined;
@@ -308,7 +321,10 @@ export class KvState {
     return this.#keyIndex.prepare(max, this.#time);
   }
 
-  /** Examines `count` keys starting at the hash `from`, or fewer if they are long. Returns none until the index is complete. */
+  /**
+   * Examines `count` keys starting at the hash `from`, or fewer if they are long. Returns none until the
+   * index is complete.
+   */
   scan(from: number, count: number): ScanPage {
     const entries = this.#keyIndex.entries(from);
     return entries === null
@@ -316,7 +332,9 @@ export class KvState {
       : scanPage(entries, count, PAGE_BYTES, (key) => this.has(key));
   }
 
-  /** Indexes up to `max` members of the collection at the key. Returns true once its scan index is up to date. */
+  /**
+   * Indexes up to `max` members of the collection at the key. Returns true once its scan index is up to date.
+   */
   prepareMemberScan(key: string, max: number): boolean {
     this.#hasScanned = true;
     return this.#origin.#memberIndexes.prepare(this, key, max);
@@ -333,7 +351,9 @@ export class KvState {
     this.#origin.#memberIndexes.finish(key);
   }
 
-  /** Lets this state, a new fork of `origin`, use the scan indexes of `origin`. They then outlive the fork. */
+  /**
+   * Lets this state, a new fork of `origin`, use the scan indexes of `origin`. They then outlive the fork.
+   */
   borrowScanIndexes(origin: KvState): void {
     this.#origin = origin.#origin;
     this.#keyIndex.forkFrom(origin.#keyIndex);
@@ -344,7 +364,10 @@ export class KvState {
     if (this.#origin === this || this.#hasScanned) this.#origin.#memberIndexes.prune(this.#origin);
   }
 
-  /** Returns the key that `fraction`, from 0 to below 1, selects; null if there are no keys. All keys are about equally likely. */
+  /**
+   * Returns the key that `fraction`, from 0 to below 1, selects; null if there are no keys. All keys are
+   * about equally likely.
+   */
   randomKey(fraction: number): string | null {
     if (this.size === 0) return null;
     const strings = this.#strings.size;
@@ -358,13 +381,19 @@ export class KvState {
     return null;
   }
 
-  /** Returns a copy of the content in O(1), unaffected by later changes. Writes are slower until the copy's strings are released. */
+  /**
+   * Returns a copy of the content in O(1), unaffected by later changes. Writes are slower until the copy's
+   * strings are released.
+   */
   content(): StateContent {
     const [items, deadlines, collections] = [this.#strings, this.#deadlines, this.#collections];
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
   }
 
-  /** Makes all collections copy-on-write, in O(1), so that later writes do not change the collections that are open now. */
+  /**
+   * Makes all collections copy-on-write, in O(1), so that later writes do not change the collections that are
+   * open now.
+   */
   freezeOpenCollections(): void {
     this.#collections.share();
   }

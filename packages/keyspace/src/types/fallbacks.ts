@@ -17,8 +17,9 @@ interface Queue {
 }
 
 /**
- * Functions that convert a newer operation to its oldest equivalent. The rows of the operation table refer to these
- * functions. They are in a separate file because the typed API needs them too, and must not load the table.
+ * Functions that convert a newer operation to its oldest equivalent. The rows of the operation table refer to
+ * these functions. They are in a separate file because the typed API needs them too, and must not load the
+ * table.
  */
 export const FALLBACKS = {
   lock: ({ name, holder, ttl, permits, note }: Holder & { ttl: number; permits: number; note: string }) =>

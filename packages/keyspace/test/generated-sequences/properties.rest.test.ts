@@ -6,7 +6,10 @@ import { isQuery } from './sequence.ts';
 
 const RUNS_PER_COMMAND = often(2, 100);
 const RUNS_PER_QUERY = often(1, 25);
-/** An operation that needs a rare state gets further runs, until it has taken effect. `xack` does so in about one run of 30. */
+/**
+ * An operation that needs a rare state gets further runs, until it has taken effect. `xack` does so in about
+ * one run of 30.
+ */
 const MAX_RUNS = 1_000;
 
 it.each(Object.keys(GENERATORS) as Op[])(

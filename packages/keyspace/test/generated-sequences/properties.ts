@@ -33,13 +33,19 @@ interface Step {
   readonly result: KvResult | null;
   /** The machine that never stopped, after the entry. */
   readonly machine: KvMachine;
-  /** A replica that has applied the entries before this one, but has taken no snapshot, so that it writes its data in place. */
+  /**
+   * A replica that has applied the entries before this one, but has taken no snapshot, so that it writes its
+   * data in place.
+   */
   readonly replica: KvMachine;
   /** Returns a fork of `machine` as it was before the entry. */
   fork(): KvMachine;
   readonly before: StoredState;
   readonly after: StoredState;
-  /** The states without the data that has expired by the entry's time, so that they differ only by the command's own writes. */
+  /**
+   * The states without the data that has expired by the entry's time, so that they differ only by the
+   * command's own writes.
+   */
   readonly liveBefore: StoredState;
   readonly liveAfter: StoredState;
   /** A query to run after the entry. */
@@ -53,7 +59,10 @@ interface Step {
 }
 
 const STEPS_PER_RUN = 40;
-/** An operation may add this many bytes, and as many for each item that it changes, without declaring that it adds memory. */
+/**
+ * An operation may add this many bytes, and as many for each item that it changes, without declaring that it
+ * adds memory.
+ */
 const UNDECLARED_BYTES = 128;
 
 const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
@@ -103,7 +112,8 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     // Pending entries of a stream count as part of the answer, which the command's limits shorten.
     const delivers = stepsOf(command).some(({ op }) => op === 'xreadgroup' || op === 'xautoclaim');
     const answer = delivers ? (command.limits?.allowance ?? 0) : 0;
-    // A schedule has one entry in the index of due times at most, which was declared when it was set. A delay can bring that entry back.
+    // A schedule has one entry in the index of due times at most, which was declared when it was set. A delay
+    // can bring that entry back.
     const delays = command.op === 'fireschedules' ? command.delays : [];
     const prepaid = [...new Set(delays.map(({ name, id }) => packedText(name) + id))]
       .filter((member) => !hasDueEntry(liveBefore, member) && hasDueEntry(liveAfter, member))
@@ -111,11 +121,13 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     const declared = bytes + (reserve?.bytes ?? 0) + spentBytes + answer + prepaid;
     const small = UNDECLARED_BYTES * (1 + countChangedItems(liveBefore, liveAfter));
     const stored = storedBytes(liveAfter) - storedBytes(liveBefore);
-    // A destination that is replaced also frees the overhead of its members, which only the estimate includes.
+    // A destination that is replaced also frees the overhead of its members, which only the estimate
+    // includes.
     const replaces = stepsOf(command).some(({ op }) => op.endsWith('store') || op.startsWith('copy'));
     const added = replaces ? Math.min(stored, liveAfter.memory - liveBefore.memory) : stored;
     assert.ok(added <= declared + small, `${added} bytes were added, but only ${declared} are declared`);
-    // The estimate also covers indexes. It jumps when a collection outgrows its packed form, as that of a queue can when a job moves.
+    // The estimate also covers indexes. It jumps when a collection outgrows its packed form, as that of a
+    // queue can when a job moves.
     if (declared > 0 || liveBefore.differences(liveAfter).some(({ place }) => place === 'system')) return;
     assert.ok(liveAfter.memory <= liveBefore.memory, 'the memory estimate grew, but no growth is declared');
   },
@@ -188,7 +200,8 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
       );
     }
     assert.deepEqual(apply(machine, entry), result);
-    // Each command removes some expired data, and a step is charged for the rest. So the extra transaction can lower the charge.
+    // Each command removes some expired data, and a step is charged for the rest. So the extra transaction
+    // can lower the charge.
     const hasExpired = before.differences(liveBefore).length > 0;
     const differences = liveState(machine, entry).differences(liveAfter);
     assert.deepEqual(idsOf(differences.filter(({ key }) => !(hasExpired && key === '#allowances'))), []);
@@ -225,7 +238,8 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
 };
 
 /**
- * Generates one run, and checks all properties after every step. Returns true if `leading` changed the state, or is a query that had no error.
+ * Generates one run, and checks all properties after every step. Returns true if `leading` changed the state,
+ * or is a query that had no error.
  * @throws Error that names the property, the seed and the log.
  */
 export function checkRun(leading: Op, seed: number): boolean {
@@ -345,7 +359,10 @@ function cutChunks(machine: KvMachine, base: CheckpointBase | null) {
   return { root: cutter.result.name, base: cutter.base };
 }
 
-/** Returns the bytes of all names, members and values. The collections of one lock or queue, and its alarm, share their name. */
+/**
+ * Returns the bytes of all names, members and values. The collections of one lock or queue, and its alarm,
+ * share their name.
+ */
 function storedBytes({ keys }: StoredState): number {
   const names = new Set<string>();
   let bytes = 0;
@@ -376,7 +393,10 @@ function isShared(stored: StoredKey): boolean {
 
 const QUEUE_PREFIXES: readonly string[] = Object.values(QUEUE_PARTS).map(([prefix]) => prefix);
 
-/** Returns an operation's touches. Reading or cancelling a batch also reaches the queues that have jobs of that batch. */
+/**
+ * Returns an operation's touches. Reading or cancelling a batch also reaches the queues that have jobs of
+ * that batch.
+ */
 function effectiveTouches(operation: KvCommand | KvQuery, state: StoredState): Touches {
   const touches = touchesOf(operation);
   if (touches === 'all' || (operation.op !== 'getbatch' && operation.op !== 'cancelbatch')) return touches;
@@ -419,7 +439,9 @@ function replayChanges(
   return copy;
 }
 
-/** Applies the command, and returns its keyspace events, and `watch` if it invalidates a watch of its keys. */
+/**
+ * Applies the command, and returns its keyspace events, and `watch` if it invalidates a watch of its keys.
+ */
 function applyAndListEvents(machine: KvMachine, command: KvCommand, context: Entry['context']): string[] {
   machine.tick(context);
   const signals: string[] = [];
@@ -431,7 +453,10 @@ function applyAndListEvents(machine: KvMachine, command: KvCommand, context: Ent
   return watch.changed ? [...signals, 'watch'] : signals;
 }
 
-/** Runs a script that issues one step on a leader. Returns the logged effects, the step's result and the state of the leader's fork. */
+/**
+ * Runs a script that issues one step on a leader. Returns the logged effects, the step's result and the state
+ * of the leader's fork.
+ */
 function runAsScript(leader: KvMachine, step: KvStep, context: ApplyContext) {
   let seen: KvResult | null = null;
   const engine: ScriptEngine = {

@@ -16,7 +16,9 @@ import { isQueryOpcode, operationOf } from '../../src/machine/operations.ts';
 import { FAMILIES, GENERATORS, type Op } from './generators.ts';
 import { database, key, record, Source, text, type Value } from './values.ts';
 
-/** One log entry: a command, or a tick that may record a jump of group time or a new lead over the calendar. */
+/**
+ * One log entry: a command, or a tick that may record a jump of group time or a new lead over the calendar.
+ */
 export interface Entry {
   readonly context: {
     readonly time: number;
@@ -50,8 +52,8 @@ export function isScriptStep(op: string): boolean {
 }
 
 /**
- * Generates the log of one run. A run uses only a small random subset of the operations (swarm testing), so that rare operations meet and
- * are not undone by the others.
+ * Generates the log of one run. A run uses only a small random subset of the operations (swarm testing), so
+ * that rare operations meet and are not undone by the others.
  */
 export class Sequence {
   readonly source: Source;

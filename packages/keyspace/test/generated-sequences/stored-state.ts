@@ -50,7 +50,9 @@ export class StoredState {
     snapshot.release();
   }
 
-  /** Returns a new machine that was loaded from this checkpoint, or from the keys of it that `keeps` accepts. */
+  /**
+   * Returns a new machine that was loaded from this checkpoint, or from the keys of it that `keeps` accepts.
+   */
   restore(keeps: (key: StoredKey) => boolean = () => true): KvMachine {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(machine.version);

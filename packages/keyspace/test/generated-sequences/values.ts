@@ -24,7 +24,9 @@ export class Source {
   index = 0;
   /** How far group time is ahead of calendar time. */
   leadMs = 0;
-  /** The lease that the operation names. Ids and tokens cannot be guessed, so they come from earlier results. */
+  /**
+   * The lease that the operation names. Ids and tokens cannot be guessed, so they come from earlier results.
+   */
   lease: Lease = { name: 'a', id: 'none', token: 1 };
   /** The revision and the next occurrence of the schedule that an earlier result showed. */
   schedule = { revision: 0, at: 0 };
@@ -52,7 +54,10 @@ export class Source {
     if (this.#leases.length > 0) this.lease = this.random.pick(this.#leases.slice(-4));
   }
 
-  /** Remembers the leases, the entry id or the schedule in a result. `name` is the operation's queue, if it has one. */
+  /**
+   * Remembers the leases, the entry id or the schedule in a result. `name` is the operation's queue, if it
+   * has one.
+   */
   learn(name: string, result: KvResult): void {
     if (result.kind === 'results') for (const each of result.results) this.learn(name, each);
     if (result.kind === 'jobs')

@@ -49,7 +49,10 @@ function checkpoint(machine: KvMachine, base: CheckpointBase | null, meanwhile =
   return { root: cutter.result.name, base: cutter.base, done: cutter.done };
 }
 
-/** Returns a machine with several blocks of strings, several tree leaves of small collections, and large collections, in two databases. */
+/**
+ * Returns a machine with several blocks of strings, several tree leaves of small collections, and large
+ * collections, in two databases.
+ */
 function filled(count: number): KvMachine {
   const machine = new KvMachine();
   for (const db of [0, 1]) {

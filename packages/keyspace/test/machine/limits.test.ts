@@ -160,7 +160,8 @@ describe('a command with limits', () => {
     });
     expect(limited.memory).toBe(plain.memory);
     expect(apply(limited, command, {})).toEqual(apply(plain, command));
-    // The memory charged to the allowance covers the real growth of the state, apart from the new key and the arguments.
+    // The memory charged to the allowance covers the real growth of the state, apart from the new key and the
+    // arguments.
     expect(plain.memory - original.memory).toBeLessThanOrEqual(limited.spentBytes + 1_000);
   });
 

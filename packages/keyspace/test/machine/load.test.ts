@@ -33,7 +33,10 @@ function checkpoint(machine: KvMachine) {
   return { name: cutter.result.name, tree: cutter.result.root.sections[0], chunks };
 }
 
-/** Appends the source's checkpoint as the runtime does. Afterwards the chunks are overwritten, so the snapshot must have copied them. */
+/**
+ * Appends the source's checkpoint as the runtime does. Afterwards the chunks are overwritten, so the snapshot
+ * must have copied them.
+ */
 function appendAll(source: KvMachine, snapshot: Snapshot, between = () => {}): void {
   const { tree, chunks } = checkpoint(source);
   const walk = walkTree(tree as NonNullable<typeof tree>, HEADER.format, simHasher);
@@ -110,7 +113,8 @@ describe('a keyspace that is loaded from a checkpoint', () => {
     copy.installSnapshot(snapshot);
     snapshot.release();
     expect(await stateOf(copy)).toEqual(await stateOf(source));
-    // Each command removes a few expired keys and fields, so the states stay equal only if their expiries are in the same order.
+    // Each command removes a few expired keys and fields, so the states stay equal only if their expiries are
+    // in the same order.
     write(40, START + 1e8, source, copy);
     expect(await stateOf(copy)).toEqual(await stateOf(source));
   });
@@ -156,7 +160,8 @@ describe('a keyspace that is loaded from a checkpoint', () => {
       ];
       expect(orderOf(snapshot)).toHaveLength(300);
       expect(orderOf(snapshot)).toEqual(orderOf(source.createSnapshot()));
-      // The member that makes the set too large to stay packed is always searched for, before and after a split.
+      // The member that makes the set too large to stay packed is always searched for, before and after a
+      // split.
       expect(set.mock.calls.filter(([, value]) => value === '').length > 2).toBe(searches);
     },
   );

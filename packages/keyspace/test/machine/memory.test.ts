@@ -36,7 +36,8 @@ it('the memory of the state is the sum over its items, whatever its history', ()
       commands.forEach((each, i) => {
         machine.apply(each, { time: 1_000 + 3 * i });
       });
-      // A state restored from the snapshot items alone does not depend on the history of the original machine.
+      // A state restored from the snapshot items alone does not depend on the history of the original
+      // machine.
       const [snapshot, other] = [machine.createSnapshot(), new KvMachine()];
       const copy = other.emptySnapshot(1);
       copy.append(snapshot.items(0, snapshot.length));

@@ -22,7 +22,10 @@ interface StoredString {
   readonly at: bigint | null;
 }
 
-/** A minimal reference model of the string operations. Every number is a bigint, and every lookup scans all keys. */
+/**
+ * A minimal reference model of the string operations. Every number is a bigint, and every lookup scans all
+ * keys.
+ */
 export class KvModel {
   readonly items = new Map<string, StoredString>();
   time = 0;

@@ -1,6 +1,6 @@
 /**
- * A log in hex, as the code of machine version 1 wrote it, with the results and the state that the log produced. Logs, checkpoints and
- * backups with such bytes are kept for years.
+ * A log in hex, as the code of machine version 1 wrote it, with the results and the state that the log
+ * produced. Logs, checkpoints and backups with such bytes are kept for years.
  */
 export const VERSION_1 = {
   /** Group time, a command, and its result. */

@@ -1,4 +1,7 @@
-/** Commands of machine version 6 for batches, steps and deadlines, and their checkpoint items. Released bytes must never change. */
+/**
+ * Commands of machine version 6 for batches, steps and deadlines, and their checkpoint items. Released bytes
+ * must never change.
+ */
 export const BATCHES_SAMPLE = {
   log: [
     'f901710000000000000000000000000000000000000000000000000000000000000000000000000000000002000000000000010162000000000000000000000000',

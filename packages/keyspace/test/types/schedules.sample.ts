@@ -7,7 +7,10 @@ export const STORED_SCHEDULE_COMMANDS = [
   'ed017101610472616e64',
 ] as const;
 
-/** The checkpoint after those commands: one schedule with two jobs and skipped occurrences, and one that has yet to be planned. */
+/**
+ * The checkpoint after those commands: one schedule with two jobs and skipped occurrences, and one that has
+ * yet to be planned.
+ */
 export const STORED_SCHEDULE_ITEMS = [
   ['00', '00505c18a3010000'],
   ['032363616c656e6461720000', '01030000000000000000'],
@@ -47,7 +50,10 @@ export const STORED_SCHEDULE_ITEMS = [
   ['0374000001', '000480982817650600'],
 ] as const;
 
-/** A pause as machine version 6 encodes it, and the checkpoint value of an interval that was paused for the second time. */
+/**
+ * A pause as machine version 6 encodes it, and the checkpoint value of an interval that was paused for the
+ * second time.
+ */
 export const PAUSE_COMMAND = 'cd0171016101';
 export const PAUSED_RECORD =
   '\0{"revision":1800000000000003,"spec":"s","skipAfterMs":10,"next":[1800000000009,-1800000000001],"last":null,"leadMs":0,"createdAt":1800000000000,"isPaused":true,"resumedAt":1800000000000}';

@@ -18,12 +18,18 @@ export const OUTCOMES = ['ok', 'rejected', ...REASONS];
 /** These counts exist from the start, because an alert on an increase misses the first sample of a series. */
 const INITIAL_COUNTS = { ok: 0, rejected: 0, [ServiceReason.exception]: 0, [ServiceReason.timeLimit]: 0 };
 
-/** Counts the calls of one replica. Commands count when they are applied, so a run that a leader has discarded never counts. */
+/**
+ * Counts the calls of one replica. Commands count when they are applied, so a run that a leader has discarded
+ * never counts.
+ */
 export class CallCounts {
   readonly #counts: Readonly<Record<Kind, Map<string, Record<string, number>>>>;
   readonly #startedAt: number;
 
-  /** @param startedAt entries with an earlier time do not count, because their replay would look like a burst of calls. */
+  /**
+   * @param startedAt entries with an earlier time do not count, because their replay would look like a burst
+   * of calls.
+   */
   constructor({ commands, queries, actions }: HandlerTable, startedAt: number) {
     const zeros = (declared: ReadonlyMap<string, unknown>) =>
       new Map(Array.from(declared.keys(), (name) => [name, { ...INITIAL_COUNTS }]));

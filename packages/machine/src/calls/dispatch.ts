@@ -95,8 +95,9 @@ export function findHandler({ handlers }: Operation, version: number): Handler {
 }
 
 /**
- * Returns the schema that a call still needs. A member runs the schema itself until it has applied the switch from `defineMachine`, so
- * the schema's output can reach a leader that has switched. No member does that once `oldestVersion` has reached `logWritesSince`.
+ * Returns the schema that a call still needs. A member runs the schema itself until it has applied the switch
+ * from `defineMachine`, so the schema's output can reach a leader that has switched. No member does that once
+ * `oldestVersion` has reached `logWritesSince`.
  */
 export function pendingSchema(
   table: HandlerTable,

@@ -12,7 +12,10 @@ export interface Failure {
   readonly message: string;
   /** The issues for which a schema has refused the input. */
   readonly issues?: readonly InputIssue[] | undefined;
-  /** The stack frames of a fault in the user's code, which may be empty. Only failures that have this member are logged. */
+  /**
+   * The stack frames of a fault in the user's code, which may be empty. Only failures that have this member
+   * are logged.
+   */
   readonly frames?: string;
   /** True if the call was not run, because a similar call has timed out. */
   readonly isBarred?: boolean;
@@ -43,15 +46,24 @@ export class OwnRejection extends RejectCommand {
   }
 }
 
-/** The scheduler, the HTTP statuses and the metrics rely on these reasons. A handler may check its input as well as a schema does. */
+/**
+ * The scheduler, the HTTP statuses and the metrics rely on these reasons. A handler may check its input as
+ * well as a schema does.
+ */
 const RESERVED_REASONS = Object.values<string>(ServiceReason).filter(
   (each) => each !== ServiceReason.invalidInput,
 );
 
-/** Names the call, such as `the command pay`, from which an action has received an error. The error itself stays as a member gets it. */
+/**
+ * Names the call, such as `the command pay`, from which an action has received an error. The error itself
+ * stays as a member gets it.
+ */
 export const failedCalls = new WeakMap<Error, string>();
 
-/** Converts any thrown value, and never throws. It may run the user's getters, so it belongs within the time limit. */
+/**
+ * Converts any thrown value, and never throws. It may run the user's getters, so it belongs within the time
+ * limit.
+ */
 export function toFailure(subject: string, thrown: unknown): Failure {
   const cut = (text: unknown): string => String(text).slice(0, MAX_TEXT_LENGTH);
   const reason = ServiceReason.exception;
@@ -102,7 +114,10 @@ function describeThrown(thrown: unknown, seen: Set<unknown>): string {
   }
 }
 
-/** Shows only top-level primitive fields, because the text is replicated, and nested objects such as a request's headers may hold secrets. */
+/**
+ * Shows only top-level primitive fields, because the text is replicated, and nested objects such as a
+ * request's headers may hold secrets.
+ */
 function describeValue(value: unknown): string {
   if (!isData(value)) return String(value).slice(0, MAX_TEXT_LENGTH);
   const isArray = Array.isArray(value);
@@ -136,7 +151,10 @@ export function toError(kind: CallKind, { reason, message, issues }: Failure): S
   });
 }
 
-/** Logs the faults of handlers, and failed tasks. A fault that recurs at the same place is logged once a second, with a count. */
+/**
+ * Logs the faults of handlers, and failed tasks. A fault that recurs at the same place is logged once a
+ * second, with a count.
+ */
 export class FaultLog {
   readonly #host: ServiceHost;
   readonly #faults = new Map<string, { loggedAt: number; count: number }>();
@@ -176,7 +194,9 @@ export class FaultLog {
     if (count > 0) this.#log('warn', message, { count });
   }
 
-  /** Returns how often a fault has occurred since it was last logged, or 0 if it is too early to log it again. */
+  /**
+   * Returns how often a fault has occurred since it was last logged, or 0 if it is too early to log it again.
+   */
   #countRepeats(place: string, intervalMs = LOG_INTERVAL_MS): number {
     if (this.#faults.size > MAX_REMEMBERED_FAULTS) this.#faults.clear();
     const fault = this.#faults.get(place);

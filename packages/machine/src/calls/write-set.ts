@@ -34,7 +34,9 @@ export class WriteSet extends HandlerScope {
     return this.#bytes + this.#values.size * ITEM_OVERHEAD_BYTES;
   }
 
-  /** True if an exception, such as a stack overflow, has interrupted a write. The fork must then be discarded. */
+  /**
+   * True if an exception, such as a stack overflow, has interrupted a write. The fork must then be discarded.
+   */
   get isTorn(): boolean {
     return this.#unfinishedWrites > 0;
   }

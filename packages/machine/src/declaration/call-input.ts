@@ -22,7 +22,10 @@ interface CallTarget {
   readonly isService?: boolean;
 }
 
-/** Reports that the schema of a service returned a promise. Zod also does so when a synchronous transform or refinement throws. */
+/**
+ * Reports that the schema of a service returned a promise. Zod also does so when a synchronous transform or
+ * refinement throws.
+ */
 export class SchemaPromiseError extends TypeError {
   readonly promise: Promise<unknown>;
 
@@ -35,11 +38,17 @@ export class SchemaPromiseError extends TypeError {
 }
 
 const UNCHANGED = new Uint8Array(0);
-/** A node sends a client this many bytes of issues, and cuts their texts to this length, because an issue may quote an input of any size. */
+/**
+ * A node sends a client this many bytes of issues, and cuts their texts to this length, because an issue may
+ * quote an input of any size.
+ */
 const MAX_ISSUES_BYTES = 8 * 1024;
 const MAX_ISSUE_LENGTH = 300;
 
-/** Validates and encodes an input in the caller. The result also carries the input before the schema, for a client to send. */
+/**
+ * Validates and encodes an input in the caller. The result also carries the input before the schema, for a
+ * client to send.
+ */
 export function encodeInput(target: CallTarget, value: unknown): Uint8Array {
   // This comes first, because a schema may change its argument.
   const given = target.schema === undefined ? UNCHANGED : tryEncode(target, value);
@@ -49,7 +58,10 @@ export function encodeInput(target: CallTarget, value: unknown): Uint8Array {
   return Object.defineProperty(input, GIVEN_INPUT, { value: equalsBytes(given, input) ? UNCHANGED : given });
 }
 
-/** Returns a node's check of clients' calls. It never yields what its schema makes of the changed output of a client's schema. */
+/**
+ * Returns a node's check of clients' calls. It never yields what its schema makes of the changed output of a
+ * client's schema.
+ */
 export function createInputCheck(kind: CallKind, operations: ReadonlyMap<string, Operation>): InputCheck {
   return ({ name, input }, given) => {
     // A command that this node lacks has a newer version than the node, and is refused for that reason.
@@ -77,7 +89,8 @@ export function createInputCheck(kind: CallKind, operations: ReadonlyMap<string,
 /**
  * Returns the input for a handler of a service, or the reason why the bytes are invalid.
  *
- * @param isSchemaOutput true if the caller's schema has transformed the input. It is then valid only if the schema leaves it unchanged.
+ * @param isSchemaOutput true if the caller's schema has transformed the input. It is then valid only if the
+ * schema leaves it unchanged.
  * @throws whatever the schema throws, or a {@link SchemaPromiseError}.
  */
 export function parseInput(
@@ -118,7 +131,10 @@ export function outcomeOf(kind: CallKind) {
   return kind === 'command' ? 'not-applied' : 'none';
 }
 
-/** Runs the schema on encoded input. A caller's `Buffer` is decoded as a `Uint8Array`, so both are tried to get the `expected` output. */
+/**
+ * Runs the schema on encoded input. A caller's `Buffer` is decoded as a `Uint8Array`, so both are tried to
+ * get the `expected` output.
+ */
 function runSchemaOnBytes(target: CallTarget, bytes: Uint8Array, expected: Uint8Array): SchemaOutput {
   const plain = tryRunSchema(target, decodeInput(target, bytes));
   if (equalsBytes(plain, expected)) return plain;

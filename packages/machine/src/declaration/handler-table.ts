@@ -145,7 +145,8 @@ function parseOperation(
   known: typeof MACHINE_OPTIONS,
 ): Operation {
   const path = `${kind}.${name}`;
-  // The typed calls are methods of one object. If that object had a method named `then`, `await` would call it.
+  // The typed calls are methods of one object. If that object had a method named `then`, `await` would call
+  // it.
   if (name === 'then') throw invalid(`${path} is a reserved name`);
   const options = isOptionsObject(declared) ? declared : { run: declared };
   checkKeys(path, options, known[kind]);

@@ -18,18 +18,19 @@ import type {
 /** A query of a service receives this context. */
 export interface QueryContext {
   /**
-   * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means that the caller is unknown, so never treat
-   * null as a privileged caller.
+   * Identifies the holder of the ticket, as the JSON text `["issuer","subject"]`. Null means that the caller
+   * is unknown, so never treat null as a privileged caller.
    *
-   * The node sets `caller` from the ticket, and a client cannot override it. The issuer is `""` if the ticket has none. Compare and store
-   * the whole text, because two issuers may use the same subject. A member may pass any text as {@link CallerOptions.caller}.
+   * The node sets `caller` from the ticket, and a client cannot override it. The issuer is `""` if the ticket
+   * has none. Compare and store the whole text, because two issuers may use the same subject. A member may
+   * pass any text as {@link CallerOptions.caller}.
    */
   readonly caller: string | null;
   /**
-   * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets `REJECTED`, with `reason` as its
-   * `cause.reason`. These reasons are reserved, and fail the call like an exception: `exception`, `time-limit`, `too-large`,
-   * `out-of-memory`, `unknown-command`, `unknown-query` and `not-run`. The reason `invalid-input` is treated as if a schema had refused the
-   * input.
+   * Fails the call and undoes its writes, even if the handler catches the exception. The caller gets
+   * `REJECTED`, with `reason` as its `cause.reason`. These reasons are reserved, and fail the call like an
+   * exception: `exception`, `time-limit`, `too-large`, `out-of-memory`, `unknown-command`, `unknown-query`
+   * and `not-run`. The reason `invalid-input` is treated as if a schema had refused the input.
    *
    * The reason and the message are each cut after 1,000 characters.
    */
@@ -37,30 +38,36 @@ export interface QueryContext {
 }
 
 /**
- * A command of a service receives this context. If the handler runs again after a leader change, `time` and `at` can differ from those of
- * its first run.
+ * A command of a service receives this context. If the handler runs again after a leader change, `time` and
+ * `at` can differ from those of its first run.
  */
 export interface ServiceContext extends QueryContext, CommandContext {
-  /** Returns a number in [0, 1). In a test cluster, the seed determines the number. Do not use it for secrets. */
+  /**
+   * Returns a number in [0, 1). In a test cluster, the seed determines the number. Do not use it for secrets.
+   */
   random(): number;
   /**
-   * Schedules a command or an action for the group time `time + delayMs`, and replaces any task with this key. The task commits with the
-   * handler's writes.
+   * Schedules a command or an action for the group time `time + delayMs`, and replaces any task with this
+   * key. The task commits with the handler's writes.
    *
-   * A scheduled command takes effect exactly once and never early, with a null `caller`. If it rejects, throws or fails its schema, it
-   * stays as a failed task. Tasks can overtake each other. The reference lists the
-   * [rare cases in which a task waits or fails](docs/reference/services.md#scheduled-tasks).
+   * A scheduled command takes effect exactly once and never early, with a null `caller`. If it rejects,
+   * throws or fails its schema, it stays as a failed task. Tasks can overtake each other. The reference lists
+   * the [rare cases in which a task waits or fails](docs/reference/services.md#scheduled-tasks).
    *
-   * TypeScript checks neither the name nor the input. The task stores `input` as it was passed, not the output of the command's schema.
+   * TypeScript checks neither the name nor the input. The task stores `input` as it was passed, not the
+   * output of the command's schema.
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
-   * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or the command's schema refuses
-   *   the input. The schema runs again when the task is due.
+   * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or
+   *   the command's schema refuses the input. The schema runs again when the task is due.
    * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.
    */
   schedule(key: string, delayMs: number, name: string, input?: unknown): void;
-  /** Removes a pending or failed task, and returns true if it existed. An attempt of an action that has started keeps running. */
+  /**
+   * Removes a pending or failed task, and returns true if it existed. An attempt of an action that has
+   * started keeps running.
+   */
   cancel(key: string): boolean;
 }
 
@@ -70,11 +77,17 @@ export interface ActionContext {
   readonly id: string;
   /** The number of this attempt, from 1. */
   readonly attempt: number;
-  /** Aborts after the action's `timeoutMs`, and when the node stops leading. An attempt that ignores it can overlap the next one. */
+  /**
+   * Aborts after the action's `timeoutMs`, and when the node stops leading. An attempt that ignores it can
+   * overlap the next one.
+   */
   readonly signal: AbortSignal;
 }
 
-/** An input has the type that its schema accepts. The types of the handlers are not known yet where an action is declared. */
+/**
+ * An input has the type that its schema accepts. The types of the handlers are not known yet where an action
+ * is declared.
+ */
 type ActionCall<Schema> =
   Schema extends InputSchema<infer Input, unknown>
     ? (...input: undefined extends Input ? [input?: Input] : [input: Input]) => Promise<unknown>
@@ -84,17 +97,17 @@ type ActionCall<Schema> =
       }['call'];
 
 /**
- * An action receives this context. The commands and queries that the action calls take effect in call order, have a null `caller`, and fail
- * like those of a member. Once `signal` has aborted or the action has returned, new calls fail with `ABORTED`; earlier ones may still
- * commit.
+ * An action receives this context. The commands and queries that the action calls take effect in call order,
+ * have a null `caller`, and fail like those of a member. Once `signal` has aborted or the action has
+ * returned, new calls fail with `ABORTED`; earlier ones may still commit.
  */
 export interface ServiceActionContext<
   CommandSchemas = Record<string, unknown>,
   QuerySchemas = Record<string, unknown>,
 > extends ActionContext {
   /**
-   * Each function calls its command, which may be internal. An action can run twice, so pass the task's `id` in the input, and let the
-   * command ignore an id that it has already handled.
+   * Each function calls its command, which may be internal. An action can run twice, so pass the task's `id`
+   * in the input, and let the command ignore an id that it has already handled.
    */
   readonly commands: { readonly [Name in keyof CommandSchemas]: ActionCall<CommandSchemas[Name]> };
   /** Each function runs its query. The read is linearizable. */
@@ -109,9 +122,15 @@ export interface Repetition {
   readonly input?: unknown;
   /** The IANA time zone of a cron expression, such as `Europe/Berlin`. Default: `UTC`. */
   readonly timeZone?: string;
-  /** After an outage or a hold, `once` runs one task for all missed occurrences, and `skip` runs none. Default: `once`. */
+  /**
+   * After an outage or a hold, `once` runs one task for all missed occurrences, and `skip` runs none.
+   * Default: `once`.
+   */
   readonly missed?: 'once' | 'skip';
-  /** An occurrence counts as missed once it is this many milliseconds late. The minimum is 1,000. Default: 60,000. */
+  /**
+   * An occurrence counts as missed once it is this many milliseconds late. The minimum is 1,000. Default:
+   * 60,000.
+   */
   readonly graceMs?: number;
 }
 
@@ -123,13 +142,19 @@ type SchemasOf<Names extends PropertyKey, Schemas> = {
 };
 
 interface ActionOptions<Context> {
-  /** Runs one attempt with the task's input. The attempt fails if the function throws or rejects. A returned value is ignored. */
+  /**
+   * Runs one attempt with the task's input. The attempt fails if the function throws or rejects. A returned
+   * value is ignored.
+   */
   readonly run: ActionHandler<Context>;
-  /** The task fails after this many attempts, including those that a leader change has interrupted or prevented. Default: 10. */
+  /**
+   * The task fails after this many attempts, including those that a leader change has interrupted or
+   * prevented. Default: 10.
+   */
   readonly maxAttempts?: number;
   /**
-   * The time limit of one attempt, in milliseconds. If a leader change interrupts an attempt, the next one starts 5 seconds after the
-   * interrupted attempt would have timed out. Default: 30,000.
+   * The time limit of one attempt, in milliseconds. If a leader change interrupts an attempt, the next one
+   * starts 5 seconds after the interrupted attempt would have timed out. Default: 30,000.
    */
   readonly timeoutMs?: number;
 }
@@ -145,21 +170,24 @@ export interface ScheduledTask {
   /** The input that was passed to `schedule`. */
   readonly input: unknown;
   /**
-   * A failed task stays until it is retried, replaced or cancelled. The leader warns of the failure, with the task's key in the field
-   * `task`, at most ten times a minute for each name.
+   * A failed task stays until it is retried, replaced or cancelled. The leader warns of the failure, with the
+   * task's key in the field `task`, at most ten times a minute for each name.
    */
   readonly state: 'pending' | 'failed';
   /** The group time before which the task does not run. */
   readonly dueAt: number;
   /** The group time of the next attempt, or null for a failed task. A node of release 0.6.0 omits it. */
   readonly nextAt?: number | null;
-  /** True if an attempt has started and has no result: it is running, or was lost with its leader. A node of release 0.6.0 omits it. */
+  /**
+   * True if an attempt has started and has no result: it is running, or was lost with its leader. A node of
+   * release 0.6.0 omits it.
+   */
   readonly hasOpenAttempt?: boolean;
   /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
   /**
-   * The reason and the message of the last failure; null before the first failure. `retry` or `runNow` on a failed task resets it to
-   * null.
+   * The reason and the message of the last failure; null before the first failure. `retry` or `runNow` on a
+   * failed task resets it to null.
    */
   readonly error: string | null;
 }
@@ -176,38 +204,41 @@ export interface TaskListOptions {
 /** This part of {@link TaskControls} lists and retries the tasks of a service. */
 export interface ScheduledTasks {
   /**
-   * Resolves with the pending and failed tasks in the order of their keys, by default the first 100. `list({ state: 'failed' })` selects
-   * only the failed tasks, and `after` and `limit` select a page. The read is linearizable.
+   * Resolves with the pending and failed tasks in the order of their keys, by default the first 100.
+   * `list({ state: 'failed' })` selects only the failed tasks, and `after` and `limit` select a page. The
+   * read is linearizable.
    * @throws SmaltiError `BAD_OPTION` if an option is invalid.
    */
   list(options?: TaskListOptions): Promise<ScheduledTask[]>;
   /**
-   * Runs a failed task again, with the same id and a new count of attempts. Resolves with true once the task is pending, or with false if
-   * no failed task has this key.
+   * Runs a failed task again, with the same id and a new count of attempts. Resolves with true once the task
+   * is pending, or with false if no failed task has this key.
    * @throws SmaltiError `REJECTED` until the machine version that `logWritesSince` names is active.
    */
   retry(key: string): Promise<boolean>;
 }
 
 /**
- * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}. `cancel`, `runNow`, `hold` and
- * `release` throw `VERSION_MISMATCH` while a node of release 0.6.0 leads.
+ * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}.
+ * `cancel`, `runNow`, `hold` and `release` throw `VERSION_MISMATCH` while a node of release 0.6.0 leads.
  */
 export interface TaskControls extends ScheduledTasks {
   /**
-   * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps running. For a repeating
-   * task, only the occurrence that has this key is cancelled.
+   * Removes a pending or failed task, and resolves with true if it existed. An attempt that has started keeps
+   * running. For a repeating task, only the occurrence that has this key is cancelled.
    * @throws SmaltiError `REJECTED` for the key `@repeat/NAME` of a repetition that is still declared.
    */
   cancel(key: string): Promise<boolean>;
   /**
-   * Makes a pending or failed task due now, and resolves with true if it exists. The task does not run again at its original time.
-   * @throws SmaltiError `REJECTED` while {@link hold} is in effect, and while the current leader is running an attempt of this task.
+   * Makes a pending or failed task due now, and resolves with true if it exists. The task does not run again
+   * at its original time.
+   * @throws SmaltiError `REJECTED` while {@link hold} is in effect, and while the current leader is running
+   * an attempt of this task.
    */
   runNow(key: string): Promise<boolean>;
   /**
-   * Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions finish, and `schedule` still
-   * adds tasks.
+   * Keeps all tasks from starting until {@link release}, across restarts and leader changes. Running actions
+   * finish, and `schedule` still adds tasks.
    */
   hold(): Promise<void>;
   /** Ends a hold, so that the due tasks start. */
@@ -232,17 +263,23 @@ type ServiceCommands<State, Schemas> = {
   readonly [Name in keyof Schemas]:
     | ServiceCommandHandler<State, never>
     | {
-        /** Validates the input on the leader. The handler receives the schema's output, and needs no type annotation for it. */
+        /**
+         * Validates the input on the leader. The handler receives the schema's output, and needs no type
+         * annotation for it.
+         */
         readonly schema?: Schemas[Name] & InputSchema;
-        /** The handler, or one handler for each machine version. The newest handler at or below the active version runs. */
+        /**
+         * The handler, or one handler for each machine version. The newest handler at or below the active
+         * version runs.
+         */
         readonly run:
           | ServiceCommandHandler<State, OutputOf<Schemas[Name]>>
           | { readonly [version: number]: ServiceCommandHandler<State, OutputOf<Schemas[Name]>> };
         /** Set this to true to refuse calls from clients and over HTTP. Default: false. */
         readonly internal?: boolean;
         /**
-         * This option of `defineMachine` applies only until the version `logWritesSince` is active. From then on, the leader measures how
-         * much each command enlarges the state.
+         * This option of `defineMachine` applies only until the version `logWritesSince` is active. From then
+         * on, the leader measures how much each command enlarges the state.
          */
         readonly grows?: boolean;
       };
@@ -267,42 +304,53 @@ export interface ServiceDeclaration<
   CommandNames extends PropertyKey = never,
   QueryNames extends PropertyKey = never,
 > {
-  /** Identifies the service, such as `example.com/shop`. It is part of the group id, so it can never change. */
+  /**
+   * Identifies the service, such as `example.com/shop`. It is part of the group id, so it can never change.
+   */
   readonly name: string;
-  /** The newest machine version that this code supports. Raise it only to store values that older code cannot read. Default: 1. */
+  /**
+   * The newest machine version that this code supports. Raise it only to store values that older code cannot
+   * read. Default: 1.
+   */
   readonly version?: number;
   /** The oldest machine version that this code supports. Default: 1. */
   readonly oldestVersion?: number;
   /**
-   * From this machine version on, only the leader runs the handlers of commands, and logs their writes. Until that version is active, every
-   * replica runs those handlers. Default: 1.
+   * From this machine version on, only the leader runs the handlers of commands, and logs their writes. Until
+   * that version is active, every replica runs those handlers. Default: 1.
    *
-   * To switch a group from `defineMachine` to `defineService`, raise `version`, set this option to the same number, and never change it.
+   * To switch a group from `defineMachine` to `defineService`, raise `version`, set this option to the same
+   * number, and never change it.
    *
-   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. The reference lists
+   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. The
+   * reference lists
    * [what changes for callers](docs/reference/services.md#groups-that-have-switched-from-definemachine).
    */
   readonly logWritesSince?: number;
   /** The maps of the state. Each starts empty. */
   readonly state: State;
   /**
-   * Handlers that change the state. They must be synchronous, and must have no effects outside the state. `defineService` throws
-   * `BAD_OPTION` for an `async` handler.
+   * Handlers that change the state. They must be synchronous, and must have no effects outside the state.
+   * `defineService` throws `BAD_OPTION` for an `async` handler.
    */
   readonly commands: Commands &
     ServiceCommands<State, CommandSchemas> &
     Checked<Commands> &
     Record<CommandNames, unknown>;
-  /** Handlers that read the state. They must be synchronous. `defineService` throws `BAD_OPTION` for an `async` handler. */
+  /**
+   * Handlers that read the state. They must be synchronous. `defineService` throws `BAD_OPTION` for an
+   * `async` handler.
+   */
   readonly queries?: Queries &
     ServiceQueries<State, QuerySchemas> &
     Checked<Queries> &
     Record<QueryNames, unknown>;
   /**
-   * Asynchronous functions that may have effects outside the state. `schedule` or `repeat` creates a *task* for each call of an action. The
-   * leader runs a task at least once. It runs up to 16 tasks of each action at a time. A failed attempt is retried after a second, and that
-   * delay doubles with each failure, up to five minutes. Code before the first `await` has a
-   * [time limit](docs/reference/services.md#limits). Smalti cannot interrupt an endless loop that comes after an `await`.
+   * Asynchronous functions that may have effects outside the state. `schedule` or `repeat` creates a *task*
+   * for each call of an action. The leader runs a task at least once. It runs up to 16 tasks of each action
+   * at a time. A failed attempt is retried after a second, and that delay doubles with each failure, up to
+   * five minutes. Code before the first `await` has a [time limit](docs/reference/services.md#limits). Smalti
+   * cannot interrupt an endless loop that comes after an `await`.
    *
    * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
    */
@@ -312,8 +360,9 @@ export interface ServiceDeclaration<
     >
   >;
   /**
-   * Runs commands or actions by a cron expression or an interval, such as `{ purge: '0 3 * * *', poll: '@every 90s' }`. Each occurrence
-   * becomes a task, even if the task of the previous occurrence has failed. The reference has the
+   * Runs commands or actions by a cron expression or an interval, such as
+   * `{ purge: '0 3 * * *', poll: '@every 90s' }`. Each occurrence becomes a task, even if the task of the
+   * previous occurrence has failed. The reference has the
    * [rules](docs/reference/services.md#repeating-tasks).
    */
   readonly repeat?: Readonly<Record<string, string | Repetition>>;
@@ -321,16 +370,19 @@ export interface ServiceDeclaration<
 
 /** Members are trusted, so they may name the caller of their calls. */
 export interface CallerOptions {
-  /** The handler receives this text as `caller`. `JSON.stringify([issuer, subject])` names the holder of a ticket. Default: null. */
+  /**
+   * The handler receives this text as `caller`. `JSON.stringify([issuer, subject])` names the holder of a
+   * ticket. Default: null.
+   */
   readonly caller?: string | null | undefined;
 }
 
 /**
  * `defineService` returns this function, which creates an empty replica.
  *
- * On a node from `composeNode`, encode calls with {@link command} and {@link query}. Live queries need a member or a client, and the group
- * refuses `feed`, `feedMany` and `executeMany`. Only a platform with a `watchdog`, such as `nodePlatform()`, can terminate a handler that
- * loops endlessly without reading a map.
+ * On a node from `composeNode`, encode calls with {@link command} and {@link query}. Live queries need a
+ * member or a client, and the group refuses `feed`, `feedMany` and `executeMany`. Only a platform with a
+ * `watchdog`, such as `nodePlatform()`, can terminate a handler that loops endlessly without reading a map.
  */
 export interface ServiceDefinition<Commands = unknown, Queries = unknown>
   extends MachineDefinition<Commands, Queries> {
@@ -371,10 +423,11 @@ export interface ServiceDefinition<Commands = unknown, Queries = unknown>
 }
 
 /**
- * Each function yields the linearizable result of a query, and then the newest result whenever the result changes. The query runs again
- * only after a write to a key or range that it has read. Reading `size` counts as reading the whole map. A
- * [large read set](docs/reference/services.md#live-queries) counts as fewer, wider ranges. The iterator starts at its first `next`, waits
- * through outages, and throws if the query fails.
+ * Each function yields the linearizable result of a query, and then the newest result whenever the result
+ * changes. The query runs again only after a write to a key or range that it has read. Reading `size` counts
+ * as reading the whole map. A [large read set](docs/reference/services.md#live-queries) counts as fewer,
+ * wider ranges. The iterator starts at its first `next`, waits through outages, and throws if the query
+ * fails.
  *
  * A read of a missing key counts as a read. Each result is sent whole.
  */

@@ -14,12 +14,18 @@ export interface MapDeclaration<V> {
 /** The maps of a machine, by name. */
 export type StateDeclaration = Readonly<Record<string, MapDeclaration<unknown>>>;
 
-/** The state that a command receives. A helper function declares it as `WritableState<typeof state>`, where `state` holds the results of `mapOf`. */
+/**
+ * The state that a command receives. A helper function declares it as `WritableState<typeof state>`, where
+ * `state` holds the results of `mapOf`.
+ */
 export type WritableState<State> = {
   readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? MachineMap<V> : never;
 };
 
-/** The state that a query receives. A helper function that takes `ReadableState<typeof state>` serves both queries and commands. */
+/**
+ * The state that a query receives. A helper function that takes `ReadableState<typeof state>` serves both
+ * queries and commands.
+ */
 export type ReadableState<State> = {
   readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? ReadonlyMachineMap<V> : never;
 };
@@ -27,8 +33,8 @@ export type ReadableState<State> = {
 /** The context of a command. It is the same on every replica, and on every replay. */
 export interface CommandContext {
   /**
-   * The [group time](docs/reference/words.md#group-time) in milliseconds since 1970. Several commands can have the same time. Use it
-   * instead of `Date.now()`.
+   * The [group time](docs/reference/words.md#group-time) in milliseconds since 1970. Several commands can
+   * have the same time. Use it instead of `Date.now()`.
    */
   readonly time: number;
   /** The log position of the command. Its `index` is unique, so it can serve as an id. */
@@ -36,13 +42,16 @@ export interface CommandContext {
   /** The active state machine version. */
   readonly version: number;
   /**
-   * Rolls back all writes of the command, even if the handler catches the exception that this throws. The caller gets the error `REJECTED`,
-   * whose `cause.reason` is `reason`.
+   * Rolls back all writes of the command, even if the handler catches the exception that this throws. The
+   * caller gets the error `REJECTED`, whose `cause.reason` is `reason`.
    */
   reject(reason: string, message?: string): never;
 }
 
-/** A synchronous validator from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType. */
+/**
+ * A synchronous validator from any library that implements Standard Schema (https://standardschema.dev): Zod,
+ * Valibot, ArkType.
+ */
 export interface InputSchema<Input = unknown, Output = Input> {
   /** The property through which a library implements Standard Schema. */
   readonly '~standard': {
@@ -71,19 +80,23 @@ export type CommandDeclaration<State> =
   | CommandHandler<State>
   | {
       /**
-       * The handler, or one handler for each machine version that changed the command. The newest handler at or below the active version
-       * runs, so all of the handlers must accept the same input. The command does not exist before the lowest version.
+       * The handler, or one handler for each machine version that changed the command. The newest handler at
+       * or below the active version runs, so all of the handlers must accept the same input. The command does
+       * not exist before the lowest version.
        */
       readonly run: CommandHandler<State> | { readonly [version: number]: CommandHandler<State> };
       /**
-       * Validates the input before it is logged: in the caller, and in the node that receives a client's call. The handler receives the
-       * schema's output, in which the schema's transforms have been applied only once. The schema may run several times for one call, so it
-       * must have no side effects.
+       * Validates the input before it is logged: in the caller, and in the node that receives a client's
+       * call. The handler receives the schema's output, in which the schema's transforms have been applied
+       * only once. The schema may run several times for one call, so it must have no side effects.
        *
        * A replay never runs the schema, so you may change it at any time.
        */
       readonly schema?: InputSchema;
-      /** Set this to false if the command never enlarges the state. It is then accepted while memory is full. Default: true. */
+      /**
+       * Set this to false if the command never enlarges the state. It is then accepted while memory is full.
+       * Default: true.
+       */
       readonly grows?: boolean;
     };
 
@@ -99,39 +112,48 @@ export type QueryDeclaration<State> =
 
 /** The argument of `defineMachine`. */
 export interface MachineDeclaration<State, Commands, Queries> {
-  /** Identifies the machine, such as `example.com/bank`. It is part of the group id, so it can never change. */
+  /**
+   * Identifies the machine, such as `example.com/bank`. It is part of the group id, so it can never change.
+   */
   readonly name: string;
   /**
-   * The newest machine version that this code supports. Raise it whenever you add or change a command. Default: 1.
+   * The newest machine version that this code supports. Raise it whenever you add or change a command.
+   * Default: 1.
    *
-   * Declare a new command under its version, as `run: { 2: handler }`. A call of the new command waits for that version to become active.
-   * The call is rejected if that takes more than ten seconds on a member, or two seconds on a client.
+   * Declare a new command under its version, as `run: { 2: handler }`. A call of the new command waits for
+   * that version to become active. The call is rejected if that takes more than ten seconds on a member, or
+   * two seconds on a client.
    *
-   * Do not add a command as a plain function, which counts as version 1. During the deploy, a leader with the old code would refuse the
-   * call with `ENCODING`. A leader with the new code would append the call to the log, and the members with the old code would stop
-   * applying entries.
+   * Do not add a command as a plain function, which counts as version 1. During the deploy, a leader with the
+   * old code would refuse the call with `ENCODING`. A leader with the new code would append the call to the
+   * log, and the members with the old code would stop applying entries.
    */
   readonly version?: number;
   /**
    * The oldest machine version that this code supports. Default: 1.
    *
-   * Once no log, checkpoint or backup needs a version, raise this number and delete the handlers that were replaced. A new group of several
-   * members also starts at this version, and moves to `version` moments later.
+   * Once no log, checkpoint or backup needs a version, raise this number and delete the handlers that were
+   * replaced. A new group of several members also starts at this version, and moves to `version` moments
+   * later.
    */
   readonly oldestVersion?: number;
   /**
    * The maps of the state. Each starts empty.
    *
-   * A checkpoint stores keys under the name of their map. To rename or remove a map, keep it declared, copy and clear it in a new
-   * command, and drop its name once no handler uses it. A node warns when it loads a checkpoint with keys of an undeclared map, and
-   * keeps those keys.
+   * A checkpoint stores keys under the name of their map. To rename or remove a map, keep it declared, copy
+   * and clear it in a new command, and drop its name once no handler uses it. A node warns when it loads a
+   * checkpoint with keys of an undeclared map, and keeps those keys.
    */
   readonly state: State;
   /**
-   * Handlers that change the state. They must be synchronous and deterministic. `defineMachine` throws `BAD_OPTION` for an `async` handler.
+   * Handlers that change the state. They must be synchronous and deterministic. `defineMachine` throws
+   * `BAD_OPTION` for an `async` handler.
    */
   readonly commands: Commands & Readonly<Record<string, CommandDeclaration<State>>> & Checked<Commands>;
-  /** Handlers that read the state. They must be synchronous. `defineMachine` throws `BAD_OPTION` for an `async` handler. */
+  /**
+   * Handlers that read the state. They must be synchronous. `defineMachine` throws `BAD_OPTION` for an
+   * `async` handler.
+   */
   readonly queries?: Queries & Readonly<Record<string, QueryDeclaration<State>>> & Checked<Queries>;
 }
 
@@ -146,7 +168,10 @@ type HandlerOf<Declared> = Declared extends AnyHandler
 type DeclaredInput<Declared> =
   HandlerOf<Declared> extends (state: never, input: infer Input, context: never) => unknown ? Input : never;
 
-/** A handler of a service that needs only its context gives its input no type, or `undefined`. A handler of `defineMachine` keeps its type. */
+/**
+ * A handler of a service that needs only its context gives its input no type, or `undefined`. A handler of
+ * `defineMachine` keeps its type.
+ */
 type HandlerInput<Declared, Input = DeclaredInput<Declared>> = unknown extends Input
   ? Input
   : [Input] extends [undefined]
@@ -169,7 +194,10 @@ export type InputOf<Declared> = Declared extends { readonly schema: InputSchema<
       : unknown
     : HandlerInput<Declared>;
 
-/** Selects the promises in a result type. The type `any` counts as synchronous, and the tuples extend that to an expression with a type error. */
+/**
+ * Selects the promises in a result type. The type `any` counts as synchronous, and the tuples extend that to
+ * an expression with a type error.
+ */
 type PromisesOf<Result> = [0] extends [1 & Result] ? never : Extract<Result, PromiseLike<unknown>>;
 
 /** Causes a type error for an async handler, and for a schema whose output does not fit the handler. */
@@ -194,8 +222,9 @@ export interface MachineQuery {
 /** A call of a command, with its input validated and encoded. */
 export interface MachineCommand extends MachineQuery {
   /**
-   * The machine version that introduced the command. The log entry includes this number, so that every replica can reject a call from
-   * before that version was active, even a replica whose code lacks the command.
+   * The machine version that introduced the command. The log entry includes this number, so that every
+   * replica can reject a call from before that version was active, even a replica whose code lacks the
+   * command.
    */
   readonly since: number;
 }
@@ -239,7 +268,8 @@ export interface MachineDefinition<Commands = unknown, Queries = unknown> {
   };
   /**
    * Validates and encodes a call of a command, for `group.execute`.
-   * @throws SmaltiError `BAD_OPTION` for an unknown name or an invalid input; `ENCODING` if the input cannot be encoded.
+   * @throws SmaltiError `BAD_OPTION` for an unknown name or an invalid input; `ENCODING` if the input cannot
+   * be encoded.
    */
   command<Name extends keyof Commands & string>(name: Name, input: InputOf<Commands[Name]>): MachineCommand;
   /** This equivalent overload lets TypeScript compare definitions from two copies of this package. */
@@ -265,8 +295,9 @@ export type CallFunction<Input, Options, Result> = {
   /** This signature serves a required input, and any input in generic code. */
   required: (input: Input, options?: Options) => Result;
   [optional: number]: (input?: Input, options?: Options) => Result;
-  // Generic code needs one plain signature, which overloads, a rest tuple and a conditional type lack. `any` selects the index signature,
-  // and TypeScript ignores that branch for as long as it cannot resolve the condition.
+  // Generic code needs one plain signature, which overloads, a rest tuple and a conditional type lack. `any`
+  // selects the index signature, and TypeScript ignores that branch for as long as it cannot resolve the
+  // condition.
   // biome-ignore lint/suspicious/noExplicitAny: see above
 }[undefined extends WithoutVoid<Input> ? any : 'required'];
 

@@ -14,7 +14,10 @@ import type {
 import { createCodecs, requireOperation } from '../formats/machine-codecs.ts';
 import { HandlerMachine } from './handler-machine.ts';
 
-/** Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine} or `defineService`. */
+/**
+ * Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine} or
+ * `defineService`.
+ */
 export function mapOf<V>(): MapDeclaration<V>;
 export function mapOf(extra?: unknown): MapDeclaration<unknown> & { readonly hasArgument?: true } {
   // An exception would keep a released machine from starting, so its replicas only warn.
@@ -22,10 +25,12 @@ export function mapOf(extra?: unknown): MapDeclaration<unknown> & { readonly has
 }
 
 /**
- * Defines a replicated state machine from handlers over sorted maps. Smalti provides the codecs and the snapshots.
+ * Defines a replicated state machine from handlers over sorted maps. Smalti provides the codecs and the
+ * snapshots.
  *
- * Every replica runs each command, and runs it again when it replays its log. So a handler must be deterministic, and must not be edited
- * once it has run: add a handler for a new `version` instead. An exception other than a rejection stops the replica.
+ * Every replica runs each command, and runs it again when it replays its log. So a handler must be
+ * deterministic, and must not be edited once it has run: add a handler for a new `version` instead. An
+ * exception other than a rejection stops the replica.
  *
  * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
  * @example
@@ -61,12 +66,18 @@ export function defineMachine<State extends StateDeclaration, Commands, Queries 
   });
 }
 
-/** Returns true for the result of {@link defineMachine} or `defineService`, and false for a function that creates a hand-written machine. */
+/**
+ * Returns true for the result of {@link defineMachine} or `defineService`, and false for a function that
+ * creates a hand-written machine.
+ */
 export function isMachineDefinition(create: unknown): create is MachineDefinition {
   return typeof create === 'function' && 'commandNames' in create && 'codecs' in create;
 }
 
-/** Returns one async function for each name. `send` is called synchronously, which preserves the order of calls. */
+/**
+ * Returns one async function for each name. `send` is called synchronously, which preserves the order of
+ * calls.
+ */
 export function callsOf<Declarations, Options>(
   names: readonly (keyof Declarations & string)[],
   send: (name: keyof Declarations & string, input: never, options: Options | undefined) => Promise<unknown>,

@@ -52,7 +52,10 @@ export class Diagnostics implements MachineDiagnostics {
   }
 }
 
-/** Returns the size of each map that has keys, and releases the snapshot. Bisecting by rank reads fewer chunks than seeking by key. */
+/**
+ * Returns the size of each map that has keys, and releases the snapshot. Bisecting by rank reads fewer chunks
+ * than seeking by key.
+ */
 export function countKeysByMap(snapshot: Snapshot): Map<string, number> {
   const sizes = new Map<string, number>();
   const nameAt = (rank: number): string => {

@@ -25,7 +25,10 @@ import { Store } from '../store/store.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import { Diagnostics } from './diagnostics.ts';
 
-/** Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas would differ. */
+/**
+ * Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas
+ * would differ.
+ */
 export const NEEDS_VERSION_MESSAGE =
   'the command needs a newer version of the state machine: upgrade all members first';
 
@@ -73,7 +76,8 @@ export class HandlerMachine implements DefinedMachine {
   }
 
   apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
-    // Check the version before looking up the handler, so that replicas give the same result whether or not their code has the command.
+    // Check the version before looking up the handler, so that replicas give the same result whether or not
+    // their code has the command.
     if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION_MESSAGE);
     const run = this.#findHandler('command', name, /* mark: handler-version */ version);
     const scope = this.createCommandScope();

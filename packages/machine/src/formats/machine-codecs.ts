@@ -8,7 +8,10 @@ import type { HandlerTable, Operation } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition } from '../declaration/types.ts';
 import { ValueReader, validateInput, valueCodec, writeBytes } from '../values/value-codec.ts';
 
-/** Returns the codecs of a machine. A command is logged as its name, the version that introduced it, and its input. */
+/**
+ * Returns the codecs of a machine. A command is logged as its name, the version that introduced it, and its
+ * input.
+ */
 export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
   const codecs: MachineDefinition['codecs'] = {
     commands: withoutCopies({
@@ -43,7 +46,10 @@ export function readName(reader: ValueReader): string {
   return reader.shortName() ?? reader.text();
 }
 
-/** The input is copied, because the bytes belong to the log, and a machine that wraps this one may keep or change its commands. */
+/**
+ * The input is copied, because the bytes belong to the log, and a machine that wraps this one may keep or
+ * change its commands.
+ */
 function readInput(reader: ValueReader): Uint8Array {
   const input = new Uint8Array(reader.raw(reader.remaining));
   validateInput(input);
@@ -51,9 +57,9 @@ function readInput(reader: ValueReader): Uint8Array {
 }
 
 /**
- * A command from a version newer than this code is valid, because every replica rejects it until that version is active. Any other
- * command needs a handler here. Treating a missing handler as an ordinary rejection would let this replica diverge from those that have
- * the handler.
+ * A command from a version newer than this code is valid, because every replica rejects it until that version
+ * is active. Any other command needs a handler here. Treating a missing handler as an ordinary rejection
+ * would let this replica diverge from those that have the handler.
  */
 export function checkKnown(table: HandlerTable, { name, since, input }: MachineCommand): void {
   if (typeof name !== 'string' || !ArrayBuffer.isView(input))

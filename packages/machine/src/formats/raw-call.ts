@@ -13,8 +13,8 @@ export const CallFlag = {
   outside: 2,
   limited: 4,
   /**
-   * An HTTP body stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every body, and its leader then
-   * replaces any input with `undefined`.
+   * An HTTP body stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every
+   * body, and its leader then replaces any input with `undefined`.
    */
   httpEmpty: 8,
   resent: 16,
@@ -24,7 +24,10 @@ export const CallFlag = {
   checked: 64,
 } as const;
 
-/** Encodes a call of a command or a query. A client sets neither flags nor a caller. Only a `resent` call has `sentAtIndex`. */
+/**
+ * Encodes a call of a command or a query. A client sets neither flags nor a caller. Only a `resent` call has
+ * `sentAtIndex`.
+ */
 export function encodeCall(
   { name, input }: MachineQuery,
   flags = 0,
@@ -38,7 +41,10 @@ export function encodeCall(
   });
 }
 
-/** Returns the first 127 bytes of the name in a result of {@link encodeCall}, or null for bytes of another form. */
+/**
+ * Returns the first 127 bytes of the name in a result of {@link encodeCall}, or null for bytes of another
+ * form.
+ */
 export function callNameBytes(call: Uint8Array): Uint8Array | null {
   const [first, second, form, length = 0] = call;
   if (first !== 0 || second !== 0 || form !== Form.call) return null;

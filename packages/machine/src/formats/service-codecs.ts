@@ -13,7 +13,9 @@ import { ValueReader, valueCodec, writeBytes } from '../values/value-codec.ts';
 import { readName } from './machine-codecs.ts';
 import { CallFlag, encodeCall, Form } from './raw-call.ts';
 
-/** A call travels to the node that runs it in this form, which is never logged. An empty `caller` means null. */
+/**
+ * A call travels to the node that runs it in this form, which is never logged. An empty `caller` means null.
+ */
 export interface ServiceCall extends MachineCommand {
   readonly form: typeof Form.call;
   readonly flags: number;
@@ -24,7 +26,10 @@ export interface ServiceCall extends MachineCommand {
 /** The leader logs this form for a run that takes effect. */
 export interface LoggedWrites extends MachineCommand, Writes {
   readonly form: typeof Form.writes;
-  /** Serves only the metrics: 0 is a success, 1 a rejection, and higher values follow the order of `ServiceReason`. */
+  /**
+   * Serves only the metrics: 0 is a success, 1 a rejection, and higher values follow the order of
+   * `ServiceReason`.
+   */
   readonly outcome: number;
   readonly result: unknown;
 }

@@ -28,8 +28,9 @@ export interface ExtraArgument {
 }
 
 /**
- * Describes the first argument after those that a method takes. Returns null if dropping it is harmless, as with the index that `forEach`
- * passes after a key. This function never throws and calls no getter, because replicas run it for commands that are already logged.
+ * Describes the first argument after those that a method takes. Returns null if dropping it is harmless, as
+ * with the index that `forEach` passes after a key. This function never throws and calls no getter, because
+ * replicas run it for commands that are already logged.
  *
  * @param key the first argument of the call. The `forEach` of a `Set` passes it twice.
  */

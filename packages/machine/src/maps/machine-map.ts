@@ -18,8 +18,8 @@ export type Immutable<V> = V extends string | number | bigint | boolean | Date |
 /**
  * Selects the entries of a map to iterate over. Keys are ordered by their UTF-8 bytes.
  *
- * `keys`, `values` and `entries` ignore any other option, and the node warns of that once. For `to` and `limit`, use
- * {@link ReadonlyMachineMap.scan}.
+ * `keys`, `values` and `entries` ignore any other option, and the node warns of that once. For `to` and
+ * `limit`, use {@link ReadonlyMachineMap.scan}.
  */
 export interface KeyRange {
   /** Selects only the keys that start with this text. */
@@ -45,17 +45,22 @@ export interface ScanRange {
 }
 
 /**
- * A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns.
+ * A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until
+ * the handler returns.
  *
- * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays, strings, numbers, bigints,
- * booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested up to 64 levels deep, and inputs up to 32.
+ * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays,
+ * strings, numbers, bigints, booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested up
+ * to 64 levels deep, and inputs up to 32.
  */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   /** The number of keys in the map. */
   readonly size: number;
   /** Returns true if the key exists. */
   has(key: string): boolean;
-  /** Returns a new copy of the value, or undefined if the key does not exist. The properties of each object in the copy are sorted by name. */
+  /**
+   * Returns a new copy of the value, or undefined if the key does not exist. The properties of each object in
+   * the copy are sorted by name.
+   */
   get(key: string): Immutable<V> | undefined;
   /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
   keys(range?: KeyRange): IterableIterator<string>;
@@ -65,7 +70,8 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
   entries(range?: KeyRange): IterableIterator<[key: string, value: Immutable<V>]>;
   /**
    * Iterates like {@link entries}, and also takes `to` and `limit`.
-   * @throws TypeError for an unknown or invalid option. In a command of `defineMachine`, that stops the replicas like any other exception.
+   * @throws TypeError for an unknown or invalid option. In a command of `defineMachine`, that stops the
+   * replicas like any other exception.
    */
   scan(range?: ScanRange): IterableIterator<[key: string, value: Immutable<V>]>;
 }
@@ -73,8 +79,9 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
 /**
  * A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating.
  *
- * Its writes take no options, such as `ttlMs` or `prefix`. In a command of a service, an option throws a `TypeError`. Where every replica
- * runs the command, as with `defineMachine`, the option is ignored, and the node warns of that once.
+ * Its writes take no options, such as `ttlMs` or `prefix`. In a command of a service, an option throws a
+ * `TypeError`. Where every replica runs the command, as with `defineMachine`, the option is ignored, and the
+ * node warns of that once.
  */
 export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   /**
@@ -82,11 +89,17 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
    * @throws TypeError if the key is not a string, or the value is not plain data.
    */
   set(key: string, value: Immutable<V>): void;
-  /** Stores and returns the result of `change`, which receives the current value, or undefined if there is none. */
+  /**
+   * Stores and returns the result of `change`, which receives the current value, or undefined if there is
+   * none.
+   */
   update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
   /** Deletes the key, and returns true if it existed. */
   delete(key: string): boolean;
-  /** Deletes all keys. That takes linear time, not counting the keys that a node with `paging` has only on disk. */
+  /**
+   * Deletes all keys. That takes linear time, not counting the keys that a node with `paging` has only on
+   * disk.
+   */
   clear(): void;
 }
 
@@ -114,19 +127,27 @@ export class HandlerScope {
     this.#beforeRead = beforeRead;
   }
 
-  /** @throws TypeError after the handler has returned, because a later write would change only one replica. */
+  /**
+   * @throws TypeError after the handler has returned, because a later write would change only one replica.
+   */
   get store(): Store | PagedState {
     if (this.#store === null) throw new TypeError('the state was used after its handler had returned');
     this.#beforeRead?.();
     return this.#store;
   }
 
-  /** Encodes a value for a map. The error's text is fixed, because a logged command of `defineMachine` may have caught and stored it. */
+  /**
+   * Encodes a value for a map. The error's text is fixed, because a logged command of `defineMachine` may
+   * have caught and stored it.
+   */
   encode(value: unknown, _map: string, _key: string): string {
     return encodeStored(value);
   }
 
-  /** True if replicas never run the handler, so that a new exception cannot make them diverge from those of an older release. */
+  /**
+   * True if replicas never run the handler, so that a new exception cannot make them diverge from those of an
+   * older release.
+   */
   protected get mayRefuse(): boolean {
     return false;
   }
@@ -312,7 +333,8 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
       // Each step is recorded, because a handler may drop the iterator without closing it.
       reads?.addRange(reverse ? key : start, `${reverse ? start : key}\0`);
       yield entry;
-      // This throws if the iterator is resumed after its handler has returned, or if a query has run out of time.
+      // This throws if the iterator is resumed after its handler has returned, or if a query has run out of
+      // time.
       void this.scope.store;
     }
     if (reverse) reads?.addRange(end !== null && end >= low ? `${end}\0` : low, `${start}\0`);

@@ -12,7 +12,10 @@ import { copyBound, type KeyRange, type ReadSet, totalBytes } from './read-set.t
 /** The budget of a replica whose host has not set one. */
 const DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024;
 
-/** The call of a live query has a function under this key, which takes the reads of a successful or rejected run before the state changes again. */
+/**
+ * The call of a live query has a function under this key, which takes the reads of a successful or rejected
+ * run before the state changes again.
+ */
 export const KEEP_READS = Symbol('keep reads');
 /** The queue calls this member when a live query that it has deferred should be asked again. */
 export const MARK_STALE = Symbol('mark stale');
@@ -35,7 +38,8 @@ interface LiveQuery {
 /**
  * Finds the live queries that a committed write touches, and keeps their read sets within a budget.
  *
- * A write removes only the ranges that it touches from the index. The others stay, because the next run usually reads them again.
+ * A write removes only the ranges that it touches from the index. The others stay, because the next run
+ * usually reads them again.
  */
 export class LiveReads {
   /** The memory that all read sets may take. */
@@ -90,8 +94,8 @@ export class LiveReads {
   }
 
   /**
-   * A read set may take a sixteenth of an empty budget, and steeply less as the budget fills. So large sets are widened first, and the last
-   * part of each budget remains for sets that cannot be widened further.
+   * A read set may take a sixteenth of an empty budget, and steeply less as the budget fills. So large sets
+   * are widened first, and the last part of each budget remains for sets that cannot be widened further.
    */
   #allowedBytes({ share, bytes }: LiveQuery): number {
     const budgets = [{ used: this.#bytes, limit: this.budgetBytes }, ...(share?.budgets() ?? [])];

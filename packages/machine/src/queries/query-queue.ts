@@ -59,8 +59,9 @@ interface QuerySource {
 }
 
 /**
- * Collects the queries of a turn, so that they share one use of the watchdog. Each reads the state as it was when it was queued, but a live
- * query reads the newest state, because the writes in between could not mark it.
+ * Collects the queries of a turn, so that they share one use of the watchdog. Each reads the state as it was
+ * when it was queued, but a live query reads the newest state, because the writes in between could not mark
+ * it.
  *
  * Time slices of quick queries alternate with those of costly ones: see {@link Flows}.
  */
@@ -69,7 +70,10 @@ export class QueryQueue {
   readonly #source: QuerySource;
   readonly #flows: Flows<QueuedQuery>;
   #currentState: SharedState = { snapshot: null, readers: 0 };
-  /** The queries since the last time slice. Most run in the next one, so only the rest get timers and listeners. */
+  /**
+   * The queries since the last time slice. Most run in the next one, so only the rest get timers and
+   * listeners.
+   */
   #unwatched: QueuedQuery[] = [];
   /** These queries fail before the next time slice. A handler may abort a query of its own slice. */
   readonly #withdrawn: [QueuedQuery, SmaltiError][] = [];
@@ -109,7 +113,10 @@ export class QueryQueue {
     this.#currentState = { snapshot: null, readers: 0 };
   }
 
-  /** Fails the queued queries, because the repair of a paged state releases the chunks that their snapshots read. */
+  /**
+   * Fails the queued queries, because the repair of a paged state releases the chunks that their snapshots
+   * read.
+   */
   beforeInstall(): void {
     this.#failAll(
       new SmaltiError('OFFLINE', 'this node replaced its state before the query ran: try again', {

@@ -21,7 +21,10 @@ export class IndexedRange<Owner> {
   }
 }
 
-/** This interval tree finds the ranges that contain a key in logarithmic time for each. It is a treap, ordered by `from`. */
+/**
+ * This interval tree finds the ranges that contain a key in logarithmic time for each. It is a treap, ordered
+ * by `from`.
+ */
 export class RangeIndex<Owner> {
   #root: IndexedRange<Owner> | null = null;
   /** The state of a xorshift generator. The priorities affect only the shape of the tree. */

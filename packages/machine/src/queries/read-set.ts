@@ -39,7 +39,10 @@ export class ReadSet implements ReadRecorder {
     } else this.#add(range);
   }
 
-  /** Returns sorted, disjoint ranges that cover all reads. They exceed `maxBytes` only if one short range for each map does. */
+  /**
+   * Returns sorted, disjoint ranges that cover all reads. They exceed `maxBytes` only if one short range for
+   * each map does.
+   */
   fit(maxBytes: number): KeyRange[] {
     const ranges = mergeOverlapping(this.#ranges);
     const limit = Math.min(maxBytes, MAX_READ_SET_BYTES);
@@ -83,8 +86,8 @@ function mergeOverlapping(ranges: readonly KeyRange[]): KeyRange[] {
 }
 
 /**
- * Joins the neighbours whose keys share a prefix, and chooses the longest prefix with which the result fits. So the reads of `a/1`, `a/2`
- * and `c/1` become two ranges that leave out `b/`, before they become one.
+ * Joins the neighbours whose keys share a prefix, and chooses the longest prefix with which the result fits.
+ * So the reads of `a/1`, `a/2` and `c/1` become two ranges that leave out `b/`, before they become one.
  */
 function widen(ranges: readonly KeyRange[], maxBytes: number): KeyRange[] {
   const sharedWithNext = ranges.map(({ to }, at) => sharedKeyBytes(to, ranges[at + 1]?.from ?? ''));
@@ -113,7 +116,9 @@ function widen(ranges: readonly KeyRange[], maxBytes: number): KeyRange[] {
   return best;
 }
 
-/** Returns a range that covers the given one, and whose bounds keep at most `keyBytes` bytes of their keys. */
+/**
+ * Returns a range that covers the given one, and whose bounds keep at most `keyBytes` bytes of their keys.
+ */
 function shorten(from: string, to: string, keyBytes: number): KeyRange {
   if (from.length <= keyBytes && to.length <= keyBytes) return { from, to };
   const length = keyOffset(from) + keyBytes;
@@ -123,7 +128,9 @@ function shorten(from: string, to: string, keyBytes: number): KeyRange {
   };
 }
 
-/** Returns the length of the common prefix of two keys, or a negative number if they belong to different maps. */
+/**
+ * Returns the length of the common prefix of two keys, or a negative number if they belong to different maps.
+ */
 function sharedKeyBytes(a: string, b: string): number {
   const end = Math.min(a.length, b.length);
   let length = 0;

@@ -32,7 +32,9 @@ export function toMachineCommand(table: HandlerTable, runs: LimitedRuns, call: S
   }
 }
 
-/** Returns the command itself if `defineMachine` can apply it, and otherwise one that every replica rejects. */
+/**
+ * Returns the command itself if `defineMachine` can apply it, and otherwise one that every replica rejects.
+ */
 export function loggableCommand(table: HandlerTable, bytes: Uint8Array): Uint8Array {
   try {
     const command = decodeCommand(bytes);

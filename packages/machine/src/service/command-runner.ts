@@ -58,10 +58,15 @@ const SHED: Failure = {
 const NO_CALL = serviceCall('', NO_INPUT, 0, '');
 /** A write takes memory in the state and in the log. */
 const COPIES_IN_MEMORY = 2;
-/** The commands of a round share buffers of this size, because allocating a buffer costs more than filling it. */
+/**
+ * The commands of a round share buffers of this size, because allocating a buffer costs more than filling it.
+ */
 const COMMAND_BUFFER_BYTES = 4 * 1024;
 
-/** The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls. No handler sees this text. */
+/**
+ * The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls.
+ * No handler sees this text.
+ */
 const FIRING_CALLER = '@scheduler';
 
 /** A firing has the name of its command, under which its failure is reported. */
@@ -74,7 +79,9 @@ interface CommandRunnerDeps extends ControlDeps {
   readonly freeBytes: ServiceHost['freeBytes'];
 }
 
-/** Runs the calls of one round, which Raft then appends to the log together. Each round needs a new runner. */
+/**
+ * Runs the calls of one round, which Raft then appends to the log together. Each round needs a new runner.
+ */
 export class CommandRunner implements Batch<Uint8Array> {
   readonly kind = 'command';
   readonly #deps: CommandRunnerDeps;
@@ -201,7 +208,8 @@ export class CommandRunner implements Batch<Uint8Array> {
     const result = encodeResult(handler(state, input, this.#createContext(call, scope, context)));
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
-    // A getter or an iterator in the result can break its encoding, and such an entry would stop every replica for good.
+    // A getter or an iterator in the result can break its encoding, and such an entry would stop every
+    // replica for good.
     validateValue(result);
     return result;
   }
@@ -224,7 +232,9 @@ export class CommandRunner implements Batch<Uint8Array> {
 
   readonly #random = (): number => this.#host.random.next();
 
-  /** Rejects a call whose writes do not fit in memory. A call that does not enlarge the state always passes. */
+  /**
+   * Rejects a call whose writes do not fit in memory. A call that does not enlarge the state always passes.
+   */
   #admit({ name, flags }: ServiceCall, scope: WriteSet, writes: Writes): void {
     const { limited, unlimited } = this.#freeBytes;
     const free = Math.max(0, (flags & CallFlag.limited ? limited : unlimited) - this.#usedMemoryBytes);

@@ -10,12 +10,13 @@ import { scheduledTasks } from '../tasks/task-calls.ts';
 import { ServiceMachine } from './service-machine.ts';
 
 /**
- * Defines a replicated service from handlers over sorted maps. Pass the result to `openSmalti` as the option `machine`.
+ * Defines a replicated service from handlers over sorted maps. Pass the result to `openSmalti` as the option
+ * `machine`.
  *
- * - Only the leader runs a command's handler, and the log carries the handler's writes. So a handler may throw or use random numbers, and
- *   you may edit it in a later deploy.
- * - A command takes effect once, but its handler can run again, for example after a leader change. So a handler must have no effects
- *   outside the state. Put such effects into an action.
+ * - Only the leader runs a command's handler, and the log carries the handler's writes. So a handler may
+ *   throw or use random numbers, and you may edit it in a later deploy.
+ * - A command takes effect once, but its handler can run again, for example after a leader change. So a
+ *   handler must have no effects outside the state. Put such effects into an action.
  * - Commands and queries are synchronous, and block their node while they run. Each call has a
  *   [time limit](docs/reference/services.md#limits), 250 ms by default.
  *

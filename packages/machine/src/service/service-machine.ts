@@ -64,7 +64,10 @@ import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts
 import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
 import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
-/** The first logged writes store this key, so that no later declaration can make the replicas run handlers again. */
+/**
+ * The first logged writes store this key, so that no later declaration can make the replicas run handlers
+ * again.
+ */
 export const SWITCH_KEY = `${HIDDEN_PREFIX}service\0`;
 const MAX_PAGE_BYTES = 1024 * 1024;
 
@@ -296,7 +299,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     }
   }
 
-  /** The form of an entry decides its meaning. The declaration must not, because it may have changed since the entry was logged. */
+  /**
+   * The form of an entry decides its meaning. The declaration must not, because it may have changed since the
+   * entry was logged.
+   */
   #applyEntry(command: ServiceCommand, context: ApplyContext): unknown {
     if (command.form === undefined) return /* mark: logged-call */ this.#applyCall(command, context);
     if (command.form === Form.writes) return this.#applyWrites(command);
@@ -395,7 +401,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     try {
       return this.#readSwitchKey();
     } catch {
-      // The runtime has recorded the damaged chunk, and discards this node's rounds and answers until the repair.
+      // The runtime has recorded the damaged chunk, and discards this node's rounds and answers until the
+      // repair.
       return false;
     }
   }

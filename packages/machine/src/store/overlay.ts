@@ -8,7 +8,9 @@ import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 
 /** The memory of a change besides its bytes: its record, two string headers and its slots in the trees. */
 const CHANGE_OVERHEAD_BYTES = 160;
-/** A cleared range counts as this much memory. Ranges are searched one by one, so this also keeps them few. */
+/**
+ * A cleared range counts as this much memory. Ranges are searched one by one, so this also keeps them few.
+ */
 const RANGE_BYTES = 64 * 1024;
 
 /** The last write of a key. */
@@ -22,7 +24,10 @@ export interface Change {
   readonly serial: number;
 }
 
-/** The keys `from`, inclusive, to `to`, exclusive, whose items in the view are all deleted, and the ranks of those items. */
+/**
+ * The keys `from`, inclusive, to `to`, exclusive, whose items in the view are all deleted, and the ranks of
+ * those items.
+ */
 interface ClearedRange {
   readonly from: string;
   readonly to: string;
@@ -39,7 +44,8 @@ export type Piece = { readonly at: number; readonly length: number } & (
 /**
  * A view and the changes made to it since, with keys and values as binary strings. A clone takes O(1).
  *
- * Each change records its place in the view when it is written. So counting, capturing and moving to a newer view read nothing from disk.
+ * Each change records its place in the view when it is written. So counting, capturing and moving to a newer
+ * view read nothing from disk.
  */
 export class Overlay {
   /** Null stands for an empty view. The overlay does not release it. */
@@ -50,7 +56,10 @@ export class Overlay {
   bytes = 0;
   /** A deletion is recorded only if it hides an item of the view. */
   #changes = new OrderedTree<string, Change>(textOrder);
-  /** The changed keys that make the state one item longer than the view without its cleared ranges, and those that make it one shorter. */
+  /**
+   * The changed keys that make the state one item longer than the view without its cleared ranges, and those
+   * that make it one shorter.
+   */
   #addedKeys = new OrderedTree<string, true>(textOrder);
   #removedKeys = new OrderedTree<string, true>(textOrder);
   /** Sorted and disjoint. Changes within a range were made after it was cleared. */
@@ -93,7 +102,10 @@ export class Overlay {
     return existed;
   }
 
-  /** Deletes the keys `from`, inclusive, to `to`, exclusive. The cost does not grow with the view's items between them. */
+  /**
+   * Deletes the keys `from`, inclusive, to `to`, exclusive. The cost does not grow with the view's items
+   * between them.
+   */
   clear(from: string, to: string): void {
     if (from >= to) return;
     const range = { from, to, fromRank: this.seekInView(from).rank, toRank: this.seekInView(to).rank };
@@ -131,8 +143,9 @@ export class Overlay {
   }
 
   /**
-   * Returns the last key, and its rank in the view, of the run of deleted neighbours that starts at the deleted `key`. The search is
-   * binary, reads nothing and keeps no state, so it is as fast on a new clone as on the original.
+   * Returns the last key, and its rank in the view, of the run of deleted neighbours that starts at the
+   * deleted `key`. The search is binary, reads nothing and keeps no state, so it is as fast on a new clone as
+   * on the original.
    */
   endOfDeletedRun(key: string, reverse: boolean): { readonly key: string; readonly rank: number } {
     const { rank } = this.#changes.get(key) as Change;
@@ -143,7 +156,8 @@ export class Overlay {
       const distance = Math.min(2 * low + 1, (low + high + 1) >> 1);
       const offset = reverse ? -distance : distance;
       const entry = this.#changes.at(changeIndex + offset);
-      // No key is left in between if the entry is equally far away among the view's items, the changes and the deletions.
+      // No key is left in between if the entry is equally far away among the view's items, the changes and
+      // the deletions.
       if (
         entry?.[1].rank === rank + offset &&
         entry[0] === this.#removedKeys.at(removedIndex + offset)?.[0]
@@ -155,7 +169,9 @@ export class Overlay {
     return end;
   }
 
-  /** Returns the nearest rank of the view from `rank` on, in the given direction, that is in no cleared range. */
+  /**
+   * Returns the nearest rank of the view from `rank` on, in the given direction, that is in no cleared range.
+   */
   skipCleared(rank: number, reverse: boolean): number {
     let next = rank;
     for (const { fromRank, toRank } of reverse ? this.#clearedRanges.toReversed() : this.#clearedRanges)
@@ -191,8 +207,8 @@ export class Overlay {
   }
 
   /**
-   * Returns the same state as an overlay of `view`, which has the items of `stored`. That must be this overlay at an earlier time, on the
-   * same view.
+   * Returns the same state as an overlay of `view`, which has the items of `stored`. That must be this
+   * overlay at an earlier time, on the same view.
    */
   rebasedOn(view: CheckpointView, stored: Overlay): Overlay {
     const moved = new Overlay(view);

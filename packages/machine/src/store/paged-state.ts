@@ -10,8 +10,8 @@ const readerCountByView = new WeakMap<CheckpointView, number>();
 let captureCount = 0;
 
 /**
- * A paged state with keys and values as binary strings, or a snapshot of one. A state and its snapshots form a history. When one snapshot
- * is stored, it and everything later in that history move to the new view.
+ * A paged state with keys and values as binary strings, or a snapshot of one. A state and its snapshots form
+ * a history. When one snapshot is stored, it and everything later in that history move to the new view.
  */
 export class PagedState implements Snapshot {
   #overlay = new Overlay(null);
@@ -83,7 +83,10 @@ export class PagedState implements Snapshot {
     }
   }
 
-  /** Returns a function that undoes all later writes. It reads nothing, and no snapshot may be taken or stored in between. */
+  /**
+   * Returns a function that undoes all later writes. It reads nothing, and no snapshot may be taken or stored
+   * in between.
+   */
   savepoint(): () => void {
     const saved = this.#overlay.clone();
     return () => {
@@ -147,7 +150,8 @@ export class PagedState implements Snapshot {
 
   stored(view: CheckpointView): void {
     const stored = this.#overlay;
-    // This snapshot moves too. If a later one was stored first, nothing else moves, and this snapshot's release ends the view.
+    // This snapshot moves too. If a later one was stored first, nothing else moves, and this snapshot's
+    // release ends the view.
     for (const state of this.#history) {
       const overlay = state.#overlay;
       if (overlay.view === stored.view && state.#ordinal >= this.#ordinal)

@@ -3,8 +3,9 @@ import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 import { PagedState } from './paged-state.ts';
 
 /**
- * A sorted map of bytes for a hand-written state machine with paging. It reads its checkpoint on demand, and holds only the changes since
- * then in memory. Without paging, all its items count as changes. It has no rollback, so a command must reject before it writes.
+ * A sorted map of bytes for a hand-written state machine with paging. It reads its checkpoint on demand, and
+ * holds only the changes since then in memory. Without paging, all its items count as changes. It has no
+ * rollback, so a command must reject before it writes.
  *
  * @example
  * ```ts
@@ -40,8 +41,8 @@ export class PagedStore {
   readonly #state = new PagedState();
 
   /**
-   * Returns a snapshot for {@link install}. The snapshot has the items of `view`, and takes ownership of `view`. If `view` is null, the
-   * snapshot is empty.
+   * Returns a snapshot for {@link install}. The snapshot has the items of `view`, and takes ownership of
+   * `view`. If `view` is null, the snapshot is empty.
    */
   static snapshotOf(view: CheckpointView | null): Snapshot {
     return new PagedState(view);
@@ -57,13 +58,17 @@ export class PagedStore {
     return this.#state.bytes;
   }
 
-  /** Returns a copy of the value, or undefined if the key does not exist. It may read the disk synchronously. */
+  /**
+   * Returns a copy of the value, or undefined if the key does not exist. It may read the disk synchronously.
+   */
   get(key: Uint8Array): Uint8Array | undefined {
     const value = this.#state.get(fromCharCodes(key));
     return value === undefined ? undefined : binaryToBytes(value);
   }
 
-  /** Stores a copy of the value. The first write of a key since the last checkpoint looks the key up on disk. */
+  /**
+   * Stores a copy of the value. The first write of a key since the last checkpoint looks the key up on disk.
+   */
   set(key: Uint8Array, value: Uint8Array): void {
     this.#state.put(fromCharCodes(key), fromCharCodes(value));
   }
@@ -78,21 +83,27 @@ export class PagedStore {
     this.#state.clear(fromCharCodes(from), fromCharCodes(to));
   }
 
-  /** Iterates in the order of the keys' bytes, starting at `from`, which need not exist. Writes during the iteration are allowed. */
+  /**
+   * Iterates in the order of the keys' bytes, starting at `from`, which need not exist. Writes during the
+   * iteration are allowed.
+   */
   *entries(from: Uint8Array, reverse = false): IterableIterator<SnapshotItem> {
     for (const [key, value] of this.#state.entries(fromCharCodes(from), reverse))
       yield { key: binaryToBytes(key), value: binaryToBytes(value) };
   }
 
   /**
-   * Returns a snapshot in O(1). When the runtime calls the snapshot's `stored` method, this store frees the memory of the changes that the
-   * snapshot includes.
+   * Returns a snapshot in O(1). When the runtime calls the snapshot's `stored` method, this store frees the
+   * memory of the changes that the snapshot includes.
    */
   capture(): Snapshot & Required<Pick<Snapshot, 'spans' | 'stored'>> {
     return this.#state.capture();
   }
 
-  /** Replaces the items with those of a snapshot from {@link snapshotOf}. The caller still releases the snapshot. */
+  /**
+   * Replaces the items with those of a snapshot from {@link snapshotOf}. The caller still releases the
+   * snapshot.
+   */
   install(snapshot: Snapshot): void {
     if (!(snapshot instanceof PagedState))
       throw new TypeError('the snapshot must come from PagedStore.snapshotOf');

@@ -6,7 +6,10 @@ import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */
 export const ITEM_OVERHEAD_BYTES = 72;
 
-/** Holds all maps of a machine in one copy-on-write tree of binary strings. A clone takes O(1) and serves as a snapshot. */
+/**
+ * Holds all maps of a machine in one copy-on-write tree of binary strings. A clone takes O(1) and serves as a
+ * snapshot.
+ */
 export class Store implements Snapshot {
   #tree: OrderedTree<string, string>;
   #bytes: number;

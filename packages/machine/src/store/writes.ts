@@ -5,7 +5,10 @@ import { ITEM_OVERHEAD_BYTES, memoryOf, type Store } from './store.ts';
 
 export type AnyStore = Store | PagedState;
 
-/** One run has this effect on the store: the ranges are cleared, and then the keys are written. An undefined value deletes its key. */
+/**
+ * One run has this effect on the store: the ranges are cleared, and then the keys are written. An undefined
+ * value deletes its key.
+ */
 export interface Writes {
   readonly ranges: readonly (readonly [from: string, to: string])[];
   readonly keys: readonly (readonly [key: string, value: string | undefined])[];
@@ -16,7 +19,10 @@ export function applyWrites(store: AnyStore, { ranges, keys }: Writes): void {
   for (const [key, value] of keys) store.put(key, value);
 }
 
-/** Estimates the bytes by which the writes would enlarge the store. Cleared keys are only counted, because they may be many. */
+/**
+ * Estimates the bytes by which the writes would enlarge the store. Cleared keys are only counted, because
+ * they may be many.
+ */
 export function netGrowth(store: AnyStore, { ranges, keys }: Writes): number {
   let growth = 0;
   for (const [from, to] of ranges) growth -= store.count(from, to) * ITEM_OVERHEAD_BYTES;

@@ -24,7 +24,10 @@ class CallPromise extends Promise<unknown> {
   }
 }
 
-/** Sends the calls of one attempt of an action. They have their own handle, so they keep their order and delay no claim. */
+/**
+ * Sends the calls of one attempt of an action. They have their own handle, so they keep their order and delay
+ * no claim.
+ */
 export class ActionCalls {
   readonly functions: Pick<ServiceActionContext, 'commands' | 'queries'>;
   readonly #leadership: TaskRunnerHost;

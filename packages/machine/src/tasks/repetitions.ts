@@ -40,12 +40,18 @@ interface DeclaredRepetition {
   readonly input: Uint8Array;
 }
 
-/** This layout is stored in logs and checkpoints. Occurrences are calendar time, and an update preserves unknown fields. */
+/**
+ * This layout is stored in logs and checkpoints. Occurrences are calendar time, and an update preserves
+ * unknown fields.
+ */
 export interface RepetitionRow
   extends Pick<StoredScheduleRecord, 'spec' | 'next' | 'last' | 'lastRun' | 'ranUntil' | 'createdAt'> {
   readonly leadMs: number;
   readonly input: Uint8Array;
-  /** The occurrences that were cancelled or run ahead of their time. An edit of the schedule does not bring them back. */
+  /**
+   * The occurrences that were cancelled or run ahead of their time. An edit of the schedule does not bring
+   * them back.
+   */
   readonly skipped: readonly number[];
 }
 
@@ -89,7 +95,9 @@ export function occurrenceKey(name: string, [at]: Occurrence): string {
   return `${REPEAT_MAP}/${name}/${new Date(at).toISOString()}`;
 }
 
-/** Returns the NAME in the keys `@repeat/NAME` and `@repeat/NAME/TIME`, and an empty text for any other key. */
+/**
+ * Returns the NAME in the keys `@repeat/NAME` and `@repeat/NAME/TIME`, and an empty text for any other key.
+ */
 export function repetitionName(key: string): string {
   return key.startsWith(`${REPEAT_MAP}/`) ? (key.split('/')[1] as string) : '';
 }
@@ -121,7 +129,10 @@ export class Repetitions {
     return (row.next?.[0] ?? Number.POSITIVE_INFINITY) + this.#leadMs;
   }
 
-  /** Implements `@plan`: adapts the row to the declaration and the clocks, or creates the task of a due occurrence. Returns warnings. */
+  /**
+   * Implements `@plan`: adapts the row to the declaration and the clocks, or creates the task of a due
+   * occurrence. Returns warnings.
+   */
   plan(name: string, context: ApplyContext): string[] | false {
     const declared = this.#declared.get(name);
     const [time, leadMs] = [Math.floor(context.time), this.#leadMs];
@@ -161,7 +172,10 @@ export class Repetitions {
     return warnings;
   }
 
-  /** Skips the next occurrence if it has this key, or runs it ahead of its time. An overdue occurrence stands for all missed ones. */
+  /**
+   * Skips the next occurrence if it has this key, or runs it ahead of its time. An overdue occurrence stands
+   * for all missed ones.
+   */
   control(
     verb: 'cancel' | 'run',
     key: string,
@@ -211,7 +225,10 @@ export class Repetitions {
     return listed.sort((a, b) => (encodeText(a.key) < encodeText(b.key) ? -1 : 1)).slice(0, limit);
   }
 
-  /** Creates the task of the row's next occurrence, and drops the oldest failed ones. Returns false if pending tasks leave no room. */
+  /**
+   * Creates the task of the row's next occurrence, and drops the oldest failed ones. Returns false if pending
+   * tasks leave no room.
+   */
   #addTask(name: string, { next, input }: RepetitionRow, dueAt: number, context: ApplyContext): boolean {
     const key = occurrenceKey(name, next as Occurrence);
     const earlier = this.#tasks.withPrefix(`${REPEAT_MAP}/${name}/`);

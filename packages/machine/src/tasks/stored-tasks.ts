@@ -88,7 +88,10 @@ export function checkHiddenRow(storeKey: string, stored: string): [key: string, 
   return indexRows(task).map(([each, due]) => [encodeText(`${DUE_MAP}\0${each}`), encodeStored(due)]);
 }
 
-/** Finds the tasks that would run if a state with the group time `time` were started at `wallNow`. It ignores the rows of other maps. */
+/**
+ * Finds the tasks that would run if a state with the group time `time` were started at `wallNow`. It ignores
+ * the rows of other maps.
+ */
 export async function summarizeTasks(
   rows: AsyncIterable<readonly [string, string]> | Iterable<readonly [string, string]>,
   time: number,

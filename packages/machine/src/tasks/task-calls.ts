@@ -34,13 +34,18 @@ const CONTROL_REFUSALS = {
     'its repetition is still declared: cancel the listed key of one occurrence, hold the tasks, or remove the declaration first',
   'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
 };
-/** A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false. */
+/**
+ * A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false.
+ */
 const NO_TASK = { key: '', id: '' };
 
 type ControlVerb = 'hold' | 'release' | 'cancel' | 'run';
 type ControlResult = 'done' | 'missing' | keyof typeof CONTROL_REFUSALS;
 
-/** Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their task is not in the expected state. */
+/**
+ * Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their
+ * task is not in the expected state.
+ */
 export interface TaskInputs {
   /** Deletes the task and runs its command, in one write set. */
   '@fire': [task: TaskRef];
@@ -63,7 +68,10 @@ export function encodeTaskCall(...[name, ...input]: TaskCall): ServiceCall {
   return serviceCall(name, inputCodec.encode(input), 0, '');
 }
 
-/** Returns null for the call of a handler. Every call from a client has flags, even if an older node has received it. */
+/**
+ * Returns null for the call of a handler. Every call from a client has flags, even if an older node has
+ * received it.
+ */
 export function decodeTaskCall({ name, input, flags }: ServiceCall): TaskCall | null {
   if (flags !== 0 || !name.startsWith(HIDDEN_PREFIX)) return null;
   return [name, ...(inputCodec.decode(input) as unknown[])] as TaskCall;
@@ -157,7 +165,9 @@ export function controlTasks(
   }
 }
 
-/** Returns the name and the outcome of an update's entry. The metrics count the attempts of an action by them. */
+/**
+ * Returns the name and the outcome of an update's entry. The metrics count the attempts of an action by them.
+ */
 export function labelUpdate(table: HandlerTable, call: TaskCall): [name: string, outcome: number] {
   if (call[0] !== '@done' || !table.actions.has(call[1].name)) return [call[0], 0];
   const [, { name }, failure] = call;

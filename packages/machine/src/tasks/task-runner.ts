@@ -16,14 +16,25 @@ import { COMMAND_LIMITS, encodeTaskCall, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
-/** Commands fire in the order of their times. After this long, other commands overtake the one that holds up its batch. */
+/**
+ * Commands fire in the order of their times. After this long, other commands overtake the one that holds up
+ * its batch.
+ */
 const MAX_BATCH_WAIT_MS = 1000;
 const MAX_RUNS_PER_ACTION = 16;
-/** An action runs apart from other suspects once this many of its attempts in a row were lost with their leaders. */
+/**
+ * An action runs apart from other suspects once this many of its attempts in a row were lost with their
+ * leaders.
+ */
 const MAX_LOST_ATTEMPTS = 2;
-/** The synchronous start of an action may load a large library, which a termination would leave half loaded for good. */
+/**
+ * The synchronous start of an action may load a large library, which a termination would leave half loaded
+ * for good.
+ */
 const ACTION_START_MS = 5000;
-/** A start is long if it takes this many time limits of a command. Together they equal the election timeout. */
+/**
+ * A start is long if it takes this many time limits of a command. Together they equal the election timeout.
+ */
 const LONG_START_LIMITS = 4;
 /** The long starts of an action are forgotten after this time without another one. */
 const LONG_START_MEMORY_MS = 600_000;
@@ -50,7 +61,10 @@ interface LongStarts {
 /** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
 const longStarts = new WeakMap<object, Map<string, LongStarts>>();
 
-/** Plans the repetitions, fires the due commands and runs the due actions, for one term of this node's leadership. */
+/**
+ * Plans the repetitions, fires the due commands and runs the due actions, for one term of this node's
+ * leadership.
+ */
 export class TaskRunner {
   /** Implements `TaskHooks.nextTaskAt`. */
   nextAt = 0;
@@ -72,9 +86,14 @@ export class TaskRunner {
   readonly #slowBatches = new Set<number>();
   /** The commands that hold up those batches. */
   readonly #slowNames = new Set<string>();
-  /** The previous leader may have fired the first batch, and one of its commands may have ended that process. */
+  /**
+   * The previous leader may have fired the first batch, and one of its commands may have ended that process.
+   */
   #isFirstBatch = true;
-  /** Counts the generations of tasks that have started at one reading of the clock. `index` was applied when the last one started. */
+  /**
+   * Counts the generations of tasks that have started at one reading of the clock. `index` was applied when
+   * the last one started.
+   */
   #chain: { readonly at: number; length: number; index: number } | null = null;
   #changeCount = 0;
   #isPollDue = false;
@@ -177,7 +196,10 @@ export class TaskRunner {
     }
   }
 
-  /** Returns the group time of the next task. It reads only the declared names, so a task that this code lacks waits at no cost. */
+  /**
+   * Returns the group time of the next task. It reads only the declared names, so a task that this code lacks
+   * waits at no cost.
+   */
   #startDueTasks(now: number): number {
     let nextAt = Number.POSITIVE_INFINITY;
     let isChainHeld = false;
@@ -218,8 +240,8 @@ export class TaskRunner {
   }
 
   /**
-   * Returns true for an action that may have ended its leaders. Suspects run one at a time, so that a fatal one uses up only its own
-   * attempts. Before a task's last attempt, one loss is enough.
+   * Returns true for an action that may have ended its leaders. Suspects run one at a time, so that a fatal
+   * one uses up only its own attempts. Before a task's last attempt, one loss is enough.
    */
   #isSuspectAction({ name, attempts, openClaims }: PendingTask): boolean {
     const attemptsLeft = (this.#table.actions.get(name)?.maxAttempts ?? 0) - attempts;
@@ -241,8 +263,9 @@ export class TaskRunner {
   }
 
   /**
-   * Returns false if the task must wait for the clock. Virtual time moves only when nothing is due, so tasks that keep scheduling others
-   * without a delay would stop it for good. A real clock moves during each commit.
+   * Returns false if the task must wait for the clock. Virtual time moves only when nothing is due, so tasks
+   * that keep scheduling others without a delay would stop it for good. A real clock moves during each
+   * commit.
    */
   #admitToChain({ id, name }: TaskRef): boolean {
     const { host, warn } = this.#runs;
@@ -266,7 +289,9 @@ export class TaskRunner {
     work().then(poll, poll);
   }
 
-  /** A command that may end the process is claimed and fired alone, so that it uses up only its own attempts. */
+  /**
+   * A command that may end the process is claimed and fired alone, so that it uses up only its own attempts.
+   */
   async #fireBatch(batch: readonly TaskRef[]): Promise<void> {
     const isSuspect = ({ attempts }: TaskRef) => this.#isFirstBatch || attempts > 0;
     this.#isFiring = true;
@@ -283,8 +308,8 @@ export class TaskRunner {
   }
 
   /**
-   * Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. The next batch then fires the tasks of other commands
-   * again, in another session. Only the first firing finds its task.
+   * Resolves when all tasks have been fired, or after {@link MAX_BATCH_WAIT_MS}. The next batch then fires
+   * the tasks of other commands again, in another session. Only the first firing finds its task.
    */
   #fireTogether(tasks: readonly TaskRef[]): Promise<void> {
     const [session, unsettled] = [this.#freeSession(), new Set(tasks)];
@@ -432,8 +457,9 @@ export class TaskRunner {
   }
 
   /**
-   * Runs an action up to its first `await`. Each long start can move the leadership, so an action gets only the time limit of a command
-   * once it has been terminated, or its long starts add up to {@link ACTION_START_MS}.
+   * Runs an action up to its first `await`. Each long start can move the leadership, so an action gets only
+   * the time limit of a command once it has been terminated, or its long starts add up to
+   * {@link ACTION_START_MS}.
    */
   #runStart(call: ServiceCall, start: () => Promise<void>, timeOut: (detail: string) => void): void {
     const { clock, maxMs, watchdog } = this.#runs.host;

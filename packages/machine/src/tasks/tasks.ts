@@ -31,11 +31,17 @@ export interface Task extends Omit<ScheduledTask, 'input' | 'state' | 'hasOpenAt
 export type TaskRef = Pick<Task, 'key' | 'id' | 'name' | 'attempts'>;
 export interface PendingTask extends TaskRef {
   readonly nextAt: number;
-  /** Counts the latest attempts that have no result. Once the task is due again, they were lost with their leaders. */
+  /**
+   * Counts the latest attempts that have no result. Once the task is due again, they were lost with their
+   * leaders.
+   */
   readonly openClaims: number;
 }
 
-/** The index has this value for a pending task. Release 0.6.0 ignores the third element, and does not write it. */
+/**
+ * The index has this value for a pending task. Release 0.6.0 ignores the third element, and does not write
+ * it.
+ */
 type DueValue = [id: string, attempts: number, openClaims?: number];
 
 type Row = [
@@ -178,7 +184,10 @@ export function changesTasks({ keys }: Writes): boolean {
 /** A stored error has at most this many characters. */
 export const MAX_ERROR_LENGTH = 1000;
 
-/** Returns an upper bound on the size of any entry that updates the task. The largest records a failure, and writes four keys. */
+/**
+ * Returns an upper bound on the size of any entry that updates the task. The largest records a failure, and
+ * writes four keys.
+ */
 export function maxUpdateBytes({ key, name, input }: Task): number {
   const framingBytes = 256;
   return input.length + 4 * encodeText(key + name).length + 3 * MAX_ERROR_LENGTH + framingBytes;

@@ -6,13 +6,19 @@
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
 
-/** A run of at least this many milliseconds is costly. Only such a run leaves a lasting record, which also bounds their number. */
+/**
+ * A run of at least this many milliseconds is costly. Only such a run leaves a lasting record, which also
+ * bounds their number.
+ */
 const COSTLY_MS = 1;
 
 /** Tells apart the calls that have no caller: a client session, a connection or a handle. */
 export type Source = string | object | undefined;
 
-/** A linked list of waiters. Every query passes one, and a `Set` would make a quick query about a quarter slower. */
+/**
+ * A linked list of waiters. Every query passes one, and a `Set` would make a quick query about a quarter
+ * slower.
+ */
 class Line<Item> {
   size = 0;
   #first: Waiter<Item> | null = null;
@@ -72,10 +78,16 @@ interface Lane<Item> {
 class HandlerFlows<Item> {
   /** The flows that have recently caused a long block. */
   readonly long: Lane<Item> = { flows: new Set(), waitsForPause: true, lastTurn: 0 };
-  /** The other flows. They wait for a pause only if the last of them ran long, because the handler may have become slow for everybody. */
+  /**
+   * The other flows. They wait for a pause only if the last of them ran long, because the handler may have
+   * become slow for everybody.
+   */
   readonly short: Lane<Item> = { flows: new Set(), waitsForPause: false, lastTurn: 0 };
   readonly bySource = new Map<Source, Flow<Item>>();
-  /** True if the last run of a source without a costly record was costly. All such sources then take turns. Otherwise each new connection would go first. */
+  /**
+   * True if the last run of a source without a costly record was costly. All such sources then take turns.
+   * Otherwise each new connection would go first.
+   */
   isCostlyForNewSources = false;
 
   /** Returns the flow of a source, and creates it if necessary. */
@@ -129,9 +141,10 @@ interface FlowsDeps {
 }
 
 /**
- * A fair queue for the commands, or the queries, of a service. A *flow* is one source's calls of one handler. Its calls are *quick*, and run
- * in arrival order, unless its last run was costly. Costly calls take turns: first among the lanes, then among the flows of a lane. So a
- * handler with many callers gets no more turns than another.
+ * A fair queue for the commands, or the queries, of a service. A *flow* is one source's calls of one handler.
+ * Its calls are *quick*, and run in arrival order, unless its last run was costly. Costly calls take turns:
+ * first among the lanes, then among the flows of a lane. So a handler with many callers gets no more turns
+ * than another.
  *
  * A call is classified when it reaches the front, so listing the next calls takes no longer in a long queue.
  */
@@ -196,7 +209,8 @@ export class Flows<Item> {
   }
 
   /**
-   * Records a run. Only a costly one ends a turn. Otherwise the quick calls of a busy handler would keep its waiting calls at the back.
+   * Records a run. Only a costly one ends a turn. Otherwise the quick calls of a busy handler would keep its
+   * waiting calls at the back.
    * @param isLong true if the run is to blame for a long block.
    */
   record(call: ServiceCall, source: Source, ms: number, isLong: boolean, now: number): void {
@@ -221,14 +235,18 @@ export class Flows<Item> {
     }
     if (isLong) flow.longAt = now;
     if (isLong && long.flows.size === 0) long.lastTurn = ++this.#turnCount;
-    // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short lane again and again.
+    // A flow that mixes quick and long inputs stays in the long lane, so that it does not hold up the short
+    // lane again and again.
     const lane = now - flow.longAt < this.#deps.recordMs ? long : short;
     if (isCostly || lane !== flow.lane) moveToEnd(flow, lane);
     // A backlog of quick calls would otherwise keep its turn until it is empty.
     if (!isCostly) this.reclassify(call, source);
   }
 
-  /** Classifies the waiting calls of a flow again, because some of them are now quick or barred, and need no turn. */
+  /**
+   * Classifies the waiting calls of a flow again, because some of them are now quick or barred, and need no
+   * turn.
+   */
   reclassify({ name, caller }: ServiceCall, source: Source): void {
     for (const waiter of this.#handlers.get(name)?.bySource.get(caller || source)?.waiters ?? [])
       waiter.moveTo(null);

@@ -15,14 +15,19 @@ import { type RunKind, ServiceSlice, type SliceOptions } from './service-slice.t
 
 /** The first overrun of a call may be due to a stall of the process. */
 const MAX_OVERRUNS = 2;
-/** This many overruns of a call do not count if the disk caused them. Each leaves more chunks in the cache. */
+/**
+ * This many overruns of a call do not count if the disk caused them. Each leaves more chunks in the cache.
+ */
 const MAX_DISK_OVERRUNS = 3;
 const SUSPECT_MS = 10_000;
 const MAX_SUSPECTS = 128;
 /** The record of a flow lasts this many time limits, so that it outlasts any pause. */
 const RECORD_LIMITS = 40;
 
-/** Supplies the calls of one time slice. The watchdog may terminate each method at any point, so none may change shared state. */
+/**
+ * Supplies the calls of one time slice. The watchdog may terminate each method at any point, so none may
+ * change shared state.
+ */
 export interface Batch<Outcome> extends SliceOptions {
   /** Returns null to end the time slice. */
   callAt(index: number): ServiceCall | null;
@@ -55,7 +60,10 @@ interface Suspect {
   isCleared?: boolean;
 }
 
-/** Runs the user's code within the time limit. The calls of a time slice share one use of the watchdog, which costs about 250 µs. */
+/**
+ * Runs the user's code within the time limit. The calls of a time slice share one use of the watchdog, which
+ * costs about 250 µs.
+ */
 export class LimitedRuns {
   readonly host: ServiceHost;
   readonly faults: FaultLog;
@@ -90,7 +98,10 @@ export class LimitedRuns {
     this.#warnings.set(subject, text);
   };
 
-  /** Runs one time slice, and returns the outcomes of the first calls. A call without an outcome must be offered again. */
+  /**
+   * Runs one time slice, and returns the outcomes of the first calls. A call without an outcome must be
+   * offered again.
+   */
   run<Outcome>(batch: Batch<Outcome>): Outcome[] {
     const { pagedReads } = this.host;
     this.#sweep();
@@ -205,8 +216,8 @@ export class LimitedRuns {
   }
 
   /**
-   * Without this rule, one caller's pipeline of endless calls would delay all other calls for minutes. It never affects another caller,
-   * and tells unknown callers apart by their input.
+   * Without this rule, one caller's pipeline of endless calls would delay all other calls for minutes. It
+   * never affects another caller, and tells unknown callers apart by their input.
    */
   #isBarred(kind: RunKind, { name, caller, input }: ServiceCall): boolean {
     return this.#suspects.some(

@@ -4,14 +4,23 @@
 import type { ServiceHost } from '@smalti/core/internal';
 import { type RunKind, START_WINDOW } from './service-slice.ts';
 
-/** Handlers that block one turn of the event loop for this part of the time limit cause a pause. A shorter block never makes a leader count as slow. */
+/**
+ * Handlers that block one turn of the event loop for this part of the time limit cause a pause. A shorter
+ * block never makes a leader count as slow.
+ */
 const LONG_BLOCK = 0.32;
 /** A pause lasts this multiple of the blocked time, so that most heartbeats are punctual. */
 const PAUSE_FACTOR = 3;
-/** No handler at all starts while the pause has more than this many time limits left. That takes a third overrun in a row. */
+/**
+ * No handler at all starts while the pause has more than this many time limits left. That takes a third
+ * overrun in a row.
+ */
 const MAX_PAUSE_LIMITS = 8;
 
-/** Lets a node recover from long blocks. Long flows and actions wait for a pause, and a block during a pause lengthens it. */
+/**
+ * Lets a node recover from long blocks. Long flows and actions wait for a pause, and a block during a pause
+ * lengthens it.
+ */
 export class Pauses<Run extends { readonly ms: number }> {
   readonly #host: ServiceHost;
   readonly #hasLongCalls: (kind: RunKind) => boolean;
@@ -19,7 +28,10 @@ export class Pauses<Run extends { readonly ms: number }> {
   #blockedMs = 0;
   #longestRun: Run | null = null;
   #until = Number.NEGATIVE_INFINITY;
-  /** The kinds resume in this order after a pause. The kind that has caused it comes last, so that it cannot starve the others. */
+  /**
+   * The kinds resume in this order after a pause. The kind that has caused it comes last, so that it cannot
+   * starve the others.
+   */
   #resumeOrder: readonly RunKind[] = ['command', 'query', 'action'];
 
   constructor(host: ServiceHost, hasLongCalls: (kind: RunKind) => boolean) {
@@ -50,8 +62,8 @@ export class Pauses<Run extends { readonly ms: number }> {
   }
 
   /**
-   * Counts a time slice. Those of one turn add up, as when many actions start together. If a pause starts, this returns the longest run of
-   * the turn, unless the process has stalled outside the handlers.
+   * Counts a time slice. Those of one turn add up, as when many actions start together. If a pause starts,
+   * this returns the longest run of the turn, unless the process has stalled outside the handlers.
    */
   count(kind: RunKind, ms: number, runs: readonly Run[]): Run | null {
     const { clock, scheduler, maxMs } = this.#host;

@@ -7,7 +7,8 @@ import { type Failure, type FaultLog, toFailure } from '../calls/failures.ts';
 import type { CallKind } from '../declaration/call-input.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
 
-// These four durations are multiples of the time limit of one handler. A block of twice that limit would move the leadership.
+// These four durations are multiples of the time limit of one handler. A block of twice that limit would move
+// the leadership.
 /** No call starts after this part of a time slice. */
 export const START_WINDOW = 0.1;
 /** A read of a map ends the run after this time, even if the disk has used it. */
@@ -16,7 +17,10 @@ const WALL_BUDGET_AFTER_DISK = 1.6;
 /** The watchdog waits this much longer, so that it rarely terminates a read of the disk. */
 const WATCHDOG_GRACE = 0.2;
 
-/** Each watched promise costs memory, and time after the watchdog has ended. An endless loop can create millions. */
+/**
+ * Each watched promise costs memory, and time after the watchdog has ended. An endless loop can create
+ * millions.
+ */
 const MAX_WATCHED_PROMISES_PER_CALL = 50_000;
 
 export type RunKind = CallKind | 'action';
@@ -27,7 +31,9 @@ export interface SliceOptions {
   readonly minHardLimitMs?: number | undefined;
 }
 
-/** A time slice with the limits of a service. It also collects the promises that commands and queries create. */
+/**
+ * A time slice with the limits of a service. It also collects the promises that commands and queries create.
+ */
 export class ServiceSlice extends HandlerSlice<ServiceCall> {
   readonly #watchdog: ServiceHost['watchdog'];
   readonly #kind: RunKind;
@@ -52,7 +58,10 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
     this.#usualHardLimitMs = usualHardLimitMs;
   }
 
-  /** The time for which the slice has blocked the process. It is capped, so that a stall or a breakpoint causes no long pause. */
+  /**
+   * The time for which the slice has blocked the process. It is capped, so that a stall or a breakpoint
+   * causes no long pause.
+   */
   get blockedMs(): number {
     return Math.min(this.elapsedMs, this.#usualHardLimitMs);
   }
@@ -70,7 +79,10 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
     if (this.checkOverrun()) throw new RangeError('the handler has exceeded its time limit');
   };
 
-  /** An unhandled rejection would end the process. It comes too late to fail its call, so each handler's first one is logged. */
+  /**
+   * An unhandled rejection would end the process. It comes too late to fail its call, so each handler's first
+   * one is logged.
+   */
   catchRejections(faults: FaultLog, failures: readonly [name: string, failure: Failure][]): void {
     for (const [name, created] of this.#promises) {
       let isLogged = failures.some(([each, { schemaPromise }]) => each === name && schemaPromise);
@@ -87,7 +99,8 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
 
   #catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
     try {
-      // A user's own watchdog cannot tell which rejections are handled. The `then` of a lazy subclass would start its work.
+      // A user's own watchdog cannot tell which rejections are handled. The `then` of a lazy subclass would
+      // start its work.
       if (this.#watchdog?.catchRejection === undefined)
         void Promise.prototype.then.call(promise, undefined, report);
       else this.#watchdog.catchRejection(promise, report);

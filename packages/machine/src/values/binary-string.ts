@@ -6,10 +6,15 @@
 const CHUNK_LENGTH = 4096;
 const NON_ASCII = /[\u0080-\uffff]/;
 const MAX_SHORT_LENGTH = 256;
-/** One reused array for each short length. Spreading a plain array is several times as fast as spreading a typed one. */
+/**
+ * One reused array for each short length. Spreading a plain array is several times as fast as spreading a
+ * typed one.
+ */
 const argumentsByLength: (number[] | undefined)[] = Array.from({ length: MAX_SHORT_LENGTH + 1 });
 
-/** Returns the bytes, or UTF-16 code units, at the offsets `from`, inclusive, to `to`, exclusive, as a string. */
+/**
+ * Returns the bytes, or UTF-16 code units, at the offsets `from`, inclusive, to `to`, exclusive, as a string.
+ */
 export function fromCharCodes(units: Uint8Array | Uint16Array, from = 0, to = units.length): string {
   const length = to - from;
   if (length <= MAX_SHORT_LENGTH) {
@@ -35,8 +40,8 @@ export function binaryToBytes(binary: string, bytes: Uint8Array = new Uint8Array
 }
 
 /**
- * Encodes text as a binary string in WTF-8. That is UTF-8, except that a lone surrogate keeps its own three bytes instead of becoming
- * U+FFFD, so different strings always have different bytes.
+ * Encodes text as a binary string in WTF-8. That is UTF-8, except that a lone surrogate keeps its own three
+ * bytes instead of becoming U+FFFD, so different strings always have different bytes.
  */
 export function encodeText(text: string): string {
   if (!NON_ASCII.test(text)) return text;
@@ -77,7 +82,8 @@ export function decodeText(binary: string): string {
     units[length++] = point;
   }
   const text = fromCharCodes(units, 0, length);
-  // Re-encoding and comparing detects truncated and overlong sequences, and surrogate pairs that were encoded separately.
+  // Re-encoding and comparing detects truncated and overlong sequences, and surrogate pairs that were encoded
+  // separately.
   if (encodeText(text) !== binary) throw new RangeError('the text is not valid WTF-8');
   return text;
 }

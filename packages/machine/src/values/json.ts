@@ -34,8 +34,8 @@ const TAGS: Readonly<Record<string, { readonly needs: string; read(content: unkn
 };
 
 /**
- * Converts decoded plain data to a value that `JSON.stringify` keeps whole. A value that JSON lacks becomes a tag: an object whose only
- * key starts with `$`. A user's object of that shape gets another `$`.
+ * Converts decoded plain data to a value that `JSON.stringify` keeps whole. A value that JSON lacks becomes a
+ * tag: an object whose only key starts with `$`. A user's object of that shape gets another `$`.
  */
 export function toTagged(value: unknown): unknown {
   if (value === undefined) return { $undefined: true };
@@ -62,8 +62,9 @@ export function fromTagged(json: unknown): unknown {
 }
 
 /**
- * Parses JSON without rounding an integer. A literal that has all digits of an integer, with or without a decimal point or an exponent,
- * must be the exact value of its number, or the shortest spelling of that number.
+ * Parses JSON without rounding an integer. A literal that has all digits of an integer, with or without a
+ * decimal point or an exponent, must be the exact value of its number, or the shortest spelling of that
+ * number.
  * @throws SyntaxError for invalid JSON; RangeError with the literal that would be rounded.
  */
 export function parseExactJson(text: string): unknown {
@@ -89,8 +90,9 @@ function checkExact(literal: string): void {
 }
 
 /**
- * Returns the digits of the integer that a literal writes out, or null if it has a fraction. It also returns null if an exponent stands
- * for the last digits, as in `9.9999999999999992e+22`: that is how doubles are printed, and printers differ in their precision.
+ * Returns the digits of the integer that a literal writes out, or null if it has a fraction. It also returns
+ * null if an exponent stands for the last digits, as in `9.9999999999999992e+22`: that is how doubles are
+ * printed, and printers differ in their precision.
  */
 function integerDigits(literal: string): string | null {
   const [, whole = '', fraction = '', exponent = '0'] = NUMBER_PARTS.exec(literal) ?? [];
@@ -99,7 +101,10 @@ function integerDigits(literal: string): string | null {
   return digits.slice(0, length).replace(/^0+/, '');
 }
 
-/** Returns true if the digits are the exact value of a positive integer, or its shortest spelling followed by zeros. */
+/**
+ * Returns true if the digits are the exact value of a positive integer, or its shortest spelling followed by
+ * zeros.
+ */
 function isSpellingOf(number: number, digits: string): boolean {
   const shortest = number.toExponential().replaceAll(/\.|e.*/g, '');
   return digits === shortest.padEnd(digits.length, '0') || digits === String(BigInt(number));

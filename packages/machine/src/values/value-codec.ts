@@ -3,7 +3,8 @@
 import { ByteReader, ByteWriter, type Codec, DecodeError, withoutCopies } from '@smalti/core';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-string.ts';
 
-// This encoding is stored in logs, checkpoints and backups, and replicas compare its bytes. It must never change.
+// This encoding is stored in logs, checkpoints and backups, and replicas compare its bytes. It must never
+// change.
 
 const Tag = {
   undefined: 0,
@@ -22,19 +23,30 @@ const Tag = {
   object: 13,
 } as const;
 
-/** The nesting limit of stored values and results. It is fixed, because the depth at which the stack overflows differs between nodes. */
+/**
+ * The nesting limit of stored values and results. It is fixed, because the depth at which the stack overflows
+ * differs between nodes.
+ */
 export const MAX_VALUE_DEPTH = 64;
-/** The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own. */
+/**
+ * The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own.
+ */
 const MAX_INPUT_DEPTH = 32;
 const BIGINT_PATTERN = /^(0|-?[1-9a-f][0-9a-f]*)$/;
 
-/** Encodings up to this size pass through reused buffers, because allocating a buffer costs more than filling it. */
+/**
+ * Encodings up to this size pass through reused buffers, because allocating a buffer costs more than filling
+ * it.
+ */
 const SCRATCH_BYTES = 16 * 1024;
 /** Up to this number of keys, an insertion sort is faster than `sort`. */
 const MAX_INSERTION_SORT_KEYS = 16;
 const MAX_CACHED_NAME_LENGTH = 32;
 const NAME_CACHE_SLOTS = 1024;
-/** From this length on, the platform's UTF-8 codec repays the cost of calling it. Without lone surrogates, WTF-8 is UTF-8. */
+/**
+ * From this length on, the platform's UTF-8 codec repays the cost of calling it. Without lone surrogates,
+ * WTF-8 is UTF-8.
+ */
 const MIN_NATIVE_TEXT_LENGTH = 256;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
@@ -42,15 +54,18 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 const utf8Decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 let idleWriter: ByteWriter | null = null;
 const scratchBytes = new Uint8Array(SCRATCH_BYTES);
-/** Recently read names, by a hash of their bytes. V8 must intern a new string before it can serve as a property key. */
+/**
+ * Recently read names, by a hash of their bytes. V8 must intern a new string before it can serve as a
+ * property key.
+ */
 const cachedNames: string[] = Array.from({ length: NAME_CACHE_SLOTS }, () => '');
 const floatView = new DataView(new ArrayBuffer(8));
 const floatBytes = new Uint8Array(floatView.buffer);
 
 /**
- * Encodes the values and results of a defined machine: undefined, null, booleans, numbers, bigints, strings, `Uint8Array`, `Date`, arrays
- * and plain objects. Equal values have equal bytes, whatever the order of their keys. A decoded value shares no memory with the bytes.
- * `encode` throws a `TypeError` for any other value.
+ * Encodes the values and results of a defined machine: undefined, null, booleans, numbers, bigints, strings,
+ * `Uint8Array`, `Date`, arrays and plain objects. Equal values have equal bytes, whatever the order of their
+ * keys. A decoded value shares no memory with the bytes. `encode` throws a `TypeError` for any other value.
  */
 export const valueCodec: Codec<unknown> = codecWithDepth(MAX_VALUE_DEPTH);
 
@@ -63,8 +78,8 @@ export function encodeStored(value: unknown): string {
 }
 
 /**
- * Decodes the result of {@link encodeStored}. Values are never cached: a handler could detect a cache with `===`, and a replica that
- * installed a checkpoint would not have the cached values.
+ * Decodes the result of {@link encodeStored}. Values are never cached: a handler could detect a cache with
+ * `===`, and a replica that installed a checkpoint would not have the cached values.
  */
 export function decodeStored(stored: string): unknown {
   const target = stored.length <= SCRATCH_BYTES ? scratchBytes.subarray(0, stored.length) : undefined;
@@ -81,7 +96,10 @@ export function validateValue(bytes: Uint8Array): void {
   readWhole(new ValueReader(bytes, false), MAX_VALUE_DEPTH);
 }
 
-/** Returns the bytes that `fill` writes. They own their buffer, because users' code may read or transfer all of that buffer. */
+/**
+ * Returns the bytes that `fill` writes. They own their buffer, because users' code may read or transfer all
+ * of that buffer.
+ */
 export function writeBytes(fill: (writer: ByteWriter) => unknown): Uint8Array {
   return writeToScratch(fill).slice();
 }
@@ -176,9 +194,15 @@ function unsupportedTypeError(type: string): TypeError {
   );
 }
 
-/** Reads the texts and floats of an encoding in place, because a view of a few bytes costs more than reading them. */
+/**
+ * Reads the texts and floats of an encoding in place, because a view of a few bytes costs more than reading
+ * them.
+ */
 export class ValueReader extends ByteReader {
-  /** False if the caller only validates the bytes. The same checks run, but the returned values are incomplete. */
+  /**
+   * False if the caller only validates the bytes. The same checks run, but the returned values are
+   * incomplete.
+   */
   readonly buildsValues: boolean;
   readonly #source: Uint8Array;
 
@@ -219,7 +243,10 @@ export class ValueReader extends ByteReader {
     }
   }
 
-  /** Reads short, length-prefixed ASCII text that is likely to recur. Returns null, and reads nothing, for any other bytes. */
+  /**
+   * Reads short, length-prefixed ASCII text that is likely to recur. Returns null, and reads nothing, for any
+   * other bytes.
+   */
   shortName(): string | null {
     const source = this.#source;
     const length = source[this.offset] ?? 0;
@@ -327,7 +354,10 @@ function readObject(reader: ValueReader, depth: number): object {
   return object;
 }
 
-/** Adds a property to a plain object. Unlike an assignment, this also works for `__proto__`, and if `Object.prototype` is frozen. */
+/**
+ * Adds a property to a plain object. Unlike an assignment, this also works for `__proto__`, and if
+ * `Object.prototype` is frozen.
+ */
 export function setOwn(object: Record<string, unknown>, key: string, value: unknown): void {
   if (Object.hasOwn(Object.prototype, key))
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true });

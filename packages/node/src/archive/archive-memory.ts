@@ -14,8 +14,9 @@ interface ArchiveRecord {
 }
 
 /**
- * The facts about an archive that a node keeps in its data directory. They let it recognize its own history after its log is compacted, and
- * notice an archive that was emptied. A missing or unreadable file only weakens those checks, so no method fails.
+ * The facts about an archive that a node keeps in its data directory. They let it recognize its own history
+ * after its log is compacted, and notice an archive that was emptied. A missing or unreadable file only
+ * weakens those checks, so no method fails.
  */
 export class ArchiveMemory {
   /** Empty if the node has no data directory. */
@@ -62,7 +63,10 @@ export class ArchiveMemory {
     this.#save({ ...this.#recordFor(cluster), uploaded: { location, index, time } });
   }
 
-  /** Waits for the pending writes. An upload that ends later must not write into a directory that the node has released. */
+  /**
+   * Waits for the pending writes. An upload that ends later must not write into a directory that the node has
+   * released.
+   */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#fileQueue;

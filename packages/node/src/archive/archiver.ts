@@ -20,8 +20,8 @@ import { LogArchiver } from './log-archiver.ts';
 import { UploadPolicy } from './upload-policy.ts';
 
 /**
- * How often a leader checks for a checkpoint to upload. It has to poll, because no event is emitted when the leader's own copy of an
- * agreed checkpoint is complete.
+ * How often a leader checks for a checkpoint to upload. It has to poll, because no event is emitted when the
+ * leader's own copy of an agreed checkpoint is complete.
  */
 const CHECK_EVERY_MS = 1_000;
 /** The retry delay after a failure starts at the minimum, and doubles up to the maximum. */
@@ -33,7 +33,10 @@ const CHECKPOINT_TIMEOUT_MS = 60_000;
 const CHECKPOINT_LEASE_MS = 600_000;
 /** An upload yields to other work after this long, and pauses if the pacer requires it. */
 const SLICE_MS = 2;
-/** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
+/**
+ * A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's
+ * ten seconds.
+ */
 const LAST_UPLOAD_WAIT_MS = 5_000;
 /** How often that upload checks whether the committed entries are applied. */
 const APPLY_POLL_MS = 50;
@@ -84,7 +87,10 @@ interface LeaderUploadState {
   lastCommit: number;
   /** True once another node has led since then. */
   hasSuccessor: boolean;
-  /** The index of the last checkpoint that this leader has uploaded. It is null again after the archive has changed. */
+  /**
+   * The index of the last checkpoint that this leader has uploaded. It is null again after the archive has
+   * changed.
+   */
   uploaded: number | null;
   /** Counts those changes, which may be noticed during an upload. */
   archiveChanges: number;
@@ -105,8 +111,9 @@ interface LeaderUploadState {
 }
 
 /**
- * Backs up a group while this node leads it. It uploads the log, and the checkpoints that {@link UploadPolicy} selects. If the last
- * archived checkpoint is older than `everyMs`, a new one is taken. Failures are logged and retried, and never reach the group.
+ * Backs up a group while this node leads it. It uploads the log, and the checkpoints that
+ * {@link UploadPolicy} selects. If the last archived checkpoint is older than `everyMs`, a new one is taken.
+ * Failures are logged and retried, and never reach the group.
  */
 export class Archiver {
   readonly #deps: ArchiverDeps;
@@ -151,7 +158,8 @@ export class Archiver {
     const uploader = writer.checkpoints;
     const { layout, waitsFor, mayForgetOld } = writer.status;
     const newest = uploader.listed?.newest ?? null;
-    // Before its first upload, and after that was lost or damaged, a leader knows only what the listing shows.
+    // Before its first upload, and after that was lost or damaged, a leader knows only what the listing
+    // shows.
     const hasUpload = leadership.uploaded !== null && (newest?.index ?? 0) >= leadership.uploaded;
     const listedAt = newest === null ? null : this.#toMonotonicTime(newest.time);
     const checkpointAt = hasUpload ? leadership.completeAt : listedAt;
@@ -186,8 +194,8 @@ export class Archiver {
   }
 
   /**
-   * Waits briefly until the leader of a group without epochs has chosen its layout. Layout 2 cannot hold a state from before the switch, so
-   * a program's first writes and checkpoints should follow it.
+   * Waits briefly until the leader of a group without epochs has chosen its layout. Layout 2 cannot hold a
+   * state from before the switch, so a program's first writes and checkpoints should follow it.
    */
   async awaitLayout(): Promise<void> {
     const {
@@ -212,8 +220,8 @@ export class Archiver {
   }
 
   /**
-   * Uploads the entries that this node has committed as leader, warns if that fails or takes too long, and closes the archiver. The group
-   * must still be open.
+   * Uploads the entries that this node has committed as leader, warns if that fails or takes too long, and
+   * closes the archiver. The group must still be open.
    */
   async finish(): Promise<void> {
     const { client, memory, platform } = this.#deps;
@@ -254,7 +262,8 @@ export class Archiver {
   async #uploadRest(last: LeaderUploadState, isArchived: () => boolean): Promise<void> {
     await last.log.flush();
     if (last === this.#leadership && last.log.restorableIndex === null) {
-      // The archive has no checkpoint yet that the log can follow. A preparation that began earlier may end without an upload.
+      // The archive has no checkpoint yet that the log can follow. A preparation that began earlier may end
+      // without an upload.
       if (last.writer.status.layout === null) await this.#runningBackup;
       last.retryAt = 0;
       this.#backUpIfDue();
@@ -268,7 +277,10 @@ export class Archiver {
     }
   }
 
-  /** Layout 2 holds only applied entries, so this uploads again once the applier has caught up, or has had its time. */
+  /**
+   * Layout 2 holds only applied entries, so this uploads again once the applier has caught up, or has had its
+   * time.
+   */
   async #flushCommitted(leadership: LeaderUploadState): Promise<void> {
     const { ancestry, platform } = this.#deps;
     const { log, writer } = leadership;
@@ -326,7 +338,8 @@ export class Archiver {
     const isRecent = leadership.completeAt !== null && now - leadership.completeAt < everyMs;
     if (isForked) leadership.hasAnsweredFork = true;
     else if (!isDue && isRecent && leadership.error === null) return null;
-    // A checkpoint with a corrupt local chunk can never be uploaded, so new checkpoints are still taken on schedule while uploads fail.
+    // A checkpoint with a corrupt local chunk can never be uploaded, so new checkpoints are still taken on
+    // schedule while uploads fail.
     return !isDue || (leadership.error !== null && now - leadership.takenAt >= everyMs) ? 'new' : 'newest';
   }
 
@@ -335,7 +348,8 @@ export class Archiver {
     const now = platform.clock.now();
     this.#previousLeadership?.log.abort();
     this.#previousLeadership = null;
-    // The last upload of a deposed leader can be slow. It must not begin a path at a checkpoint that the node has installed since.
+    // The last upload of a deposed leader can be slow. It must not begin a path at a checkpoint that the node
+    // has installed since.
     const isOfTerm = ({ anchor }: Manifest): boolean =>
       !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
     // An upload of a checkpoint changes the archive, and lists it too.
@@ -405,7 +419,9 @@ export class Archiver {
     return leadership;
   }
 
-  /** A leader that has lost its quorum may be the only one that can still upload the last committed entries. */
+  /**
+   * A leader that has lost its quorum may be the only one that can still upload the last committed entries.
+   */
   #endLeadership(): void {
     const leadership = this.#leadership;
     if (leadership === null) return;
@@ -441,7 +457,8 @@ export class Archiver {
         leadership.uploaded = null;
       }
       signal.throwIfAborted();
-      // The log was idle without a layout, and may follow an archived checkpoint long before the next one is uploaded.
+      // The log was idle without a layout, and may follow an archived checkpoint long before the next one is
+      // uploaded.
       if (layout !== leadership.writer.status.layout) {
         const flushed = leadership.log.flush();
         // The archived log may have an older leader's estimate of the calendar offset, which dates that
@@ -481,7 +498,8 @@ export class Archiver {
     if (isScheduled) {
       leadership.takenAt = startedAt;
       leadership.needsCheckpoint = false;
-      // In an idle group this returns the last checkpoint, and the upload only confirms that the archive still has it.
+      // In an idle group this returns the last checkpoint, and the upload only confirms that the archive
+      // still has it.
       await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal: leadership.ended.signal });
     }
     await this.#uploadBeforeDrop(leadership);
@@ -502,7 +520,10 @@ export class Archiver {
     this.#uploadCounts.done += 1;
   }
 
-  /** Uploads a skipped checkpoint from before a large deletion. A failure must not hold up the newest checkpoint. */
+  /**
+   * Uploads a skipped checkpoint from before a large deletion. A failure must not hold up the newest
+   * checkpoint.
+   */
   async #uploadBeforeDrop(leadership: LeaderUploadState): Promise<void> {
     const { logger } = this.#deps.platform;
     const manifest = leadership.policy.takeBeforeDrop(this.#uploadableCheckpoints(leadership));
@@ -556,7 +577,10 @@ export class Archiver {
     }
   }
 
-  /** Returns the agreed checkpoints, oldest first, that the writer accepts, and that the log's later entries can date. */
+  /**
+   * Returns the agreed checkpoints, oldest first, that the writer accepts, and that the log's later entries
+   * can date.
+   */
   #uploadableCheckpoints({ writer }: LeaderUploadState): Manifest[] {
     const manifests = this.#deps.checkpoints.store.manifests();
     return manifests.filter(

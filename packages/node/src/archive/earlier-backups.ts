@@ -1,4 +1,7 @@
-/** Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty cluster for the lost one. */
+/**
+ * Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty
+ * cluster for the lost one.
+ */
 import { resolve } from 'node:path';
 import { ArchiveClient, type ArchivedCluster, listClusters } from '@smalti/backup';
 import { backoffMs, type CheckpointArchive, type Timer } from '@smalti/core';
@@ -12,7 +15,10 @@ import { isS3Url, openArchive } from './open-archive.ts';
 /** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
 const MIN_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 60_000;
-/** The peer address that a restored node with a key and without a peer port is recorded with. Nothing listens there or dials it. */
+/**
+ * The peer address that a restored node with a key and without a peer port is recorded with. Nothing listens
+ * there or dials it.
+ */
 const PLACEHOLDER_ADDRESS = '127.0.0.1:9001';
 
 type Ports = Pick<Platform, 'clock' | 'random' | 'hasher'>;
@@ -61,7 +67,10 @@ export class EarlierBackups implements KvEarlierBackups {
     return new EarlierBackups(settings, archive, ports, ownCluster, hasKey);
   }
 
-  /** Describes the backups and how to restore them, or returns null if there are none. It stays pending while the archive fails. */
+  /**
+   * Describes the backups and how to restore them, or returns null if there are none. It stays pending while
+   * the archive fails.
+   */
   async describe(): Promise<string | null> {
     this.#listing ??= new Promise((listed) => this.#list(listed));
     const listing = await this.#listing;
@@ -69,7 +78,8 @@ export class EarlierBackups implements KvEarlierBackups {
     const others = listing.filter(({ cluster }) => cluster !== own);
     const [first] = others;
     if (first === undefined) return null;
-    // The newest backup may be that of a staging copy, or of another empty cluster, so only the operator can choose.
+    // The newest backup may be that of a staging copy, or of another empty cluster, so only the operator can
+    // choose.
     const cluster = others.length === 1 ? first.cluster : null;
     return (
       `the archive ${this.#archive.location} has backups of ${others.map(describeCluster).join(', and of ')}. ` +
@@ -109,8 +119,8 @@ export class EarlierBackups implements KvEarlierBackups {
 }
 
 /**
- * Returns the end of a sentence, with the command that restores a cluster into this node. The command always selects the cluster, because
- * an empty one adds its own backups to the archive.
+ * Returns the end of a sentence, with the command that restores a cluster into this node. The command always
+ * selects the cluster, because an empty one adds its own backups to the archive.
  * @param cluster null if the operator has to choose one.
  */
 function restoreAdvice(settings: AllSettings, cluster: string | null, hasKey: boolean): string {

@@ -4,8 +4,9 @@ import type { Platform } from '@smalti/raft';
 /** How often new entries are uploaded. */
 const UPLOAD_EVERY_MS = 10_000;
 /**
- * How often a leader lists the end of the log and the history records. One lost segment makes all later ones useless, and another writer's
- * objects show a copied data directory. A copy begins with an election, so the first check comes early.
+ * How often a leader lists the end of the log and the history records. One lost segment makes all later ones
+ * useless, and another writer's objects show a copied data directory. A copy begins with an election, so the
+ * first check comes early.
  */
 const CHECK_EVERY_MS = 60_000;
 const FIRST_CHECK_MS = 10_000;
@@ -21,7 +22,9 @@ export interface LogArchiverDeps {
   onFailure(): void;
 }
 
-/** Uploads the log during one period of leadership, and once more after it. Times are on the monotonic clock. */
+/**
+ * Uploads the log during one period of leadership, and once more after it. Times are on the monotonic clock.
+ */
 export class LogArchiver {
   /** A restore has every write from before this time. */
   completeAt: number | null = null;

@@ -23,13 +23,21 @@ import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
 import { openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
-/** Retention treats a gap between two checkpoints as a jump of time if it exceeds the backup interval, or a day, by this much. */
+/**
+ * Retention treats a gap between two checkpoints as a jump of time if it exceeds the backup interval, or a
+ * day, by this much.
+ */
 const GAP_TOLERANCE_MS = 3_600_000;
 const DAY_MS = 86_400_000;
-/** A lagging node can fall back on its peers, so it gives up on an archive request sooner than an upload does. */
+/**
+ * A lagging node can fall back on its peers, so it gives up on an archive request sooner than an upload does.
+ */
 const CATCH_UP_ATTEMPTS = 3;
 
-/** The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its backups while it leads. */
+/**
+ * The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its
+ * backups while it leads.
+ */
 export class NodeArchive {
   readonly parts: ChunkArchive;
   readonly #client: ArchiveClient;
@@ -119,8 +127,8 @@ export class NodeArchive {
   }
 
   /**
-   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and lets the archiver finish before it
-   * closes the group.
+   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and lets
+   * the archiver finish before it closes the group.
    */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
     const ancestry = ancestryOf(group);

@@ -21,7 +21,10 @@ export function isS3Url(location: string): boolean {
   return s3UrlIn(location) !== null;
 }
 
-/** Returns the same archive, which logs each of its warnings once, after the first upload at which the warning is present. */
+/**
+ * Returns the same archive, which logs each of its warnings once, after the first upload at which the warning
+ * is present.
+ */
 export function withLoggedWarnings(archive: CheckpointArchive, logger: Logger): CheckpointArchive {
   const logged = new Set<string>();
   return {

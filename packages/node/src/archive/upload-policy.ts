@@ -5,11 +5,17 @@ import type { LogArchiver } from './log-archiver.ts';
 
 /** A checkpoint is uploaded if the archived log has not reached it after this long. */
 const MAX_LOG_DELAY_MS = 20_000;
-/** No checkpoint is skipped this long after the last upload, because retention keeps one for each day and takes long gaps for clock jumps. */
+/**
+ * No checkpoint is skipped this long after the last upload, because retention keeps one for each day and
+ * takes long gaps for clock jumps.
+ */
 const MAX_SKIP_MS = 3_600_000;
 /** A checkpoint is uploaded once a restore would replay a log of this share of the state's size. */
 const MAX_REPLAY_SHARE = 0.5;
-/** Retention keeps the log between two archived checkpoints if the second has less than this share of the first one's size. */
+/**
+ * Retention keeps the log between two archived checkpoints if the second has less than this share of the
+ * first one's size.
+ */
 const SIZE_DROP_RATIO = 0.75;
 
 export interface UploadPolicyDeps {
@@ -28,8 +34,8 @@ interface UploadStart {
 }
 
 /**
- * Decides which checkpoints one leader uploads. A checkpoint may be skipped while the archived log leads to it from an archived one. The
- * archiver asks every second, so a skip is never final.
+ * Decides which checkpoints one leader uploads. A checkpoint may be skipped while the archived log leads to
+ * it from an archived one. The archiver asks every second, so a skip is never final.
  */
 export class UploadPolicy {
   readonly #deps: UploadPolicyDeps;
@@ -37,7 +43,9 @@ export class UploadPolicy {
   #newest: Manifest | null = null;
   /** The checkpoint format and the machine version of the last root that was read. */
   #versions: string | null = null;
-  /** The index of the last checkpoint with other versions than its predecessor, or with a much smaller size. */
+  /**
+   * The index of the last checkpoint with other versions than its predecessor, or with a much smaller size.
+   */
   #changeIndex = 0;
   /** The index of the last entry that skips a command. */
   #skipEntryIndex = 0;
@@ -63,7 +71,10 @@ export class UploadPolicy {
     void this.#compareVersions(newest);
   }
 
-  /** Makes the first checkpoint after a skip entry due, because a restore from it does not meet the failing command. */
+  /**
+   * Makes the first checkpoint after a skip entry due, because a restore from it does not meet the failing
+   * command.
+   */
   noteSkipEntry(index: number): void {
     this.#skipEntryIndex = Math.max(this.#skipEntryIndex, index);
   }
@@ -94,8 +105,8 @@ export class UploadPolicy {
   }
 
   /**
-   * Returns a skipped checkpoint whose successor is much smaller, but only once. Retention would miss that loss if the state had grown
-   * since the last upload.
+   * Returns a skipped checkpoint whose successor is much smaller, but only once. Retention would miss that
+   * loss if the state had grown since the last upload.
    * @param manifests the node's checkpoints, oldest first.
    */
   takeBeforeDrop(manifests: readonly Manifest[]): Manifest | undefined {
@@ -114,7 +125,10 @@ export class UploadPolicy {
     return this.#unreached !== null && clock.now() - this.#unreached.since >= MAX_LOG_DELAY_MS;
   }
 
-  /** Reads the root, because the version in force can be ahead of the checkpoint. The upload reports a root that cannot be read. */
+  /**
+   * Reads the root, because the version in force can be ahead of the checkpoint. The upload reports a root
+   * that cannot be read.
+   */
   async #compareVersions({ root, format, anchor }: Manifest): Promise<void> {
     const { store, hasher } = this.#deps;
     const versions = await chunkSourceOf(store)

@@ -1,4 +1,7 @@
-/** An admin operation that affects the whole cluster, and its outcome. The texts are untrusted, so escape them for display. */
+/**
+ * An admin operation that affects the whole cluster, and its outcome. The texts are untrusted, so escape them
+ * for display.
+ */
 export interface AuditEntry {
   /** The node's wall-clock time, in milliseconds since 1970. */
   readonly time: number;
@@ -26,7 +29,10 @@ const OPERATIONS: readonly unknown[] = [
   'calls',
 ] satisfies AuditEntry['order'][];
 
-/** Texts are truncated to this length, which fits the reason given for skipping a log entry (at most 1,024 bytes). */
+/**
+ * Texts are truncated to this length, which fits the reason given for skipping a log entry (at most 1,024
+ * bytes).
+ */
 const MAX_CHARACTERS = 1_200;
 
 /** Returns the entry with its texts truncated. */
@@ -35,7 +41,9 @@ export function truncateEntry({ time, node, order, detail, by, outcome }: AuditE
   return { time, node, order, detail: what ?? '', by: who ?? '', outcome: end ?? '' };
 }
 
-/** Parses a line of the audit file. Returns null if the line is invalid, since the file may have been edited. */
+/**
+ * Parses a line of the audit file. Returns null if the line is invalid, since the file may have been edited.
+ */
 export function parseAuditEntry(line: string): AuditEntry | null {
   let value: Partial<Record<keyof AuditEntry, unknown>> | null;
   try {

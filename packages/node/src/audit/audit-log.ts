@@ -22,8 +22,8 @@ export interface AuditDeps {
 }
 
 /**
- * A record of a node's admin operations, kept in memory and in two files. They are written in the background, so no caller waits for them.
- * A full disk loses entries only if the node stops before space is freed.
+ * A record of a node's admin operations, kept in memory and in two files. They are written in the background,
+ * so no caller waits for them. A full disk loses entries only if the node stops before space is freed.
  */
 export class AuditLog {
   readonly #directory: string;
@@ -42,7 +42,10 @@ export class AuditLog {
     this.#entries = entries;
   }
 
-  /** Opens the audit log in a node's directory. Never rejects: if the file cannot be read, the log starts empty. */
+  /**
+   * Opens the audit log in a node's directory. Never rejects: if the file cannot be read, the log starts
+   * empty.
+   */
   static async open(directory: string, node: string, deps: AuditDeps): Promise<AuditLog> {
     return new AuditLog(directory, node, deps, await readAudit(directory));
   }

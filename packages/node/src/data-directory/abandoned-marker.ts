@@ -53,8 +53,8 @@ export async function readSuccessor(directory: string): Promise<Successor | null
 }
 
 /**
- * Refuses a directory whose cluster was abandoned: together with another old member, its node could revive the old cluster alongside the
- * new one. Call this before the node touches the directory.
+ * Refuses a directory whose cluster was abandoned: together with another old member, its node could revive
+ * the old cluster alongside the new one. Call this before the node touches the directory.
  * @throws SmaltiError `STORAGE_FOREIGN` saying what to do.
  */
 export async function refuseAbandoned(directory: string, setting = '--data'): Promise<void> {

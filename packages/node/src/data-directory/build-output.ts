@@ -26,8 +26,8 @@ const BUILD_OUTPUTS: readonly BuildOutput[] = [
 ];
 
 /**
- * Returns a warning if an existing directory lies in a framework's build output, and otherwise null. Symbolic links are followed, because
- * a build deletes a link, but not its target.
+ * Returns a warning if an existing directory lies in a framework's build output, and otherwise null. Symbolic
+ * links are followed, because a build deletes a link, but not its target.
  * @param setting the name of the option or flag that gave the directory.
  */
 export async function buildOutputWarning(directory: string, setting: string): Promise<string | null> {

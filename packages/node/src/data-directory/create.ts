@@ -4,7 +4,8 @@ import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
 
 /**
- * Checks that a directory can be used or created, without changing anything. The log store checks which node owns it.
+ * Checks that a directory can be used or created, without changing anything. The log store checks which node
+ * owns it.
  * @throws SmaltiError `STORAGE_ACCESS` naming the directory and what to do.
  */
 export async function checkDirectory(directory: string, setting = '--data'): Promise<void> {
@@ -30,7 +31,8 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
 export async function makeDirectory(directory: string, setting = '--data'): Promise<void> {
   const path = resolve(directory);
   try {
-    // Create each level separately: `recursive` retries forever on a file system that allows no directories, such as /proc.
+    // Create each level separately: `recursive` retries forever on a file system that allows no directories,
+    // such as /proc.
     for (const each of await missingDirectories(path)) {
       await makeOneDirectory(each);
       // Sync now, because later code that finds the directory assumes that it survives a power loss.

@@ -25,8 +25,8 @@ import { readStoreRecord, writeStoreRecord } from './store-record.ts';
 import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.ts';
 
 /**
- * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
- * its directory that a copy for a plugin omits.
+ * For each kind of store: the built-in store, the start of its `identity` file, the name of
+ * `StoreContext.file`, and the names in its directory that a copy for a plugin omits.
  */
 const STORE_KINDS = {
   logStore: {
@@ -50,10 +50,16 @@ type Store = LogStore | SnapshotStore;
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const READ_ONLY_GC_GRACE_MS = 86_400_000;
-/** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
+/**
+ * A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a
+ * damaged chunk.
+ */
 const READ_ONLY_CHUNK_OPTIONS = { graceMs: READ_ONLY_GC_GRACE_MS, verifyAtOpen: true };
 
-/** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
+/**
+ * How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins
+ * normally get a {@link StoreCopy}.
+ */
 export interface ReadOnlyAccess {
   /** With `shared`, a node may be using the directory. */
   readonly readOnly: true | 'shared';
@@ -75,9 +81,9 @@ export class StoreMismatch extends SmaltiError {
 }
 
 /**
- * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and offline commands alike. To
- * one store, a directory written by another store looks empty, so this class records which store wrote a directory, and refuses to open
- * it with any other store.
+ * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and
+ * offline commands alike. To one store, a directory written by another store looks empty, so this class
+ * records which store wrote a directory, and refuses to open it with any other store.
  */
 export class DirectoryStores {
   readonly #dataDir: string;
@@ -95,7 +101,9 @@ export class DirectoryStores {
     this.#copy = new StoreCopy(data, access?.wasRead);
   }
 
-  /** Returns a watch over the files of the stores that are opened afterwards. Close it before those stores. */
+  /**
+   * Returns a watch over the files of the stores that are opened afterwards. Close it before those stores.
+   */
   watchFiles(ports: WatchPorts, startWatch?: StartWatch): FileWatch {
     this.#startWatch = startWatch;
     this.#watch ??= new FileWatch(ports);
@@ -152,7 +160,8 @@ export class DirectoryStores {
       isBuiltIn && this.#access !== undefined
         ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNK_OPTIONS })
         : given;
-    // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other source, reads the original.
+    // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other
+    // source, reads the original.
     const isCopied =
       !isBuiltIn &&
       this.#access?.readOnly === 'shared' &&
@@ -220,8 +229,8 @@ export class DirectoryStores {
   }
 
   /**
-   * A plugin's name is known only after the plugin has been opened. If it turns out to be the wrong plugin, it is closed again and the
-   * file that it created is removed.
+   * A plugin's name is known only after the plugin has been opened. If it turns out to be the wrong plugin,
+   * it is closed again and the file that it created is removed.
    */
   async #open<Context extends StoreContext, Opened extends Store>(
     kind: StoreKind,
@@ -254,7 +263,8 @@ export class DirectoryStores {
         ? ` (the directory was written by ${recorded.name}, for node ${recorded.node})`
         : '';
     const message = this.withOriginalPaths(error.message) + owner;
-    // A library's own error counts as a misconfigured plugin, but here the inconsistent copy is the likelier cause.
+    // A library's own error counts as a misconfigured plugin, but here the inconsistent copy is the likelier
+    // cause.
     if (code === 'PLUGIN_MISMATCH' && this.#copy.isTorn && !(error.cause instanceof SmaltiError))
       return new SmaltiError('STORAGE_LOCKED', `${message} (its files changed while they were read)`, {
         cause: error,
@@ -270,7 +280,10 @@ export class DirectoryStores {
     else await this.#lock.take(disk);
   }
 
-  /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */
+  /**
+   * Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot
+   * be locked, and needs no lock.
+   */
   async #lockOriginal(directory: string): Promise<void> {
     const error = await this.#lock.take(await openDisk(directory, this.#access));
     if (error?.code !== 'locked') return;
@@ -315,8 +328,8 @@ async function recordPlugin(
 }
 
 /**
- * Returns true if a plugin has used a directory, but keeps nothing in it. Such a store may derive its location from the directory's path, so it would
- * create a new, empty store for a copy.
+ * Returns true if a plugin has used a directory, but keeps nothing in it. Such a store may derive its
+ * location from the directory's path, so it would create a new, empty store for a copy.
  */
 async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<boolean> {
   const names = await readdir(directory).catch((): string[] => []);

@@ -5,7 +5,10 @@ import type { DiskUse } from '../view/view.ts';
 
 const MEASURE_EVERY_MS = 10_000;
 
-/** Measures the data directory and its file system in the background, so that a slow disk delays no status request. */
+/**
+ * Measures the data directory and its file system in the background, so that a slow disk delays no status
+ * request.
+ */
 export class DiskMeter {
   /** Null before the first measurement, and while the directory cannot be read. */
   use: DiskUse | null = null;
@@ -36,7 +39,10 @@ async function measureDiskUse(directory: string): Promise<DiskUse> {
   return { used: await bytesIn(directory), ...space };
 }
 
-/** Examines one file at a time, so that few calls share the log's thread. A file that is deleted meanwhile counts as empty. */
+/**
+ * Examines one file at a time, so that few calls share the log's thread. A file that is deleted meanwhile
+ * counts as empty.
+ */
 async function bytesIn(directory: string): Promise<number> {
   let bytes = 0;
   for (const name of await examinePath('readdir', directory).catch(() => [])) {

@@ -8,7 +8,9 @@ import type { DivergedStateSaver, Platform } from '@smalti/raft';
 import { makeDirectory } from './create.ts';
 import { DIVERGED_FILE_PATTERN, NODE_FOLDERS } from './layout.ts';
 
-/** The number of backups that are kept: the newest, and otherwise the oldest, which are closest to the cause. */
+/**
+ * The number of backups that are kept: the newest, and otherwise the oldest, which are closest to the cause.
+ */
 const MAX_BACKUPS = 3;
 /** The free space that a backup must leave for the log. */
 const MIN_FREE_BYTES = 64 * 1024 * 1024;
@@ -18,8 +20,9 @@ const POLL_MS = 5_000;
 type Ports = Pick<Platform, 'clock' | 'hasher' | 'logger'>;
 
 /**
- * Saves diverged states as backup files in the data directory. The files are also the alarm, which therefore survives restarts and ends
- * when an operator moves them away. An empty `.partial` file is created first, so that a restart finishes an interrupted save.
+ * Saves diverged states as backup files in the data directory. The files are also the alarm, which therefore
+ * survives restarts and ends when an operator moves them away. An empty `.partial` file is created first, so
+ * that a restart finishes an interrupted save.
  */
 export class DivergedStates implements DivergedStateSaver {
   readonly interrupted: readonly ChunkName[];
@@ -45,7 +48,10 @@ export class DivergedStates implements DivergedStateSaver {
       .map((name) => DIVERGED_FILE_PATTERN.exec(name)?.[2] as ChunkName);
   }
 
-  /** Raises the alarm again if the directory holds diverged states. `data` is empty for a node without a directory. */
+  /**
+   * Raises the alarm again if the directory holds diverged states. `data` is empty for a node without a
+   * directory.
+   */
   static async open(data: string, store: SnapshotStore, ports: Ports): Promise<DivergedStates> {
     const states = new DivergedStates(data, data === '' ? [] : await divergedFiles(data), store, ports);
     states.#raiseAlarm();
@@ -104,7 +110,10 @@ export class DivergedStates implements DivergedStateSaver {
     }
   }
 
-  /** Writes a backup durably, or leaves the file empty. Returns false if the checkpoint is corrupt, so that no retry can succeed. */
+  /**
+   * Writes a backup durably, or leaves the file empty. Returns false if the checkpoint is corrupt, so that no
+   * retry can succeed.
+   */
   async #write(path: string, manifest: Manifest, signal: AbortSignal): Promise<boolean> {
     const folder = join(this.#dataDir, NODE_FOLDERS.diverged);
     const file = await open(path, 'w', 0o600);
@@ -128,7 +137,8 @@ export class DivergedStates implements DivergedStateSaver {
   }
 
   async #copyCheckpoint(manifest: Manifest, file: FileHandle, signal: AbortSignal): Promise<void> {
-    // Restoring the file makes this the agreed state of a new cluster, and `verify` and `restore` accept no other.
+    // Restoring the file makes this the agreed state of a new cluster, and `verify` and `restore` accept no
+    // other.
     const content = {
       manifest: { ...manifest, agreed: true },
       parts: chunkSourceOf(this.#store),
@@ -162,8 +172,8 @@ export class DivergedStates implements DivergedStateSaver {
 }
 
 /**
- * Lists the names of the diverged states in a data directory, by ascending log index. If the folder exists but cannot be read, for example
- * for lack of file descriptors, returns `lastKnown`.
+ * Lists the names of the diverged states in a data directory, by ascending log index. If the folder exists
+ * but cannot be read, for example for lack of file descriptors, returns `lastKnown`.
  */
 export async function divergedFiles(data: string, lastKnown: readonly string[] = []): Promise<string[]> {
   const names = await readdir(join(data, NODE_FOLDERS.diverged)).catch(({ code }: NodeJS.ErrnoException) =>
@@ -174,7 +184,9 @@ export async function divergedFiles(data: string, lastKnown: readonly string[] =
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10));
 }
 
-/** Returns the text of the alarm for the names that {@link divergedFiles} returned, or null if there are none. */
+/**
+ * Returns the text of the alarm for the names that {@link divergedFiles} returned, or null if there are none.
+ */
 export function divergenceAlarm(data: string, names: readonly string[]): string | null {
   if (names.length === 0) return null;
   const folder = resolve(data, NODE_FOLDERS.diverged);

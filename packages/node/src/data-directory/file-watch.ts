@@ -16,11 +16,14 @@ export interface WatchPorts {
 /** How a file is watched. */
 export interface LossDetection {
   /**
-   * True to notice another file under the same name. It costs a system call in every check. Of the files with `while-newest`, only the one
-   * that was added last is compared.
+   * True to notice another file under the same name. It costs a system call in every check. Of the files with
+   * `while-newest`, only the one that was added last is compared.
    */
   readonly comparesInode: boolean | 'while-newest';
-  /** True to hold a file open that its store has closed, so that an operator can rescue it from `/proc` on Linux. */
+  /**
+   * True to hold a file open that its store has closed, so that an operator can rescue it from `/proc` on
+   * Linux.
+   */
   readonly holdsOpen: boolean;
 }
 
@@ -35,8 +38,9 @@ interface WatchedFile extends LossDetection {
 }
 
 /**
- * Notices that files which a restart needs were deleted, moved or replaced. Writes through their descriptors still succeed, so no store
- * reports that. Only a definite answer of the file system counts: a check that fails or hangs changes nothing.
+ * Notices that files which a restart needs were deleted, moved or replaced. Writes through their descriptors
+ * still succeed, so no store reports that. Only a definite answer of the file system counts: a check that
+ * fails or hangs changes nothing.
  */
 export class FileWatch {
   /** Describes the loss, or is null while all files are in their places. */
@@ -60,7 +64,9 @@ export class FileWatch {
     return this.#timer !== null && !this.#isClosed;
   }
 
-  /** Starts the periodic checks. Until then, a missing file is an ordinary error of the store that opens it. */
+  /**
+   * Starts the periodic checks. Until then, a missing file is an ordinary error of the store that opens it.
+   */
   start(): void {
     if (this.#isClosed) return;
     this.#timer = this.#clock.setTimer(CHECK_EVERY_MS, () => void this.check().then(() => this.start()));
@@ -74,7 +80,10 @@ export class FileWatch {
     await Promise.all([this.#holdOpen(path, file), this.#checkFile(path, file)]);
   }
 
-  /** Announces that the store deletes or replaces a file. Call the result afterwards, with true if the file is no longer needed. */
+  /**
+   * Announces that the store deletes or replaces a file. Call the result afterwards, with true if the file is
+   * no longer needed.
+   */
   beginChange(path: string): (isGone: boolean) => void {
     const file = this.#files.get(path);
     if (file === undefined) return () => {};
@@ -118,7 +127,8 @@ export class FileWatch {
     let isLost = true;
     try {
       const { ino, size } = await this.#stat(path);
-      // A file that returns with an unknown inode may be a copy, which the writes through a store's descriptor do not reach.
+      // A file that returns with an unknown inode may be a copy, which the writes through a store's
+      // descriptor do not reach.
       if (file.isLost ? file.inode === undefined && file.holdsOpen : !file.isInodeFinal) {
         file.inode = ino;
         file.isInodeFinal = size > 0;

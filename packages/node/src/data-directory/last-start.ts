@@ -17,15 +17,17 @@ export interface LastStart {
 }
 
 /**
- * Records two facts about the last start of a single-node group, in a file that a start replaces. The file is removed when the group
- * gains a member. A missing or unreadable file is always safe, and only costs a wait.
+ * Records two facts about the last start of a single-node group, in a file that a start replaces. The file is
+ * removed when the group gains a member. A missing or unreadable file is always safe, and only costs a wait.
  *
- * **Original or copy.** A copy of the directory may predate members that joined later, so a node that starts from a copy must wait an
- * election timeout for those members before it leads. The file records its own inode and birth time, which no file-level copy preserves.
- * Files restored in place also count as a copy. A block-level snapshot is not detected.
+ * **Original or copy.** A copy of the directory may predate members that joined later, so a node that starts
+ * from a copy must wait an election timeout for those members before it leads. The file records its own inode
+ * and birth time, which no file-level copy preserves. Files restored in place also count as a copy. A
+ * block-level snapshot is not detected.
  *
- * **Private.** The leases of a node without ports end with its process, so the next start need not protect them from a wrong clock. But such
- * a node may inherit leases from clients of an earlier start. It is recorded as private only when those leases have run out.
+ * **Private.** The leases of a node without ports end with its process, so the next start need not protect
+ * them from a wrong clock. But such a node may inherit leases from clients of an earlier start. It is
+ * recorded as private only when those leases have run out.
  */
 export class LastStartRecord {
   readonly #dataDir: string;
@@ -40,7 +42,10 @@ export class LastStartRecord {
   /** The chain of file operations, which run in order. This promise never rejects. */
   #fileQueue: Promise<void> = Promise.resolve();
 
-  /** @param leases null if this start can never be private, because the node has a port or its machine's leases are unknown. */
+  /**
+   * @param leases null if this start can never be private, because the node has a port or its machine's
+   * leases are unknown.
+   */
   constructor(
     data: string,
     clock: Pick<Clock, 'setTimer'>,
@@ -67,14 +72,17 @@ export class LastStartRecord {
       await syncFolder(this.#dataDir);
     }
     this.#deleteRecord();
-    // Record this start only when the node is online, so that a copy counts as the original only after its node has waited for other
-    // members.
+    // Record this start only when the node is online, so that a copy counts as the original only after its
+    // node has waited for other members.
     this.#isRecordPending = isAlone;
     await this.#fileQueue;
     return last;
   }
 
-  /** Records or forgets this start, depending on the members. Call it when the node goes online, and when the members change. */
+  /**
+   * Records or forgets this start, depending on the members. Call it when the node goes online, and when the
+   * members change.
+   */
   update(online: boolean, { members }: Pick<GroupStatus, 'members'>): void {
     if (members.length > 1) this.#deleteRecord();
     else if (online && this.#isRecordPending) {

@@ -1,6 +1,6 @@
 /**
- * The names in a node's data directory, apart from those that the built-in stores export themselves. The log store's files are in the
- * directory itself, and the checkpoint store's are in the folder `checkpoints`.
+ * The names in a node's data directory, apart from those that the built-in stores export themselves. The log
+ * store's files are in the directory itself, and the checkpoint store's are in the folder `checkpoints`.
  */
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
@@ -8,13 +8,23 @@ import { STORE_PATHS } from '@smalti/raft/internal';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
 
-/** The files that a node keeps beside its log. While one is being replaced, its new content is in `NAME.new`. */
+/**
+ * The files that a node keeps beside its log. While one is being replaced, its new content is in `NAME.new`.
+ */
 export const NODE_FILES = {
-  /** Records which store plugin wrote the directory. The built-in stores have their `identity` file instead. */
+  /**
+   * Records which store plugin wrote the directory. The built-in stores have their `identity` file instead.
+   */
   storeRecord: STORE_PATHS.record,
-  /** Holds the signature of a custom state machine, which the log does not record. A node that runs the keyspace has none. */
+  /**
+   * Holds the signature of a custom state machine, which the log does not record. A node that runs the
+   * keyspace has none.
+   */
   machineRecord: 'machine',
-  /** Holds the id of a node without a peer port, which a later start with a port would otherwise derive from the address. */
+  /**
+   * Holds the id of a node without a peer port, which a later start with a port would otherwise derive from
+   * the address.
+   */
   nodeId: 'node-id',
   lastStart: 'last-open',
   /** The audit log has one JSON entry per line, oldest first. */
@@ -49,13 +59,16 @@ export const PLUGIN_FILES = {
   logStore: STORE_PATHS.logStore,
   checkpointStore: STORE_PATHS.checkpointStore,
 } as const;
-/** The name of the lock on a store's directory, and of the file that identifies its holder. The built-in stores take this lock too. */
+/**
+ * The name of the lock on a store's directory, and of the file that identifies its holder. The built-in
+ * stores take this lock too.
+ */
 export const NODE_LOCK = STORE_PATHS.lock;
 /** The empty file on which the operating system holds that lock. */
 export const HELD_LOCK_FILE = LOCK_FILE_PREFIX + NODE_LOCK;
 /**
- * The name of a second lock, which a node with a log store plugin holds and which no store takes. The name of its empty file starts with
- * `HELD_LOCK_FILE`, so release 0.6.0 also treats that file as the node's.
+ * The name of a second lock, which a node with a log store plugin holds and which no store takes. The name of
+ * its empty file starts with `HELD_LOCK_FILE`, so release 0.6.0 also treats that file as the node's.
  */
 export const PRIVATE_LOCK = `${NODE_LOCK}-smalti-node`;
 /** Matches the files of diverged states. A name consists of the checkpoint's log index and its root hash. */
@@ -77,7 +90,9 @@ export function isLogFile(name: string): boolean {
   );
 }
 
-/** Describes what belongs to the node in one folder: everything, or the files and folders with certain names. */
+/**
+ * Describes what belongs to the node in one folder: everything, or the files and folders with certain names.
+ */
 export type OwnContents =
   | 'all'
   | { isOwnFile(name: string): boolean; ownFolder?(name: string): OwnContents | undefined };
@@ -101,7 +116,10 @@ const FOLDER_CONTENTS: Record<(typeof NODE_FOLDERS)[keyof typeof NODE_FOLDERS], 
   [NODE_FOLDERS.lostAndFound]: undefined,
 };
 
-/** Returns true for a name that shows that a directory is a node's, even if the directory is damaged or unfinished. */
+/**
+ * Returns true for a name that shows that a directory is a node's, even if the directory is damaged or
+ * unfinished.
+ */
 export function showsNodeDirectory(name: string): boolean {
   const markers = [
     IDENTITY_FILE,

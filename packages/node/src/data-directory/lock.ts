@@ -6,7 +6,8 @@ import { openDisk } from '@smalti/platform-node';
 export type Release = () => Promise<void>;
 
 /**
- * Takes the named lock in a directory, creating the directory if necessary. The lock is held until it is released or this process exits.
+ * Takes the named lock in a directory, creating the directory if necessary. The lock is held until it is
+ * released or this process exits.
  * @param user describes the other possible holders, for the error message.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`.
  */
@@ -25,7 +26,8 @@ export async function lockDirectory(directory: string, name: string, user: strin
 }
 
 /**
- * Lists a directory, except for the lock files, which are always empty. A missing directory gives an empty list.
+ * Lists a directory, except for the lock files, which are always empty. A missing directory gives an empty
+ * list.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
 export async function listDirectory(directory: string, setting = '--data'): Promise<readonly string[]> {

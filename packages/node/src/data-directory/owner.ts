@@ -21,7 +21,10 @@ export async function findOwner(data: string): Promise<StoreIdentity | null> {
 /** The id that a node without an `id` setting keeps from its directory. */
 export interface DefaultId {
   readonly id?: string | undefined;
-  /** Why the id is unreadable. The log store reports the same when it opens, so throw this only if there is no other id to start with. */
+  /**
+   * Why the id is unreadable. The log store reports the same when it opens, so throw this only if there is no
+   * other id to start with.
+   */
   readonly damage?: SmaltiError;
 }
 
@@ -36,7 +39,10 @@ export async function defaultIdIn(data: string): Promise<DefaultId> {
   }
 }
 
-/** Returns the id under which the directory was restored, or opened without a peer port; undefined if it never was. */
+/**
+ * Returns the id under which the directory was restored, or opened without a peer port; undefined if it never
+ * was.
+ */
 export async function storedId(data: string): Promise<string | undefined> {
   const text = await readFile(join(data, NODE_FILES.nodeId), 'utf8').catch(() => '');
   return text.trim() || undefined;

@@ -1,6 +1,9 @@
 import { type Clock, onAbort } from '@smalti/core';
 
-/** Resolves after the delay, or when the signal aborts. The timer keeps a process alive that has nothing else open. */
+/**
+ * Resolves after the delay, or when the signal aborts. The timer keeps a process alive that has nothing else
+ * open.
+ */
 export function pause(
   delayMs: number,
   clock: Pick<Clock, 'setTimer'>,

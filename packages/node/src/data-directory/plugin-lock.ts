@@ -19,13 +19,17 @@ const NO_SPACE_ERROR_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 export class PluginLock {
   readonly #locksByName = new Map<string, DiskLock>();
 
-  /** True if this class holds {@link NODE_LOCK}. A log can be opened more than once, because that is retried if the disk was full. */
+  /**
+   * True if this class holds {@link NODE_LOCK}. A log can be opened more than once, because that is retried
+   * if the disk was full.
+   */
   get isHeld(): boolean {
     return this.#locksByName.has(NODE_LOCK);
   }
 
   /**
-   * Refuses a directory that is in use, before the plugin opens. Only an attempt to take the lock reveals a holder in another container.
+   * Refuses a directory that is in use, before the plugin opens. Only an attempt to take the lock reveals a
+   * holder in another container.
    * @throws SmaltiError `STORAGE_LOCKED`.
    */
   async probe(disk: Disk, directory: string): Promise<void> {
@@ -49,7 +53,10 @@ export class PluginLock {
     if (error !== null && error.code !== 'locked') reportLockFailure(error, directory, logger);
   }
 
-  /** Takes a lock, by default the one by which other commands recognize a running node. Returns the error if it could not be taken. */
+  /**
+   * Takes a lock, by default the one by which other commands recognize a running node. Returns the error if
+   * it could not be taken.
+   */
   async take(disk: Disk, name: string = NODE_LOCK): Promise<DiskError | null> {
     if (this.#locksByName.has(name)) return null;
     return await new Promise((resolve) => {
@@ -69,7 +76,8 @@ export class PluginLock {
   async #takePrivate(disk: Disk, directory: string): Promise<void> {
     // Other failures are reported only for `NODE_LOCK`, which still keeps out every node that starts later.
     throwIfLocked(await this.take(disk, PRIVATE_LOCK), directory);
-    // This file only names the holder. Release 0.6.0 would mistake it for the plugin's data if a crash left it behind.
+    // This file only names the holder. Release 0.6.0 would mistake it for the plugin's data if a crash left
+    // it behind.
     await rm(join(directory, PRIVATE_LOCK), { force: true }).catch(() => {});
   }
 

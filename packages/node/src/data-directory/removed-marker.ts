@@ -1,6 +1,7 @@
 /**
- * A removed member can return only with an empty directory, and a restarted container often keeps its old one. An ephemeral node therefore
- * marks its directory when it is removed, and its next start moves the contents aside.
+ * A removed member can return only with an empty directory, and a restarted container often keeps its old
+ * one. An ephemeral node therefore marks its directory when it is removed, and its next start moves the
+ * contents aside.
  */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,14 +20,18 @@ const KEPT_NAMES: ReadonlySet<string> = new Set([
   NODE_FOLDERS.lostAndFound,
 ]);
 
-/** Marks the directory of a removed member. If that fails, the next start learns of the removal from the group again. */
+/**
+ * Marks the directory of a removed member. If that fails, the next start learns of the removal from the group
+ * again.
+ */
 export async function markRemoved(data: string, cluster: string): Promise<void> {
   await writeFile(join(data, NODE_FILES.removed), cluster, { mode: 0o600, flush: true }).catch(() => {});
 }
 
 /**
- * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster, returns that cluster's id,
- * and otherwise null. The new node must join that cluster, and never bootstrap another.
+ * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster,
+ * returns that cluster's id, and otherwise null. The new node must join that cluster, and never bootstrap
+ * another.
  * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running.
  */
 export async function renewIfRemoved(data: string): Promise<string | null> {
@@ -39,8 +44,8 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
     const names = (await listDirectory(data)).filter((name) => !KEPT_NAMES.has(name));
     await rm(aside, { recursive: true, force: true });
     await mkdir(aside, { mode: 0o700 });
-    // A log store refuses to initialize a directory that holds other files, unless it finds an unfinished creation there. Writing this
-    // file makes the directory look like one.
+    // A log store refuses to initialize a directory that holds other files, unless it finds an unfinished
+    // creation there. Writing this file makes the directory look like one.
     if (names.includes(IDENTITY_FILE)) await writeFile(join(data, UNFINISHED_IDENTITY_FILE), '');
     for (const name of names) {
       if (name !== UNFINISHED_IDENTITY_FILE) await rename(join(data, name), join(aside, name));

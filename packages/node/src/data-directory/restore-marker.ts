@@ -8,7 +8,9 @@ import { replaceFile } from './replace-file.ts';
 
 type MarkerContent = Pick<RestoreRecord, 'cluster' | 'joined'>;
 
-/** Keeps the {@link RestoreRecord} of a restored node in its data directory, until the new cluster has formed. */
+/**
+ * Keeps the {@link RestoreRecord} of a restored node in its data directory, until the new cluster has formed.
+ */
 export class RestoreMarker implements RestoreRecord {
   readonly cluster: string;
   readonly joined: readonly string[];

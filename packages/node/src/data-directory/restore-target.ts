@@ -40,7 +40,8 @@ export async function refuseRunningRestore(data: string): Promise<void> {
  */
 export async function refuseUsed(data: string): Promise<void> {
   const found = await listDirectory(data);
-  // Report a directory in use before checking its content. Do not create a lock file in a directory that has none.
+  // Report a directory in use before checking its content. Do not create a lock file in a directory that has
+  // none.
   if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT))();
   await refuseNonEmpty(data);
 }
@@ -58,13 +59,16 @@ export interface UnfinishedRestore {
   /** The temporary folder for the log. Checkpoints are written to their final location. */
   readonly log: string;
   readonly release: Release;
-  /** Replaces `release` after a failure: it also removes the contents, which must be closed, and the folders that the restore has created. */
+  /**
+   * Replaces `release` after a failure: it also removes the contents, which must be closed, and the folders
+   * that the restore has created.
+   */
   discard(): Promise<void>;
 }
 
 /**
- * Starts building a directory, which must be empty or hold the leftovers of an earlier attempt. No node starts in it until
- * {@link finishRestore}.
+ * Starts building a directory, which must be empty or hold the leftovers of an earlier attempt. No node
+ * starts in it until {@link finishRestore}.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
  */
 export async function beginRestore(data: string): Promise<UnfinishedRestore> {
@@ -108,7 +112,10 @@ async function removeContents(data: string): Promise<void> {
       await rm(join(data, name), { recursive: true });
 }
 
-/** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */
+/**
+ * Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock
+ * must still be held.
+ */
 export async function finishRestore(data: string): Promise<void> {
   const log = join(data, NODE_FOLDERS.unfinishedRestore);
   const names = (await listDirectory(log)).filter((name) => name !== NODE_LOCK);

@@ -5,7 +5,10 @@ const SAMPLE_EVERY_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a hung disk. */
 const MAX_IDLE_SAMPLES = 10;
 
-/** Notices that a start waits for its data directory without progress, and warns once. After the start, the group detects stalls. */
+/**
+ * Notices that a start waits for its data directory without progress, and warns once. After the start, the
+ * group detects stalls.
+ */
 export class StartWatch {
   readonly #directory: string;
   readonly #logger: Logger;

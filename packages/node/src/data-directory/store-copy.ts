@@ -12,8 +12,8 @@ const MIB = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
- * A store's files could not be copied (`STORAGE_FULL`, `STORAGE_ACCESS`), or the store did not find its log from the copy
- * (`STORAGE_FOREIGN`). This is no proof of damage.
+ * A store's files could not be copied (`STORAGE_FULL`, `STORAGE_ACCESS`), or the store did not find its log
+ * from the copy (`STORAGE_FOREIGN`). This is no proof of damage.
  */
 export class CopyFailed extends SmaltiError {}
 
@@ -24,8 +24,9 @@ interface ListedFile {
 }
 
 /**
- * A temporary copy of the stores in a data directory, with the same layout. A tool that must not write opens a store plugin on this copy,
- * because a library such as LevelDB rewrites its files whenever it opens them. The copy is also removed if the process is interrupted.
+ * A temporary copy of the stores in a data directory, with the same layout. A tool that must not write opens
+ * a store plugin on this copy, because a library such as LevelDB rewrites its files whenever it opens them.
+ * The copy is also removed if the process is interrupted.
  */
 export class StoreCopy {
   /** True if files changed while they were copied, so that the copy may be inconsistent. */
@@ -42,8 +43,8 @@ export class StoreCopy {
   }
 
   /**
-   * Copies the data directory or a folder in it, and returns the path of the copy. Symbolic links are followed, because a store would
-   * write to the originals through a copied link.
+   * Copies the data directory or a folder in it, and returns the path of the copy. Symbolic links are
+   * followed, because a store would write to the originals through a copied link.
    * @param isWanted selects the names in `directory` to copy.
    * @throws CopyFailed
    */
@@ -118,7 +119,10 @@ export class StoreCopy {
     if (this.#root !== null) rmSync(this.#root, RM_OPTIONS);
   };
 
-  /** A signal without a listener would end the process without the event `exit`. Any other listener decides by itself when to exit. */
+  /**
+   * A signal without a listener would end the process without the event `exit`. Any other listener decides by
+   * itself when to exit.
+   */
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     if (process.listenerCount(signal) === 1) process.exit(128 + osConstants.signals[signal]);
   };

@@ -1,6 +1,7 @@
 /**
- * Makes the stores of a node wait while its directory has lost files. To the group, that node then has a disk that hangs. A store must not
- * fail instead, because the node would stop and close descriptors that may be the last copy of the data.
+ * Makes the stores of a node wait while its directory has lost files. To the group, that node then has a disk
+ * that hangs. A store must not fail instead, because the node would stop and close descriptors that may be
+ * the last copy of the data.
  */
 
 import { join } from 'node:path';
@@ -26,7 +27,9 @@ import type { StartWatch } from './start-watch.ts';
 const OPEN_FILE_WATCH: LossDetection = { comparesInode: true, holdsOpen: false };
 const CLOSED_FILE_WATCH: LossDetection = { comparesInode: true, holdsOpen: true };
 const MANIFEST_WATCH: LossDetection = { comparesInode: false, holdsOpen: true };
-/** A large state has hundreds of packs. Only the newest is written, so a copy can take the place of any other. */
+/**
+ * A large state has hundreds of packs. Only the newest is written, so a copy can take the place of any other.
+ */
 const PACK_WATCH: LossDetection = { comparesInode: 'while-newest', holdsOpen: false };
 
 /** Returns how a file of a built-in store is watched, or null if a restart does not need it. */
@@ -37,7 +40,10 @@ function lossDetectionFor(name: string): LossDetection | null {
   return name.startsWith('manifest') ? MANIFEST_WATCH : PACK_WATCH;
 }
 
-/** Watches the files of a store plugin. Other plugins than SQLite may replace their own files, so only their record is watched. */
+/**
+ * Watches the files of a store plugin. Other plugins than SQLite may replace their own files, so only their
+ * record is watched.
+ */
 export async function watchPluginFiles(
   watch: FileWatch,
   directory: string,
@@ -52,7 +58,8 @@ export async function watchPluginFiles(
 
 /**
  * Withholds the results of a log store's writes during a loss. They fail if the node closes meanwhile.
- * @param store is a result of `checkedLogStore`. It is changed in place, because the runtime would check a wrapper a second time.
+ * @param store is a result of `checkedLogStore`. It is changed in place, because the runtime would check a
+ * wrapper a second time.
  */
 export function withholdWrites(store: LogStore, watch: FileWatch): void {
   const withheld =
@@ -76,7 +83,10 @@ export function withholdWrites(store: LogStore, watch: FileWatch): void {
     });
 }
 
-/** A disk that reports its store's files to the watch. During a loss it uses no path, because that may now lead to another node's files. */
+/**
+ * A disk that reports its store's files to the watch. During a loss it uses no path, because that may now
+ * lead to another node's files.
+ */
 export class WatchedDisk implements Disk {
   readonly location: string;
   declare readonly measureFreeSpace?: (done: DiskCallback<number>) => void;

@@ -14,8 +14,9 @@ const GROUP_METRICS = allMetrics.filter((metric) => metric.isOfGroup);
 const NODE_METRICS = allMetrics.filter((metric) => !metric.isOfGroup);
 
 /**
- * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. The meter receives the same metrics as with
- * `openSmalti`, except those of the servers and their state machine. The metrics of a group carry the group's id in the attribute `group`.
+ * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. The meter receives the
+ * same metrics as with `openSmalti`, except those of the servers and their state machine. The metrics of a
+ * group carry the group's id in the attribute `group`.
  *
  * @param meter a `Meter` of `@opentelemetry/api`.
  *
@@ -33,7 +34,8 @@ export function adaptMeter(meter: OpenTelemetryMeter): GroupMeter {
 }
 
 /**
- * Adapts an OpenTelemetry tracer. Each call that the program wraps in `ofProgram` gets a span that records its outcome.
+ * Adapts an OpenTelemetry tracer. Each call that the program wraps in `ofProgram` gets a span that records
+ * its outcome.
  *
  * @param tracer a `Tracer` of `@opentelemetry/api`.
  * @param node the name of the node.
@@ -54,7 +56,10 @@ export function adaptTracer(tracer: OpenTelemetryTracer, node: string): Pick<KvT
   return new CommandTracer(tracer, null, node);
 }
 
-/** Aggregates the measurements of a node's components, and reads the status of its groups whenever metrics are collected. */
+/**
+ * Aggregates the measurements of a node's components, and reads the status of its groups whenever metrics are
+ * collected.
+ */
 class NodeRecorder extends Recorder implements GroupMeter {
   readonly #groups = new Map<GroupStatusSource, NodeMetrics>();
 

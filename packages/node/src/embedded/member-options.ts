@@ -33,8 +33,8 @@ export function memberSettings(
   const source = SettingsSource.fromOptions(options);
   const common = { ...optionSettings(source, options), keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
-  // An option that is present but undefined is usually an unset environment variable. It must not silently disable the peer port or
-  // persistence.
+  // An option that is present but undefined is usually an unset environment variable. It must not silently
+  // disable the peer port or persistence.
   const hasPort =
     PEER_PORT_OPTIONS.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
   const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
@@ -46,7 +46,8 @@ export function memberSettings(
   const listen = source.require('listen', 'set the HOST:PORT at which the other processes reach this one');
   const discovers = usesDiscovery(common);
   const joins = common.join.length > 0 || discovers;
-  // A process that joins may come back with another host name or address. Processes that bootstrap know each other by their addresses.
+  // A process that joins may come back with another host name or address. Processes that bootstrap know each
+  // other by their addresses.
   const takesOwnerId = joins && (common.id ?? storedId) === undefined;
   if (takesOwnerId) requireData();
   const { id: stored = storedId, damage } = takesOwnerId ? owner : {};
@@ -96,8 +97,8 @@ export function parseKeys(options: Partial<MemberOptions>): GroupKeys {
 }
 
 /**
- * Returns the id of this process, and all processes by id. `named` may include this process, so that all processes can be configured
- * with the same list.
+ * Returns the id of this process, and all processes by id. `named` may include this process, so that all
+ * processes can be configured with the same list.
  */
 function resolvePeers(
   given: string | undefined,

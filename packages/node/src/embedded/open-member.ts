@@ -23,10 +23,10 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
 };
 
 /**
- * Makes this process a member of a group, opens the requested servers, and waits until the group can be read and written. For a new group,
- * a majority of its processes must be running.
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure, except as the option
- *   `signal` describes.
+ * Makes this process a member of a group, opens the requested servers, and waits until the group can be read
+ * and written. For a new group, a majority of its processes must be running.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a
+ *   failure, except as the option `signal` describes.
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: Partial<MemberOptions>,
@@ -93,8 +93,8 @@ async function startMember<Machine extends AnyStateMachine>(
 }
 
 /**
- * Throws if this node has no peer port but belongs to a group with other members. The node would otherwise wait for its peers forever or
- * write without them.
+ * Throws if this node has no peer port but belongs to a group with other members. The node would otherwise
+ * wait for its peers forever or write without them.
  */
 async function checkAlone(
   group: Pick<AnyGroup, 'status' | 'events'>,

@@ -38,8 +38,8 @@ export interface OpenServers {
 }
 
 /**
- * Serves a group that the program has joined itself, with the same Redis and HTTP servers that a standalone node has. Backup requests
- * are refused, because they need the checkpoints of a standalone node.
+ * Serves a group that the program has joined itself, with the same Redis and HTTP servers that a standalone
+ * node has. Backup requests are refused, because they need the checkpoints of a standalone node.
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure.
  */
 export async function openServers(

@@ -5,7 +5,10 @@ import type { AnyGroup } from '../machine/node-machine.ts';
 
 /** How often a process that waits for its group logs the reason. */
 const LOG_INTERVAL_MS = 5_000;
-/** How long a sole member waits for the entry that activates its machine's newest version, unless it is still storing that entry. */
+/**
+ * How long a sole member waits for the entry that activates its machine's newest version, unless it is still
+ * storing that entry.
+ */
 const VERSION_WAIT_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
 const EXPECTED_WARNINGS: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
@@ -42,11 +45,12 @@ interface AwaitedGroup {
 }
 
 /**
- * Resolves when the group can be read and written on this node, and it is safe to stop another node. Until then, it periodically logs
- * what it is waiting for.
+ * Resolves when the group can be read and written on this node, and it is safe to stop another node. Until
+ * then, it periodically logs what it is waiting for.
  *
- * @throws SmaltiError `MACHINE_FAILED` if the state machine fails, unless an operator can skip the command. That needs a running node.
- *   A sole member without HTTP also throws if a command has filled its heap, because no operator can reach it.
+ * @throws SmaltiError `MACHINE_FAILED` if the state machine fails, unless an operator can skip the command.
+ *   That needs a running node. A sole member without HTTP also throws if a command has filled its heap,
+ *   because no operator can reach it.
  */
 export async function waitForGroup(
   member: AwaitedGroup,
@@ -95,8 +99,9 @@ function unreachableForSkip(cause: SmaltiError, index: number): SmaltiError {
 }
 
 /**
- * A group starts at its machine's oldest version. A sole member activates the newest one by itself, and waits for that here, so that a
- * program's first commands do not run its oldest handlers. With more members, the others may still run older code.
+ * A group starts at its machine's oldest version. A sole member activates the newest one by itself, and waits
+ * for that here, so that a program's first commands do not run its oldest handlers. With more members, the
+ * others may still run older code.
  */
 export async function waitForVersion(
   group: Pick<AnyGroup, 'when' | 'status'>,

@@ -12,11 +12,16 @@ import {
 import type { Gateway } from './gateway.ts';
 import { SendWindow } from './send-window.ts';
 
-/** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
+/**
+ * While calls wait, the queue checks deadlines, the machine version and the group's capacity at this
+ * interval.
+ */
 const POLL_MS = 10;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
 const CALL_OVERHEAD_BYTES = 512;
-/** Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit. */
+/**
+ * Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit.
+ */
 const RESERVED_SHARE = 1 / 8;
 
 /** Called while the state machine is still at the log position at which the query was answered. */
@@ -31,7 +36,10 @@ type Request =
       readonly onAnswer: OnAnswer<never> | undefined;
     };
 
-/** A call that has not settled yet. Waiting calls form a doubly linked list, so that any of them can be removed in O(1). */
+/**
+ * A call that has not settled yet. Waiting calls form a doubly linked list, so that any of them can be
+ * removed in O(1).
+ */
 interface Call {
   readonly request: Request;
   readonly options: CallOptions;
@@ -43,7 +51,10 @@ interface Call {
   next: Call | null;
 }
 
-/** The waiting calls that have the same abort signal. They share a listener, because Node.js takes linear time to add a listener. */
+/**
+ * The waiting calls that have the same abort signal. They share a listener, because Node.js takes linear time
+ * to add a listener.
+ */
 interface AbortSubscription {
   readonly calls: Set<Call>;
   readonly unsubscribe: () => void;
@@ -60,8 +71,9 @@ export interface CallQueueDeps<Command, Query, Result> {
 }
 
 /**
- * Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. Without
- * `timeoutMs`, it fails when no call has succeeded for the default timeout, which also bounds its wait for a newer machine version.
+ * Sends commands and strong reads through one handle in call order. A call waits here until the group has
+ * capacity for it. Without `timeoutMs`, it fails when no call has succeeded for the default timeout, which
+ * also bounds its wait for a newer machine version.
  */
 export class CallQueue<Command, Query, Result> {
   readonly #deps: CallQueueDeps<Command, Query, Result>;
@@ -142,8 +154,8 @@ export class CallQueue<Command, Query, Result> {
     const { gateway, handle } = this.#deps;
     const { request, bytes } = call;
     const timeoutMs = Math.max(0, this.#deadlineOf(call) - now);
-    // Pass the options unchanged if possible: calls without a timeout that are made in the same event loop turn share one deadline in
-    // the group.
+    // Pass the options unchanged if possible: calls without a timeout that are made in the same event loop
+    // turn share one deadline in the group.
     const options = now === call.calledAt ? call.options : { ...call.options, timeoutMs };
     if (request.kind === 'query') {
       if (handle.hasRoom?.(null) === false) return false;
@@ -225,7 +237,8 @@ export class CallQueue<Command, Query, Result> {
     const verdict = request.kind === 'query' ? null : gateway.admitOrDowngrade(request.command as Command);
     if (verdict?.refused === null) gateway.release(verdict);
     if (verdict?.refused === 'version') {
-      // The calls behind this one were delayed by this call and not by the group, so restart their no-progress timeout.
+      // The calls behind this one were delayed by this call and not by the group, so restart their
+      // no-progress timeout.
       this.#progressAt = now;
       this.#fail(call, gateway.errorOf(verdict, 'TIMEOUT'));
       return;

@@ -3,21 +3,29 @@ import { checkedCodec, copyOf, isBytes, synchronous, wrongResult } from '@smalti
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 
-/** A command of a custom machine is assumed to add twice its encoded size to the state, plus this many bytes. */
+/**
+ * A command of a custom machine is assumed to add twice its encoded size to the state, plus this many bytes.
+ */
 const ENTRY_OVERHEAD_BYTES = 160;
 
 /** The properties of a machine's commands and queries that the gateway and its queues use. */
 export interface CommandRules<Command> {
   /** Names a command in messages. */
   nameOf(command: Command): string;
-  /** Returns the machine version that a command needs. It may throw for an invalid command, as may `demandsOf`. */
+  /**
+   * Returns the machine version that a command needs. It may throw for an invalid command, as may
+   * `demandsOf`.
+   */
   versionOf(command: Command): number;
   demandsOf(command: Command): Demands;
   priorityOf(command: Command): ReturnType<typeof priorityOf>;
   /** Returns an upper bound of the encoded size. */
   commandBytes(command: Command): number;
   queryBytes(query: unknown): number;
-  /** Returns the command in a form that is safe to keep, although its caller may reuse its buffers and objects. */
+  /**
+   * Returns the command in a form that is safe to keep, although its caller may reuse its buffers and
+   * objects.
+   */
   commandToKeep(command: Command): Command;
   /** Copies a query that consists of bytes. A member's other queries need not survive their codec. */
   queryToKeep(query: unknown): unknown;
@@ -34,7 +42,10 @@ const KEYSPACE_RULES: CommandRules<KvCommand> = {
   queryToKeep: (query) => query,
 };
 
-/** Returns the rules of the keyspace, or derives those of a custom machine from its codecs and optional members. */
+/**
+ * Returns the rules of the keyspace, or derives those of a custom machine from its codecs and optional
+ * members.
+ */
 export function resolveRules<Command>(machine: AnyStateMachine): CommandRules<Command> {
   return isKeyspace(machine) ? (KEYSPACE_RULES as CommandRules<Command>) : customRules(machine);
 }

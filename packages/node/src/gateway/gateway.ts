@@ -22,26 +22,26 @@ import { type CommandRules, resolveRules } from './command-rules.ts';
 import { type Caller, type Draw, Reserve } from './reserve.ts';
 
 /**
- * A write may exceed the free memory by this much. Small writes can then fill a voter's memory completely, so its status reports that it
- * is full.
+ * A write may exceed the free memory by this much. Small writes can then fill a voter's memory completely, so
+ * its status reports that it is full.
  */
 const MAX_OVERSHOOT_BYTES = 1024 * 1024;
 /**
- * The work limit of one command with the default election timeout or a shorter one. It grows in proportion to a longer timeout. The
- * base amount of work takes about half a second.
+ * The work limit of one command with the default election timeout or a shorter one. It grows in proportion to
+ * a longer timeout. The base amount of work takes about half a second.
  */
 const MAX_WORK = 400_000;
 const WORK_PER_MS = 800;
 /** The memory of one key or member of a decoded command. */
 const DECODED_ELEMENT_BYTES = 64;
 /**
- * While a command runs, it may exceed the memory limit by this fraction of the limit. This lets deletes work when a voter is out of
- * memory.
+ * While a command runs, it may exceed the memory limit by this fraction of the limit. This lets deletes work
+ * when a voter is out of memory.
  */
 const SPARE_SHARE = 1 / 16;
 /**
- * Commands whose growth depends on the state may take this share of the free memory. While such a command is in flight, other commands
- * get the rest.
+ * Commands whose growth depends on the state may take this share of the free memory. While such a command is
+ * in flight, other commands get the rest.
  */
 const ALLOWANCE_SHARE = 3 / 4;
 /** The memory allowance while no voter has reported its memory. */
@@ -56,12 +56,15 @@ export type GatewayDeps = Pick<
 >;
 
 /**
- * How a command's memory is accounted for. `fixed`: it is known in advance. `allowance`: it is charged to an allowance when the command
- * is applied. `answer`: the command shortens its answer to fit.
+ * How a command's memory is accounted for. `fixed`: it is known in advance. `allowance`: it is charged to an
+ * allowance when the command is applied. `answer`: the command shortens its answer to fit.
  */
 type AccountingKind = 'fixed' | 'allowance' | 'answer';
 
-/** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
+/**
+ * A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has
+ * settled.
+ */
 export interface Admitted<Command = KvCommand> {
   readonly refused: null;
   /** The command to send. */
@@ -86,7 +89,10 @@ const REFUSAL_CODES = {
   work: 'COMMAND_TOO_LARGE',
 } as const;
 
-/** Checks the machine version, the memory budget and the work limit for every command, whether it comes from the typed API, RESP or HTTP. */
+/**
+ * Checks the machine version, the memory budget and the work limit for every command, whether it comes from
+ * the typed API, RESP or HTTP.
+ */
 export class Gateway<Command = KvCommand> {
   readonly rules: CommandRules<Command>;
   readonly #deps: GatewayDeps;
@@ -100,7 +106,10 @@ export class Gateway<Command = KvCommand> {
     this.rules = resolveRules(deps.machine);
   }
 
-  /** The active machine version on this node. It never decreases, so the value is cached once it reaches the newest version. */
+  /**
+   * The active machine version on this node. It never decreases, so the value is cached once it reaches the
+   * newest version.
+   */
   get version(): number {
     const { group, machine } = this.#deps;
     if (this.#machineVersion < (machine.version ?? 1))
@@ -109,8 +118,8 @@ export class Gateway<Command = KvCommand> {
   }
 
   /**
-   * True while a new group has not left its first machine version, and nothing suggests that a member runs an older program. That takes a
-   * report from every member and a commit, and so has no bound in time.
+   * True while a new group has not left its first machine version, and nothing suggests that a member runs an
+   * older program. That takes a report from every member and a commit, and so has no bound in time.
    */
   get isActivating(): boolean {
     const { group, machine } = this.#deps;
@@ -126,7 +135,8 @@ export class Gateway<Command = KvCommand> {
   /**
    * Decides whether a command may be sent now, and reserves the memory that it may need.
    *
-   * @param isLimited is true for the holder of a ticket, whose writes are refused first when memory runs short.
+   * @param isLimited is true for the holder of a ticket, whose writes are refused first when memory runs
+   * short.
    */
   admit(command: Command, isLimited = false): Admitted<Command> | Refusal {
     let version: number;
@@ -159,24 +169,27 @@ export class Gateway<Command = KvCommand> {
     const bytes = fits ? demands.bytes : 0;
     const { machine } = this.#deps;
     if (!dependsOnState || !isKeyspace(machine)) return this.#admitAndReserve(command, bytes, 'fixed', draw);
-    // The results of all commands in flight are held in this node's memory. Each further result gets a smaller share of that memory, so
-    // that the shares add up to less than twice the first share.
+    // The results of all commands in flight are held in this node's memory. Each further result gets a
+    // smaller share of that memory, so that the shares add up to less than twice the first share.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
-    // The pending entries of a stream count as part of the result, so the reserve bounds a result that can be shortened.
+    // The pending entries of a stream count as part of the result, so the reserve bounds a result that can be
+    // shortened.
     const spare = Math.min(this.#spareBytes, shortens ? reserveLeft : Number.POSITIVE_INFINITY);
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, spare, share);
     const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
     if (this.version >= LIMITS_MIN_VERSION)
       return this.#admitAndReserve({ ...command, limits }, bytes, kind, draw);
-    // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
+    // Older members cannot enforce limits, so the best that can be done is to check them on this node's
+    // state.
     const growth = machine.estimate(command as KvCommand, limits);
     if (typeof growth === 'number') return this.#admitAndReserve(command, bytes + growth, 'fixed', draw);
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory', isLimited };
   }
 
   /**
-   * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached the required machine version,
-   * lighter ones if the group is out of memory, and ones with random ids for new jobs.
+   * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached
+   * the required machine version, lighter ones if the group is out of memory, and ones with random ids for
+   * new jobs.
    */
   admitOrDowngrade(command: Command, isLimited = false): Admitted<Command> | Refusal {
     const { machine, ports } = this.#deps;
@@ -197,12 +210,17 @@ export class Gateway<Command = KvCommand> {
     return verdict;
   }
 
-  /** Returns true if answering a keyspace query without streaming would exceed the work limit of a command. */
+  /**
+   * Returns true if answering a keyspace query without streaming would exceed the work limit of a command.
+   */
   exceedsWork(query: Command): boolean {
     return this.#stateWork(query) > this.#maxWork;
   }
 
-  /** Estimates how long a command, or a query without streaming, blocks a node, in milliseconds. It is 0 for a custom machine. */
+  /**
+   * Estimates how long a command, or a query without streaming, blocks a node, in milliseconds. It is 0 for a
+   * custom machine.
+   */
   estimateMs(operation: Command): number {
     if (!isKeyspace(this.#deps.machine)) return 0;
     const work = this.rules.demandsOf(operation).elements * ELEMENT_WORK + this.#stateWork(operation);
@@ -232,12 +250,18 @@ export class Gateway<Command = KvCommand> {
     return this.freeBytes(true) === 0;
   }
 
-  /** How much overwritten and deleted data the unfinished reads of clients may keep. Some is allowed while memory is full, so that a loop can delete. */
+  /**
+   * How much overwritten and deleted data the unfinished reads of clients may keep. Some is allowed while
+   * memory is full, so that a loop can delete.
+   */
   get maxRetainedBytes(): number {
     return Math.max(this.freeBytes(false) / 2, this.#spareBytes);
   }
 
-  /** The commands in flight, their memory, and their draws on the reserve. All are 0 once every admitted command has been released. */
+  /**
+   * The commands in flight, their memory, and their draws on the reserve. All are 0 once every admitted
+   * command has been released.
+   */
   get reserved(): { readonly commands: number; readonly bytes: number; readonly drawnBytes: number } {
     const { fixed, allowance, answer } = this.#inFlight;
     return {
@@ -267,8 +291,9 @@ export class Gateway<Command = KvCommand> {
   }
 
   /**
-   * Returns the bytes that a command may add with its share of the reserve. The steps of a queue's oldest jobs get a larger share.
-   * Half-finished jobs could otherwise use up the share of steps, and none could finish and free its memory.
+   * Returns the bytes that a command may add with its share of the reserve. The steps of a queue's oldest
+   * jobs get a larger share. Half-finished jobs could otherwise use up the share of steps, and none could
+   * finish and free its memory.
    */
   #reserveLeft(command: KvCommand, { kind, bytes }: NonNullable<Demands['reserve']>, caller: Caller): number {
     const { machine } = this.#deps;
@@ -277,7 +302,10 @@ export class Gateway<Command = KvCommand> {
     return Math.max(left, this.#reserve.leftForOldest(command, bytes, machine, caller));
   }
 
-  /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */
+  /**
+   * Returns true if the free memory, less that of the commands in flight, is enough for a command's
+   * arguments.
+   */
   #fitsInMemory({ bytes, dependsOnState }: Demands, freeBytes: number): boolean {
     if (bytes === 0) return true;
     const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
@@ -285,7 +313,10 @@ export class Gateway<Command = KvCommand> {
     return left > 0 && bytes <= left + MAX_OVERSHOOT_BYTES;
   }
 
-  /** Lets a transaction that may free memory draw on the reserve. Returns null for any other command, and if the reserve refuses it. */
+  /**
+   * Lets a transaction that may free memory draw on the reserve. Returns null for any other command, and if
+   * the reserve refuses it.
+   */
   #drawReserveToFree(command: KvCommand, demands: Demands, isLimited: boolean, free: number): Draw | null {
     const { machine } = this.#deps;
     if (!isKeyspace(machine) || demands.hasScript || /* mark: frees-memory */ !mayFree(command)) return null;
@@ -331,7 +362,10 @@ export class Gateway<Command = KvCommand> {
     return new GroupError(code, text, { outcome: 'not-applied', retryable: true });
   }
 
-  /** Counts a refusal, and returns the error for its caller. A caller that has waited for the version passes `TIMEOUT`. */
+  /**
+   * Counts a refusal, and returns the error for its caller. A caller that has waited for the version passes
+   * `TIMEOUT`.
+   */
   errorOf(refusal: Refusal, activationCode: 'OFFLINE' | 'TIMEOUT' = 'OFFLINE'): SmaltiError {
     if (refusal.refused === 'version' && this.isActivating)
       return this.activationError(activationCode, refusal);
@@ -360,7 +394,10 @@ export class Gateway<Command = KvCommand> {
     );
   }
 
-  /** A program that joined a group by itself has no `memory` monitor, but its group still receives the memory reports of other voters. */
+  /**
+   * A program that joined a group by itself has no `memory` monitor, but its group still receives the memory
+   * reports of other voters.
+   */
   get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest' | 'backlogAdvice'> | undefined {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }

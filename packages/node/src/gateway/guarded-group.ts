@@ -6,8 +6,8 @@ import type { Admitted, Gateway } from './gateway.ts';
 type Writes<C, Q, R> = Pick<GroupHandle<C, Q, R>, 'execute' | 'executeMany' | 'feed' | 'feedMany' | 'submit'>;
 
 /**
- * Returns a view of a group whose commands, and those of its handles, go through the gateway's admission checks. They are not queued:
- * `OVERLOADED` still applies.
+ * Returns a view of a group whose commands, and those of its handles, go through the gateway's admission
+ * checks. They are not queued: `OVERLOADED` still applies.
  */
 export function guardedGroup<C, Q, R>(group: Group<C, Q, R>, gateway: Gateway<C>): Group<C, Q, R> {
   const handle = (): GroupHandle<C, Q, R> => guardedHandle(group.handle(), gateway);
@@ -53,7 +53,8 @@ function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C
       const verdict = gateway.admit(command);
       if (verdict.refused !== null) {
         const error: SmaltiError = gateway.errorOf(verdict);
-        // Call `done` asynchronously, so that a caller that resubmits from `done` cannot starve the event loop.
+        // Call `done` asynchronously, so that a caller that resubmits from `done` cannot starve the event
+        // loop.
         setImmediate(() => done(error, null));
         return;
       }
@@ -69,7 +70,10 @@ function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C
   };
 }
 
-/** Returns `target` with some methods replaced. The others are bound to `target`, because they use its private fields. */
+/**
+ * Returns `target` with some methods replaced. The others are bound to `target`, because they use its private
+ * fields.
+ */
 function overrideMethods<T extends object>(target: T, methods: Partial<T>): T {
   return new Proxy(target, {
     get(_, name) {

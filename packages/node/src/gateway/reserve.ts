@@ -9,15 +9,16 @@ import {
 import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 
 /**
- * While a voter is out of memory, operations that must keep working may still grow the state by this fraction of the limit, and by at least
- * `MIN_RESERVE_BYTES`.
+ * While a voter is out of memory, operations that must keep working may still grow the state by this fraction
+ * of the limit, and by at least `MIN_RESERVE_BYTES`.
  */
 const RESERVE_SHARE = 1 / 16;
 const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
 
 /**
- * A row of the operation table names the first five kinds. A `firstStep` is the first record of a queue's oldest running job. The others are
- * transactions: a `completing` one completes a job, and a `shrinking` one has not grown the state in a dry run.
+ * A row of the operation table names the first five kinds. A `firstStep` is the first record of a queue's
+ * oldest running job. The others are transactions: a `completing` one completes a job, and a `shrinking` one
+ * has not grown the state in a dry run.
  */
 type CommandKind = NonNullable<Demands['reserve']>['kind'] | 'firstStep' | 'completing' | 'shrinking';
 
@@ -58,8 +59,9 @@ export interface Caller {
 type Memory = Pick<KvMemory, 'tightest' | 'grownWhileFull' | 'grownInAll'>;
 
 /**
- * The bounded memory on which a backlog is drained. What transactions add is not charged to single operations, so that no handler can stop
- * takes, locks or schedules, even if several nodes admit its transactions at once.
+ * The bounded memory on which a backlog is drained. What transactions add is not charged to single
+ * operations, so that no handler can stop takes, locks or schedules, even if several nodes admit its
+ * transactions at once.
  */
 export class Reserve {
   readonly #memory: () => Memory | undefined;
@@ -80,25 +82,29 @@ export class Reserve {
   leftFor(kind: CommandKind, { isLimited, freeBytes }: Caller): number {
     const memory = this.#memory();
     const { bytes: belowLimit = 0, limit = 0 } = memory?.tightest ?? {};
-    // What a completing transaction adds is lasting, and each restart forgets the measured growth. So only the smallest reserve is granted
-    // to a group that is already a whole reserve beyond its limit.
+    // What a completing transaction adds is lasting, and each restart forgets the measured growth. So only
+    // the smallest reserve is granted to a group that is already a whole reserve beyond its limit.
     const isSpent = kind === 'completing' && belowLimit < -limit * RESERVE_SHARE;
     const size = Math.max(isSpent ? 0 : limit * RESERVE_SHARE, MIN_RESERVE_BYTES);
     const share = size * SHARE_BY_KIND[kind] * (isLimited ? TICKET_FRACTION : 1);
     const isTransaction = kind === 'completing' || kind === 'shrinking';
     const inFlight = this.#inFlightBytes.operation + (isTransaction ? this.#inFlightBytes.transaction : 0);
-    // A program that does not measure its growth could not bound transactions or ticket holders, so they get no share.
+    // A program that does not measure its growth could not bound transactions or ticket holders, so they get
+    // no share.
     const grown = usedReserveBytes(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
-    // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace that of members bit by bit.
+    // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace
+    // that of members bit by bit.
     const trespass = isLimited && kind === 'completing' ? limit * UNSHARED_FRACTION - belowLimit : 0;
     return freeBytes + share - inFlight - Math.max(grown, trespass);
   }
 
   /**
-   * Like {@link leftFor} for a step of `bytes` that exceeds the share of steps. It returns 0 except for the oldest jobs of a queue.
+   * Like {@link leftFor} for a step of `bytes` that exceeds the share of steps. It returns 0 except for the
+   * oldest jobs of a queue.
    *
    * A `firstStep` gets 0 the first time for each lease. That refusal is backpressure: the worker then runs
-   * half-finished jobs before new ones. With a `queueConcurrency` of 1, it would otherwise notice the shortage only when its one job is stuck.
+   * half-finished jobs before new ones. With a `queueConcurrency` of 1, it would otherwise notice the
+   * shortage only when its one job is stuck.
    */
   leftForOldest(
     step: Extract<KvCommand, { readonly op: 'savestep' }>,
@@ -120,7 +126,8 @@ export class Reserve {
   }
 
   /**
-   * Decides on a transaction that may free memory, and for which the free memory is too small. Returns null to refuse it.
+   * Decides on a transaction that may free memory, and for which the free memory is too small. Returns null
+   * to refuse it.
    *
    * @param bytes an upper estimate of what its steps add.
    */
@@ -138,20 +145,23 @@ export class Reserve {
     if (jobs.length > 0 && needed <= this.leftFor('completing', caller))
       return { bytes: needed, by: 'transaction' };
     if (bytes > this.#maxDryRunBytes) return null;
-    // A dry run does not see the commands in flight, which may delete the same data. So this way needs a bound too.
+    // A dry run does not see the commands in flight, which may delete the same data. So this way needs a
+    // bound too.
     if (this.leftFor('shrinking', caller) <= 0 || !shrinksInDryRun(transaction, machine)) return null;
     return { bytes: needed, by: 'transaction' };
   }
 
   /**
-   * A dry run builds all that the arguments add while the state still has what they replace, and no budget is charged for that. It may
-   * build one reserve, and estimates are twice the size.
+   * A dry run builds all that the arguments add while the state still has what they replace, and no budget is
+   * charged for that. It may build one reserve, and estimates are twice the size.
    */
   get #maxDryRunBytes(): number {
     return 2 * Math.max((this.#memory()?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
   }
 
-  /** Counts a draw while its command is in flight. Once the command is applied, its real growth is measured. */
+  /**
+   * Counts a draw while its command is in flight. Once the command is applied, its real growth is measured.
+   */
   hold({ by, bytes }: Draw): void {
     this.#inFlightBytes[by] += bytes;
   }

@@ -3,13 +3,14 @@ import type { GroupHandle } from '@smalti/raft';
 import type { Admitted, Gateway, Refusal } from './gateway.ts';
 
 /**
- * Bounds the total size of the commands that were sent and have not settled. So at most this many bytes of a sender enter the log ahead
- * of a lease renewal.
+ * Bounds the total size of the commands that were sent and have not settled. So at most this many bytes of a
+ * sender enter the log ahead of a lease renewal.
  */
 const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 /**
- * The number of commands in flight is bounded by a window, which grows while commands commit within this time and shrinks while they do not.
- * A lease renewal therefore waits about this long behind a burst, however slow the nodes are.
+ * The number of commands in flight is bounded by a window, which grows while commands commit within this time
+ * and shrinks while they do not. A lease renewal therefore waits about this long behind a burst, however slow
+ * the nodes are.
  */
 const TARGET_LATENCY_MS = 1_000;
 const MIN_WINDOW = 256;
@@ -26,7 +27,10 @@ export interface OfferedCommand<Command> {
   readonly isLimited?: boolean;
 }
 
-/** Decides whether the next command of one handle is sent, waits or is refused. Members and the connections of clients share these rules. */
+/**
+ * Decides whether the next command of one handle is sent, waits or is refused. Members and the connections of
+ * clients share these rules.
+ */
 export class SendWindow<Command> {
   readonly #gateway: Gateway<Command>;
   readonly #handle: Pick<GroupHandle<Command, unknown, unknown>, 'hasRoom'>;
@@ -50,7 +54,10 @@ export class SendWindow<Command> {
     return this.#inFlightCount;
   }
 
-  /** Returns null if the command has to wait. The caller must send an admitted command, and then call {@link settled}. */
+  /**
+   * Returns null if the command has to wait. The caller must send an admitted command, and then call
+   * {@link settled}.
+   */
   admit({
     command,
     bytes,

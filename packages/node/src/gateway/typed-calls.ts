@@ -11,8 +11,8 @@ const WAITING_HEAP_SHARE = 1 / 8;
 /** A flush ends after this time at the latest. */
 const MAX_FLUSH_MS = 10_000;
 /**
- * A flush also ends after this many checks in a row without a settled write, which is long enough for an election. Checks are counted
- * instead of time, so that a blocked event loop does not end the flush.
+ * A flush also ends after this many checks in a row without a settled write, which is long enough for an
+ * election. Checks are counted instead of time, so that a blocked event loop does not end the flush.
  */
 const MAX_IDLE_CHECKS = 25;
 const FLUSH_CHECK_MS = 100;
@@ -24,8 +24,8 @@ export type CallsTo<Machine> =
     : never;
 
 /**
- * Routes the typed API's calls to a group. Calls go through one queue in call order. Lease renewals use a second queue, so that they can
- * overtake other calls.
+ * Routes the typed API's calls to a group. Calls go through one queue in call order. Lease renewals use a
+ * second queue, so that they can overtake other calls.
  */
 export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult> {
   /** Must be set when the node begins to close. The end of the group is no failure from then on. */
@@ -69,7 +69,10 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     });
   }
 
-  /** Aborts when the group has ended on this node. The reason is the group's error, unless this node is closing, or has asked for its own removal. */
+  /**
+   * Aborts when the group has ended on this node. The reason is the group's error, unless this node is
+   * closing, or has asked for its own removal.
+   */
   get ended(): AbortSignal {
     return this.#endController.signal;
   }
@@ -90,14 +93,20 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     return write;
   }
 
-  /** A read that may be answered from local state does not wait. A strong read sees the earlier writes of this process. */
+  /**
+   * A read that may be answered from local state does not wait. A strong read sees the earlier writes of this
+   * process.
+   */
   query(query: Query, consistency: Consistency, options: CallOptions = {}): Promise<Answer<Result>> {
     if (this.#orderedQueue.canSendRead || this.#isLocalRead(consistency))
       return this.#group.query(query, consistency, options);
     return this.#orderedQueue.query(query, consistency, options);
   }
 
-  /** Calls `evaluate` at the log position at which {@link query} would answer, before later writes of this process are applied. */
+  /**
+   * Calls `evaluate` at the log position at which {@link query} would answer, before later writes of this
+   * process are applied.
+   */
   read<Value>(
     this: TypedCalls,
     evaluate: () => Value,
@@ -126,8 +135,8 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   }
 
   /**
-   * Waits for the writes and messages that were submitted before this call. It waits only while they make progress, and for at most
-   * {@link MAX_FLUSH_MS}.
+   * Waits for the writes and messages that were submitted before this call. It waits only while they make
+   * progress, and for at most {@link MAX_FLUSH_MS}.
    */
   flush(): Promise<void> {
     const pending = [...this.#pendingWrites, ...this.#heldMessages];

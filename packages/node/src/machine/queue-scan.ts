@@ -1,12 +1,15 @@
 import type { KvMachine, KvQuery } from '@smalti/keyspace';
 import type { QueueView } from '@smalti/keyspace/wire';
 
-/** The metrics and the out-of-memory advice examine at most this many queues, because the scan blocks the event loop. */
+/**
+ * The metrics and the out-of-memory advice examine at most this many queues, because the scan blocks the
+ * event loop.
+ */
 export const MAX_QUEUES_SCANNED = 1_000;
 
 /**
- * Runs a query on the local state, and parses its JSON result. This works at every state machine version, because no other member has to
- * decode the query.
+ * Runs a query on the local state, and parses its JSON result. This works at every state machine version,
+ * because no other member has to decode the query.
  */
 export function queryJson<Answer>(machine: KvMachine, query: KvQuery): Answer {
   const result = machine.query(query);

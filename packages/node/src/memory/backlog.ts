@@ -8,7 +8,10 @@ const MIB = 1024 * 1024;
 
 /** Job queues that hold a large share of the state. */
 export interface Backlog {
-  /** Advice for the error message. It names no queue, because it also reaches clients whose tickets do not allow access to that queue. */
+  /**
+   * Advice for the error message. It names no queue, because it also reaches clients whose tickets do not
+   * allow access to that queue.
+   */
   readonly advice: string;
   /** The largest queues, for the log. */
   readonly largest: string;

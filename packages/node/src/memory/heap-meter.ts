@@ -18,11 +18,13 @@ interface Rise {
 }
 
 /**
- * Estimates the live heap. V8 knows the live size only after a full collection, which is rare. So the meter takes that last measurement,
- * and adds the amount by which the state machine's memory estimate has changed since then.
+ * Estimates the live heap. V8 knows the live size only after a full collection, which is rare. So the meter
+ * takes that last measurement, and adds the amount by which the state machine's memory estimate has changed
+ * since then.
  *
- * A collection during a large script or transaction also counts its working memory, which is garbage a moment later. So the meter asks for
- * further collections after a sudden rise, and has a second estimate that leaves the rise out until it has lasted.
+ * A collection during a large script or transaction also counts its working memory, which is garbage a moment
+ * later. So the meter asks for further collections after a sudden rise, and has a second estimate that leaves
+ * the rise out until it has lasted.
  */
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;

@@ -10,23 +10,36 @@ import { HeapMeter } from './heap-meter.ts';
 import { ProcessMeter } from './process-meter.ts';
 
 /**
- * The share of the heap, or of the host's memory, that may be used. Once the heap is 80% full, V8 kills a process that spends more time
- * on garbage collection than on work. Also, commands that were admitted earlier still need memory.
+ * The share of the heap, or of the host's memory, that may be used. Once the heap is 80% full, V8 kills a
+ * process that spends more time on garbage collection than on work. Also, commands that were admitted earlier
+ * still need memory.
  */
 const USABLE_SHARE = 3 / 4;
 /** The share of the host's or container's memory that the whole process may use. */
 const PROCESS_SHARE = 0.85;
 const REPORT_EVERY_MS = 200;
-/** The node also reports its free memory at once when the size of its state has changed by this share of the limit. */
+/**
+ * The node also reports its free memory at once when the size of its state has changed by this share of the
+ * limit.
+ */
 const REPORT_CHANGE_SHARE = 1 / 128;
-/** While the node is out of memory, it asks V8 for a garbage collection at intervals that double between these bounds. */
+/**
+ * While the node is out of memory, it asks V8 for a garbage collection at intervals that double between these
+ * bounds.
+ */
 const MIN_GC_INTERVAL_MS = 5_000;
 const MAX_GC_INTERVAL_MS = 60_000;
 const WARN_EVERY_MS = 60_000;
-/** Every refused write mentions any job backlog in its error, so the result of scanning the job queues is reused for this long. */
+/**
+ * Every refused write mentions any job backlog in its error, so the result of scanning the job queues is
+ * reused for this long.
+ */
 const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
-/** To speed up writes during checkpoints, the state may use this fraction of the heap, up to a fixed number of bytes. */
+/**
+ * To speed up writes during checkpoints, the state may use this fraction of the heap, up to a fixed number of
+ * bytes.
+ */
 const SPARE_SHARE = 1 / 16;
 const MAX_SPARE_BYTES = 40 * MIB;
 
@@ -52,8 +65,8 @@ export interface NodeMemoryDeps {
 }
 
 /**
- * Measures this node's memory against three limits (the heap, the state and the whole process), reports the tightest to the group, and
- * provides the gateway with the free memory of the voters.
+ * Measures this node's memory against three limits (the heap, the state and the whole process), reports the
+ * tightest to the group, and provides the gateway with the free memory of the voters.
  */
 export class NodeMemory implements KvMemory {
   readonly #deps: NodeMemoryDeps;
@@ -72,7 +85,9 @@ export class NodeMemory implements KvMemory {
   /** The node reports again as soon as the size of its state leaves this range. */
   #reportBelowBytes = 0;
   #reportAboveBytes = 0;
-  /** The free memory that the group last reported, and the state size that this report is known to include. */
+  /**
+   * The free memory that the group last reported, and the state size that this report is known to include.
+   */
   #lastReport: FreeMemory | null = null;
   #reportedStateBytes = 0;
   #stateBytesAtTick = 0;
@@ -94,7 +109,10 @@ export class NodeMemory implements KvMemory {
     this.#timer = this.#scheduleTick();
   }
 
-  /** Starts reporting to the group. `onReport` is called after each report: periodically, and when the state has grown. */
+  /**
+   * Starts reporting to the group. `onReport` is called after each report: periodically, and when the state
+   * has grown.
+   */
   serve(group: KvGroup, onReport?: () => void): void {
     this.#onReport = onReport;
     this.#group = group;
@@ -104,8 +122,8 @@ export class NodeMemory implements KvMemory {
   }
 
   /**
-   * The memory use that is closest to its limit. The use of the whole process is returned only if the process limit would be the first
-   * to stop writes.
+   * The memory use that is closest to its limit. The use of the whole process is returned only if the process
+   * limit would be the first to stop writes.
    */
   get use(): MemoryUse {
     const uses = this.#usagePerLimit();
@@ -120,8 +138,8 @@ export class NodeMemory implements KvMemory {
   }
 
   /**
-   * The voter with the least free memory. Its report takes time to arrive, and all replicas grow alike. So the growth of this replica
-   * since the report is deducted from the free memory.
+   * The voter with the least free memory. Its report takes time to arrive, and all replicas grow alike. So
+   * the growth of this replica since the report is deducted from the free memory.
    */
   get tightest(): FreeMemory | null {
     const reported = this.#group?.memory.tightest ?? null;
@@ -146,7 +164,8 @@ export class NodeMemory implements KvMemory {
 
   #noteGrowth(): void {
     const { memory, writtenBytes, gainedBytes } = this.#deps.state;
-    // Writes that were admitted before the memory was full still arrive afterwards, above all on a follower, and must not use up the reserve.
+    // Writes that were admitted before the memory was full still arrive afterwards, above all on a follower,
+    // and must not use up the reserve.
     const size = memory - writtenBytes;
     const isFull = (this.#group?.memory.full.length ?? 0) > 0;
     const tightest = this.tightest;
@@ -188,11 +207,15 @@ export class NodeMemory implements KvMemory {
     this.#deps.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MAX_SPARE_BYTES));
   }
 
-  /** Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its own. */
+  /**
+   * Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its
+   * own.
+   */
   #usagePerLimit(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
     const { clock, heap, state } = this.#deps;
     return [
-      // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a rise lasts.
+      // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a
+      // rise lasts.
       tightestOf([
         toMemoryUse(this.#heapMeter.settled(clock.now()), this.#heapLimit),
         toMemoryUse(this.#heapMeter.needed, heap.limit * USABLE_SHARE),
@@ -225,7 +248,10 @@ export class NodeMemory implements KvMemory {
     });
   }
 
-  /** The node may be out of memory only because of uncollected garbage, and V8 rarely collects while writes are refused. */
+  /**
+   * The node may be out of memory only because of uncollected garbage, and V8 rarely collects while writes
+   * are refused.
+   */
   #collectIfFull(): void {
     const { clock, heap } = this.#deps;
     const now = clock.now();
@@ -270,7 +296,8 @@ export class NodeMemory implements KvMemory {
     this.#onReport?.();
     if (free > 0) return;
     this.#warn(use);
-    // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection early.
+    // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection
+    // early.
     if (memory <= this.#stateBytesAtGc - step) this.#nextGcAt = 0;
   }
 
@@ -293,8 +320,9 @@ export class NodeMemory implements KvMemory {
 }
 
 /**
- * Measures how far a size has grown beyond its smallest value during a shortage. The reserve is measured in this way, and not from the limit.
- * A limit that was lowered, or a heap that the program itself fills, would otherwise stop locks and workers.
+ * Measures how far a size has grown beyond its smallest value during a shortage. The reserve is measured in
+ * this way, and not from the limit. A limit that was lowered, or a heap that the program itself fills, would
+ * otherwise stop locks and workers.
  */
 class GrowthMeter {
   bytes = 0;

@@ -1,9 +1,10 @@
 import type { Heap } from '@smalti/platform-node/internal';
 
 /**
- * Estimates the memory that the whole process needs. Resident memory alone would not do: it may stay high after deletes, although the
- * allocator will reuse what was freed. So memory that was freed since the resident peak is deducted. If the process grows beyond that
- * peak instead of reusing the freed memory, the deduction ends.
+ * Estimates the memory that the whole process needs. Resident memory alone would not do: it may stay high
+ * after deletes, although the allocator will reuse what was freed. So memory that was freed since the
+ * resident peak is deducted. If the process grows beyond that peak instead of reusing the freed memory, the
+ * deduction ends.
  */
 export class ProcessMeter {
   readonly #heap: Pick<Heap, 'resident' | 'allocated'>;

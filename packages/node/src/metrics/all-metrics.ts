@@ -17,7 +17,10 @@ import {
   scanWorkOnce,
 } from './work-samples.ts';
 
-/** Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of a call. */
+/**
+ * Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of
+ * a call.
+ */
 const LATENCY_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 const FSYNC_BUCKETS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
@@ -57,7 +60,10 @@ const bucketsByName = new Map<string, readonly number[]>();
 /** The bucket bounds of each histogram, by the name that the node's components report it under. */
 export const histogramBounds: ReadonlyMap<string, readonly number[]> = bucketsByName;
 
-/** Declares a histogram of the durations that the node's components report to their meter under the name `recordedAs`. */
+/**
+ * Declares a histogram of the durations that the node's components report to their meter under the name
+ * `recordedAs`.
+ */
 function histogram(
   name: string,
   help: string,
@@ -69,7 +75,10 @@ function histogram(
   return { kind: 'histogram', name: `smalti.${name}`, unit: 's', help, bounds, isOfGroup: false, read };
 }
 
-/** The causes of each node's stalls so far. They stay at 0, because an OpenTelemetry exporter may repeat the last value of a missing sample. */
+/**
+ * The causes of each node's stalls so far. They stay at 0, because an OpenTelemetry exporter may repeat the
+ * last value of a missing sample.
+ */
 const stallCauses = new WeakMap<Sources['service'], Set<string>>();
 
 function stallSamples({ service, status }: Sources): Reading {
@@ -707,7 +716,10 @@ function oneIf(is: boolean): number {
   return is ? 1 : 0;
 }
 
-/** Returns the counts under a name, with 0 for each of the label's `values` that has none: `increase()` needs a sample before the first count. */
+/**
+ * Returns the counts under a name, with 0 for each of the label's `values` that has none: `increase()` needs
+ * a sample before the first count.
+ */
 function countsBy(
   { told: recorder }: Sources,
   name: string,
@@ -737,8 +749,8 @@ function toSeconds(ms: number | null | undefined): number | null {
 }
 
 /**
- * Returns a sample for each member, other than this node, that has a value. Two incarnations of one id share a label, and the later one
- * wins.
+ * Returns a sample for each member, other than this node, that has a value. Two incarnations of one id share
+ * a label, and the later one wins.
  */
 function perPeer(
   { id, members }: Status,

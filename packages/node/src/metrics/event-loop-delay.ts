@@ -7,7 +7,10 @@ const MIN_SAMPLES = 25;
 let delayHistogram: ReturnType<typeof monitorEventLoopDelay> | null = null;
 let delayMs = 0;
 
-/** Returns the 99th percentile of the event loop's delay since the last call. Sampling starts with the first call, which returns 0. */
+/**
+ * Returns the 99th percentile of the event loop's delay since the last call. Sampling starts with the first
+ * call, which returns 0.
+ */
 export function eventLoopDelaySeconds(): number {
   if (delayHistogram === null) {
     delayHistogram = monitorEventLoopDelay({ resolution: SAMPLE_MS });

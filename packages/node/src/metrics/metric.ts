@@ -2,7 +2,10 @@ import type { Distribution } from './distribution.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
-/** A UCUM unit, as in OpenTelemetry. Counted things are written in braces, and a dimensionless value has an empty unit. */
+/**
+ * A UCUM unit, as in OpenTelemetry. Counted things are written in braces, and a dimensionless value has an
+ * empty unit.
+ */
 export type Unit = 's' | 'By' | '' | `{${string}}`;
 
 interface MetricBase {
@@ -10,7 +13,10 @@ interface MetricBase {
   readonly name: string;
   readonly unit: Unit;
   readonly help: string;
-  /** A description of each label. Label values come from a fixed list, or are member ids, or are queue names (whose number is capped). */
+  /**
+   * A description of each label. Label values come from a fixed list, or are member ids, or are queue names
+   * (whose number is capped).
+   */
   readonly labels?: Readonly<Record<string, string>>;
   /** True if a node reports the metric once per group, and false if once for the whole node. */
   readonly isOfGroup: boolean;
@@ -32,10 +38,16 @@ export interface HistogramMetric extends MetricBase {
   read(from: Sources): Distribution;
 }
 
-/** The definition of a metric. The Prometheus and OpenTelemetry exports and the reference page are derived from it. */
+/**
+ * The definition of a metric. The Prometheus and OpenTelemetry exports and the reference page are derived
+ * from it.
+ */
 export type Metric = NumberMetric | HistogramMetric;
 
-/** Returns the name at `/metrics`, and in the OpenTelemetry Collector. The Prometheus exporter for Node.js omits the unit. */
+/**
+ * Returns the name at `/metrics`, and in the OpenTelemetry Collector. The Prometheus exporter for Node.js
+ * omits the unit.
+ */
 export function prometheusName({ name, unit, kind }: Pick<Metric, 'name' | 'unit' | 'kind'>): string {
   const suffix = { s: '_seconds', By: '_bytes' }[unit as string] ?? '';
   return `${name.replaceAll('.', '_')}${suffix}${kind === 'counter' ? '_total' : ''}`;

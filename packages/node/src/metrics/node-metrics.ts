@@ -18,7 +18,10 @@ export function measure(metrics: readonly Metric[], from: Sources): readonly Mea
   );
 }
 
-/** The metrics of a node. Components report events as they happen, and everything else is read when the metrics are collected. */
+/**
+ * The metrics of a node. Components report events as they happen, and everything else is read when the
+ * metrics are collected.
+ */
 export class NodeMetrics implements KvMetrics {
   /** The definitions of all metrics. */
   readonly all: readonly Metric[] = allMetrics;
@@ -55,7 +58,10 @@ export class NodeMetrics implements KvMetrics {
     }
   }
 
-  /** Reads the current values of the given metrics; by default, of all. The numbers of workers are absent, because they need the peers. */
+  /**
+   * Reads the current values of the given metrics; by default, of all. The numbers of workers are absent,
+   * because they need the peers.
+   */
   read(metrics: readonly Metric[] = allMetrics): readonly Measured[] {
     return measure(metrics, this.#sources());
   }

@@ -12,7 +12,10 @@ interface PrometheusSample {
 /** The process metrics, which all nodes in the process share. */
 let processMetrics: Promise<Registry> | null = null;
 
-/** Formats the metrics of a node and its process in the Prometheus text format. `prom-client` is loaded on first use. */
+/**
+ * Formats the metrics of a node and its process in the Prometheus text format. `prom-client` is loaded on
+ * first use.
+ */
 export async function prometheusText(node: string, measured: readonly Measured[]): Promise<string> {
   const { Registry } = await import('prom-client');
   const registry = new Registry();
@@ -32,7 +35,10 @@ async function processRegistry(): Promise<Registry> {
   return registry;
 }
 
-/** Wraps aggregated values in the minimal object that a registry needs. The library's own metrics take only single observations. */
+/**
+ * Wraps aggregated values in the minimal object that a registry needs. The library's own metrics take only
+ * single observations.
+ */
 function toPrometheusMetric({ metric }: Measured, values: readonly PrometheusSample[]): PrometheusMetric {
   const { kind: type, help } = metric;
   const name = prometheusName(metric);

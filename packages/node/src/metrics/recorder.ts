@@ -12,8 +12,9 @@ interface LabelledCount {
 const MAX_SERIES = 200;
 
 /**
- * Aggregates the measurements that a node's components report. Durations arrive in milliseconds, and are stored in seconds. Names that
- * no metric uses are aggregated too, because that costs little memory beyond the name itself.
+ * Aggregates the measurements that a node's components report. Durations arrive in milliseconds, and are
+ * stored in seconds. Names that no metric uses are aggregated too, because that costs little memory beyond
+ * the name itself.
  */
 export class Recorder implements Meter {
   readonly #counts = new Map<string, Map<string, LabelledCount>>();

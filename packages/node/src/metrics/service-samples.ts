@@ -5,7 +5,10 @@ import type { Sources } from './sources.ts';
 
 const statsCache = new WeakMap<Sources, ServiceStats | null>();
 
-/** Returns the reader of a metric that only a service has. All such metrics share one reading of the state. `time` is the group time. */
+/**
+ * Returns the reader of a metric that only a service has. All such metrics share one reading of the state.
+ * `time` is the group time.
+ */
 export function ofService(read: (stats: ServiceStats, time: number) => Reading): (from: Sources) => Reading {
   return (from) => {
     const stats = statsCache.get(from) ?? readStats(from);

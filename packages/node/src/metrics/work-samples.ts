@@ -8,11 +8,14 @@ import { type KvService, timeOf } from '../service/node-service.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
-/** The maximum number of distinct values of the label `queue`. The queues whose names sort first get their own series. */
+/**
+ * The maximum number of distinct values of the label `queue`. The queues whose names sort first get their own
+ * series.
+ */
 export const MAX_LABELLED_QUEUES = 100;
 /**
- * The label under which gauges report the queues beyond `MAX_LABELLED_QUEUES`. A real name with parentheses is percent-encoded, so it
- * cannot collide.
+ * The label under which gauges report the queues beyond `MAX_LABELLED_QUEUES`. A real name with parentheses
+ * is percent-encoded, so it cannot collide.
  */
 export const OTHER_QUEUES_LABEL = '(other)';
 export const MAX_LOCKS_SCANNED = 1_000;
@@ -23,7 +26,9 @@ interface QueuesAndLocks {
   readonly time: number;
   readonly leadMs: number;
   readonly queues: readonly QueueView[];
-  /** The queues that have a worker on this node but nothing in the state, as far as labels are left for them. */
+  /**
+   * The queues that have a worker on this node but nothing in the state, as far as labels are left for them.
+   */
   readonly idleQueues: readonly QueueView[];
   readonly locks: readonly LockView[];
   /** Absent until {@link collectWorkers} has finished. */
@@ -32,7 +37,10 @@ interface QueuesAndLocks {
 
 const scanCache = new WeakMap<Sources, QueuesAndLocks>();
 
-/** Scans the state once each time that metrics are collected. Returns null for a custom machine, and while there is no group. */
+/**
+ * Scans the state once each time that metrics are collected. Returns null for a custom machine, and while
+ * there is no group.
+ */
 export function scanWorkOnce(from: Sources): QueuesAndLocks | null {
   const { machine, group } = from.service;
   if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
@@ -74,8 +82,8 @@ function scanLocks(machine: KvMachine): readonly LockView[] {
 /**
  * Returns a sample for each labelled queue that has a value.
  *
- * @param combine merges the values of the other queues into one sample. Without `combine` those queues are omitted, as for counters: a sum
- *   over a changing set of queues would not be monotonic.
+ * @param combine merges the values of the other queues into one sample. Without `combine` those queues are
+ *   omitted, as for counters: a sum over a changing set of queues would not be monotonic.
  */
 export function perQueue(
   from: Sources,
@@ -96,7 +104,10 @@ export function perQueue(
   return [...values].map(([queue, value]) => ({ value, labels: { queue, ...labels } }));
 }
 
-/** Returns the name itself if it is plain text, and otherwise its percent-encoding, so that no two queues share a label. */
+/**
+ * Returns the name itself if it is plain text, and otherwise its percent-encoding, so that no two queues
+ * share a label.
+ */
 function formatLabel(name: string): string {
   const text = storedText(name);
   return isUtf8(Buffer.from(name, 'latin1')) && !/[\p{C}%()]/u.test(text) ? text : percentEncoded(name);

@@ -2,13 +2,16 @@ import type { AddressInfo, Server } from 'node:net';
 import { SmaltiError } from '@smalti/core';
 import { splitAddress } from './address.ts';
 
-/** Error codes for an address or host name that this machine does not have yet, but may still get from DHCP, a VPN or a name server. */
+/**
+ * Error codes for an address or host name that this machine does not have yet, but may still get from DHCP, a
+ * VPN or a name server.
+ */
 const UNASSIGNED_ADDRESS_CODES: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 
 /**
  * Makes a server listen, and returns its port.
- * @throws SmaltiError `ADDRESS_IN_USE` if the address is taken, and `BAD_OPTION` if it cannot be bound; both errors name the flag. `BAD_OPTION` is
- * `retryable` if the address may still be assigned.
+ * @throws SmaltiError `ADDRESS_IN_USE` if the address is taken, and `BAD_OPTION` if it cannot be bound; both
+ * errors name the flag. `BAD_OPTION` is `retryable` if the address may still be assigned.
  */
 export function listenOn(server: Server, flag: string, address: string): Promise<number> {
   const { host, port } = splitAddress(address);

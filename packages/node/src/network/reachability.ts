@@ -3,8 +3,8 @@ import { networkInterfaces } from 'node:os';
 import { isLoopback, splitAddress } from './address.ts';
 
 /**
- * Returns why the nodes at `others` cannot dial `address`: `address` is a loopback address, and one of those nodes is certainly on another machine.
- * Returns null if no such problem is evident.
+ * Returns why the nodes at `others` cannot dial `address`: `address` is a loopback address, and one of those
+ * nodes is certainly on another machine. Returns null if no such problem is evident.
  * @param hosts the addresses of this machine.
  */
 export function whyUnreachable(
@@ -51,7 +51,10 @@ function isOfLoopback(host: string): boolean {
   return host === 'localhost' || isLoopback(host);
 }
 
-/** Returns the host, or an empty string for an address that is not `host:port`, such as that of a transport plugin. */
+/**
+ * Returns the host, or an empty string for an address that is not `host:port`, such as that of a transport
+ * plugin.
+ */
 export function hostOf(address: string): string {
   try {
     return splitAddress(address).host;

@@ -32,8 +32,8 @@ interface GroupComponents {
 }
 
 /**
- * One node's view of the whole cluster. It requests a report from each member over the existing peer connections, and only while there
- * is a viewer.
+ * One node's view of the whole cluster. It requests a report from each member over the existing peer
+ * connections, and only while there is a viewer.
  */
 export class ClusterOverview implements KvOverview {
   wasNamedMaster = false;
@@ -70,7 +70,10 @@ export class ClusterOverview implements KvOverview {
     this.#components?.events.onGroupEvent(event);
   }
 
-  /** Records an admin operation that this node received. Calls of a service are left out, because they would displace the other events. */
+  /**
+   * Records an admin operation that this node received. Calls of a service are left out, because they would
+   * displace the other events.
+   */
   ordered(entry: AuditEntry): void {
     if (entry.order !== 'calls') this.#components?.events.record(describeAdminOperation(entry));
   }

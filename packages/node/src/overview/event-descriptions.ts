@@ -72,7 +72,10 @@ function toDescription(event: GroupEvent, self: string): Description | null {
   }
 }
 
-/** Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been reported. */
+/**
+ * Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been
+ * reported.
+ */
 function describeRefusal({ refusal }: EventOf<'refused'>, self: string): Description | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;

@@ -9,7 +9,10 @@ const MAX_EVENTS = 40;
 const MAX_CHARACTERS = 300;
 /** How long a finished sync session stays visible. */
 const SESSION_VISIBLE_MS = 15_000;
-/** If a node is back online within this time, the gap is treated as a leadership transfer rather than an outage. */
+/**
+ * If a node is back online within this time, the gap is treated as a leadership transfer rather than an
+ * outage.
+ */
 const MAX_LEADER_TRANSFER_MS = 500;
 
 type CatchUpEvent = Extract<GroupEvent, { readonly type: 'catch-up' }>;
@@ -36,7 +39,10 @@ export class RecentEvents {
   #isDiskFull = false;
   #wentOfflineAt = 0;
 
-  /** @param sources returns the number of entries or chunks that sync sessions have received from each peer so far. */
+  /**
+   * @param sources returns the number of entries or chunks that sync sessions have received from each peer so
+   * far.
+   */
   constructor(self: string, sources: () => CountsByPeer, now: () => number = () => performance.now()) {
     this.#self = self;
     this.#receivedByPeer = sources;
@@ -68,7 +74,9 @@ export class RecentEvents {
     return this.#reports;
   }
 
-  /** Returns how long this node has known `leader` as the leader; null if `leader` is not the current leader. */
+  /**
+   * Returns how long this node has known `leader` as the leader; null if `leader` is not the current leader.
+   */
   ledMs(leader: string | null): number | null {
     const known = this.#leader;
     if (known === null || known.id === null || known.id !== leader) return null;
@@ -76,8 +84,8 @@ export class RecentEvents {
   }
 
   /**
-   * Returns the running sync session, or one that has just ended. An ended session does not expire while the node stays offline, because
-   * the node may still be applying the entries that it fetched.
+   * Returns the running sync session, or one that has just ended. An ended session does not expire while the
+   * node stays offline, because the node may still be applying the entries that it fetched.
    * @param progress the current progress of a running session.
    */
   catchUp(progress: SyncProgress | null, isOnline = true): CatchUpReport | null {
@@ -121,8 +129,8 @@ export class RecentEvents {
       ([peer, count]) => [peer, count - (before[peer] ?? 0)] as const,
     );
     const sources = Object.fromEntries(came.filter(([, count]) => count > 0));
-    // Unless the disk is full, a sync session is stopped only when it is no longer needed: the log already has the entries that it was
-    // fetching.
+    // Unless the disk is full, a sync session is stopped only when it is no longer needed: the log already
+    // has the entries that it was fetching.
     const outcome = event.stage === 'ended' && !this.#isDiskFull ? 'done' : event.stage;
     const bytesDone = outcome === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
     const over = { outcome, bytesDone, sources, peers: [], leftMs: null };

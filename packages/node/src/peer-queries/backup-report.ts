@@ -41,7 +41,10 @@ export function backupTrouble(service: Pick<NodeService, 'archive'>): string | n
   return error === null ? null : `${BACKUPS_FAIL}: ${error}`;
 }
 
-/** Derives the state of a cluster's backups from the reports of its nodes. Returns null if none of them has an archive. */
+/**
+ * Derives the state of a cluster's backups from the reports of its nodes. Returns null if none of them has an
+ * archive.
+ */
 export function backupReport(leader: string | null, nodes: readonly ArchiveOfNode[]): BackupReport | null {
   const location = nodes.find(({ archive }) => archive != null)?.archive?.location;
   if (location === undefined) return null;
@@ -69,7 +72,10 @@ export function backupReport(leader: string | null, nodes: readonly ArchiveOfNod
   };
 }
 
-/** Asks the members for their archives, and returns the state of the cluster's backups. It works on any node, and never rejects. */
+/**
+ * Asks the members for their archives, and returns the state of the cluster's backups. It works on any node,
+ * and never rejects.
+ */
 export async function askForBackups(
   service: Pick<NodeService, 'archive' | 'group'>,
 ): Promise<BackupReport | null> {

@@ -18,8 +18,8 @@ export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array
 }
 
 /**
- * Returns the members, including the status fields that only the leader knows. It works on any node. If the leader does not answer, it
- * returns this node's own data.
+ * Returns the members, including the status fields that only the leader knows. It works on any node. If the
+ * leader does not answer, it returns this node's own data.
  */
 export async function membersWithProgress(
   group: Pick<AnyGroup, 'status' | 'questions'>,

@@ -9,7 +9,10 @@ const MEASURE_INTERVAL_MS = 900;
 const TIMEOUT_MS = 1_000;
 const REQUEST_BODY = Buffer.from(PING);
 
-/** The round-trip times to the other nodes. They are measured once a second, as long as a caller keeps reading the measurements. */
+/**
+ * The round-trip times to the other nodes. They are measured once a second, as long as a caller keeps reading
+ * the measurements.
+ */
 export class RoundTrips {
   readonly #group: Pick<AnyGroup, 'questions' | 'status'>;
   readonly #now: () => number;

@@ -3,9 +3,15 @@ import type { KvMachine } from '@smalti/keyspace';
 import type { KvService } from '../service/node-service.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
-/** The start of the request with which a node asks a peer for its numbers of workers. The digests of the queues follow, separated by spaces. */
+/**
+ * The start of the request with which a node asks a peer for its numbers of workers. The digests of the
+ * queues follow, separated by spaces.
+ */
 export const WORKERS_REQUEST = 'smalti queue workers 1';
-/** With digests of this length, a request for 2,000 queues stays within the 64 KiB that a peer accepts, however long their names are. */
+/**
+ * With digests of this length, a request for 2,000 queues stays within the 64 KiB that a peer accepts,
+ * however long their names are.
+ */
 const DIGEST_CHARACTERS = 22;
 
 interface ObservedQueue {
@@ -14,7 +20,10 @@ interface ObservedQueue {
   observations: number;
 }
 
-/** The workers that observe queues through one node: those of its own process, and those of its clients. The counts are not replicated. */
+/**
+ * The workers that observe queues through one node: those of its own process, and those of its clients. The
+ * counts are not replicated.
+ */
 export class WorkerCounts {
   /** Keyed by the digests of the names. */
   readonly #queues = new Map<string, ObservedQueue>();
@@ -24,7 +33,10 @@ export class WorkerCounts {
     return Array.from(this.#queues.values(), ({ name }) => name);
   }
 
-  /** Counts an observation that stands for this many workers. Returns the function that ends it, which must be called once. */
+  /**
+   * Counts an observation that stands for this many workers. Returns the function that ends it, which must be
+   * called once.
+   */
   add(name: string, workers: number): () => void {
     const digest = hashName(name);
     const queue = this.#queues.get(digest) ?? { name, workers: 0, observations: 0 };
@@ -55,7 +67,10 @@ export function workerCountsOf(machine: KvMachine): WorkerCounts {
 
 /** The workers of some queues in the whole cluster. */
 export interface ClusterWorkers {
-  /** The number for each queue's name. It is null instead of 0 if a member is `unreported`, and otherwise a lower bound in that case. */
+  /**
+   * The number for each queue's name. It is null instead of 0 if a member is `unreported`, and otherwise a
+   * lower bound in that case.
+   */
   readonly counts: ReadonlyMap<string, number | null>;
   /** The ids of the members that did not answer. */
   readonly unreported: readonly string[];

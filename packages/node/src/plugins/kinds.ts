@@ -1,4 +1,7 @@
-/** Every kind of plugin is one row of `PLUGIN_KINDS`. The type of the `plugins` option, its validation and the status follow from the rows. */
+/**
+ * Every kind of plugin is one row of `PLUGIN_KINDS`. The type of the `plugins` option, its validation and the
+ * status follow from the rows.
+ */
 import type {
   CheckpointArchive,
   ContractName,
@@ -30,7 +33,10 @@ import type { WsTransportOptions } from '@smalti/transport-ws';
 export interface TransportContext
   extends Platform,
     Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'followTls'> {
-  /** The address at which the transport accepts its peers. It may have [any syntax](docs/reference/plugins.md#addresses-of-a-transport). */
+  /**
+   * The address at which the transport accepts its peers. It may have
+   * [any syntax](docs/reference/plugins.md#addresses-of-a-transport).
+   */
   readonly listen: string;
 }
 
@@ -53,20 +59,25 @@ export const PLUGIN_KINDS = {
   /**
    * A function that opens the transport between nodes, or a hub from `memoryHub`. Default: `wsTransport`.
    *
-   * All nodes need the same kind of transport. A node with a TLS certificate refuses a transport that has no `renewCertificate` method. The
-   * method may be `async`. If that method fails, the node logs a warning, and its client ports still switch to the new certificate.
+   * All nodes need the same kind of transport. A node with a TLS certificate refuses a transport that has no
+   * `renewCertificate` method. The method may be `async`. If that method fails, the node logs a warning, and
+   * its client ports still switch to the new certificate.
    */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
   /**
-   * The sync strategies that a lagging node tries, in this order, before the built-in `autoSync([logReplay(), snapshotSync()])`. The list
-   * cannot remove a built-in strategy: listing one only sets its options.
+   * The sync strategies that a lagging node tries, in this order, before the built-in
+   * `autoSync([logReplay(), snapshotSync()])`. The list cannot remove a built-in strategy: listing one only
+   * sets its options.
    */
   strategies: { contract: 'state-sync', check: checkStrategies },
   /** Finds the other nodes, in place of the DNS discovery of the `discover` option. Default: none. */
   discovery: { contract: 'discovery', check: checkDiscovery },
   /** Verifies tickets, in place of the JSON Web Token validator of the `ticketKey` option. Default: none. */
   ticketValidator: { contract: 'ticket-validator', check: checkTicketValidator },
-  /** Stores backups outside the cluster, in place of the directory or S3 archive of the `archive` option. Default: none. */
+  /**
+   * Stores backups outside the cluster, in place of the directory or S3 archive of the `archive` option.
+   * Default: none.
+   */
   archive: { contract: 'checkpoint-archive', check: checkArchive },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
@@ -75,12 +86,13 @@ export type PluginKindName = keyof typeof PLUGIN_KINDS;
 /**
  * The `plugins` option. Each kind of plugin that is left out has its default.
  *
- * A state machine goes in the option `machine`. The field `plugins` of a node's `/status` lists the name and version of each plugin in
- * use, but `group.status()` lacks that field.
+ * A state machine goes in the option `machine`. The field `plugins` of a node's `/status` lists the name and
+ * version of each plugin in use, but `group.status()` lacks that field.
  *
- * A node checks what its plugins return. A missing method, a promise in place of a value, or a result of the wrong shape gives an error
- * that names the method. If the plugin is a store or a transport, the node fails to start or stops, with `PLUGIN_MISMATCH`. For the other
- * kinds, the plugin's contract describes what happens.
+ * A node checks what its plugins return. A missing method, a promise in place of a value, or a result of the
+ * wrong shape gives an error that names the method. If the plugin is a store or a transport, the node fails
+ * to start or stops, with `PLUGIN_MISMATCH`. For the other kinds, the plugin's contract describes what
+ * happens.
  */
 export type Plugins = {
   readonly [Kind in keyof typeof PLUGIN_KINDS]?: ReturnType<(typeof PLUGIN_KINDS)[Kind]['check']> | undefined;
@@ -92,8 +104,8 @@ export const PLUGIN_CHECKS = Object.fromEntries(
 );
 
 /**
- * Returns the `PLUGIN_KINDS` row for a kind of plugin that is configured as a factory. Such a plugin needs the node's directory, address
- * or ports.
+ * Returns the `PLUGIN_KINDS` row for a kind of plugin that is configured as a factory. Such a plugin needs
+ * the node's directory, address or ports.
  */
 function factoryKind<Given>(kind: FactoryKind): PluginKind<Given> {
   return { contract: FACTORY_KINDS[kind].contract, check: (value) => checkFactory(kind, value) as Given };
@@ -147,7 +159,10 @@ function checkArchive(value: unknown): CheckpointArchive {
   return value as CheckpointArchive;
 }
 
-/** Returns true for `openWal`, `openChunks` and `wsTransport` of any copy of their packages, but not for a wrapper. */
+/**
+ * Returns true for `openWal`, `openChunks` and `wsTransport` of any copy of their packages, but not for a
+ * wrapper.
+ */
 export function isBuiltInPlugin(factory: unknown): boolean {
   return typeof factory === 'function' && Reflect.get(factory, Symbol.for('@smalti/built-in')) === factory;
 }

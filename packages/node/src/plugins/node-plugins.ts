@@ -47,7 +47,10 @@ export class NodePlugins {
     this.#inUse.set(kind, plugins);
   }
 
-  /** The plugins in use. For a kind that was not opened or passed to `use`, the configured value is listed if it has a plugin descriptor. */
+  /**
+   * The plugins in use. For a kind that was not opened or passed to `use`, the configured value is listed if
+   * it has a plugin descriptor.
+   */
   get status(): readonly PluginStatus[] {
     return (Object.keys(PLUGIN_KINDS) as PluginKindName[]).flatMap((kind) =>
       (this.#inUse.get(kind) ?? [this.given[kind]].flat())

@@ -10,8 +10,8 @@ const MAX_RELEASE_WAIT_MS = 5_000;
 const PORT_SETTINGS = ['listen', 'resp', 'http'] as const;
 
 /**
- * The starts of this process that were aborted during their state machine's `open`. Each keeps its directory and ports until `open` has
- * settled, and its promise resolves when it has released them.
+ * The starts of this process that were aborted during their state machine's `open`. Each keeps its directory
+ * and ports until `open` has settled, and its promise resolves when it has released them.
  */
 const abortedStarts = new Map<AllSettings, Promise<void>>();
 

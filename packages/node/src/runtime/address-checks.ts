@@ -7,8 +7,8 @@ import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
 /**
- * Refuses a new node that its peers could not dial, because the group would depend on that node's outgoing connections alone. A node that is
- * already a member continues with a warning.
+ * Refuses a new node that its peers could not dial, because the group would depend on that node's outgoing
+ * connections alone. A node that is already a member continues with a warning.
  * @throws UsageError saying what to do.
  */
 export async function refuseUnreachable(settings: AllSettings, logger: Logger): Promise<void> {
@@ -25,8 +25,8 @@ export async function refuseUnreachable(settings: AllSettings, logger: Logger): 
 }
 
 /**
- * Refuses a new node that is configured to join only itself, because it would wait forever. A node that may already be a member is not
- * refused, and only logs a warning.
+ * Refuses a new node that is configured to join only itself, because it would wait forever. A node that may
+ * already be a member is not refused, and only logs a warning.
  * @throws UsageError saying what to do.
  */
 export async function refuseJoiningItself(settings: AllSettings, logger: Logger): Promise<void> {

@@ -1,8 +1,8 @@
 import type { GroupEvent } from '@smalti/raft';
 
 /**
- * Passes each group event to all listeners until the group ends. They share one subscription, because each subscription has a cost for
- * the group.
+ * Passes each group event to all listeners until the group ends. They share one subscription, because each
+ * subscription has a cost for the group.
  */
 export async function broadcastEvents(
   events: AsyncIterable<GroupEvent>,

@@ -1,9 +1,10 @@
 /**
  * Lets a node wait until another process has released its data directory.
  *
- * The wait surrounds the whole start. A start binds its ports before it locks the directory, and it reads files before it has the lock, so
- * a wait at the lock would hold the ports and then act on stale contents. Only a start takes the lock. A poll that took it could be
- * mistaken for a store plugin's own lock by a node that starts at the same time.
+ * The wait surrounds the whole start. A start binds its ports before it locks the directory, and it reads
+ * files before it has the lock, so a wait at the lock would hold the ports and then act on stale contents.
+ * Only a start takes the lock. A poll that took it could be mistaken for a store plugin's own lock by a node
+ * that starts at the same time.
  */
 import { type Clock, type Logger, SmaltiError } from '@smalti/core';
 import { findLiveHolder } from '@smalti/platform-node/internal';
@@ -28,9 +29,10 @@ interface WaitDeps {
 }
 
 /**
- * Runs `start` once no other process holds the data directory, and again if another process has taken it first. `start` must read the
- * directory anew after a wait, and leave nothing open when it fails.
- * @throws SmaltiError `STORAGE_LOCKED` or `ADDRESS_IN_USE` after `directoryTimeoutMs`, `ABORTED`, or any other error of `start`.
+ * Runs `start` once no other process holds the data directory, and again if another process has taken it
+ * first. `start` must read the directory anew after a wait, and leave nothing open when it fails.
+ * @throws SmaltiError `STORAGE_LOCKED` or `ADDRESS_IN_USE` after `directoryTimeoutMs`, `ABORTED`, or any
+ * other error of `start`.
  */
 export async function startWhenDirectoryIsFree<T>(
   settings: WaitSettings,

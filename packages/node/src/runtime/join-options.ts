@@ -62,7 +62,9 @@ export function joinOptions(
   };
 }
 
-/** Returns the options with which a node presents its own ticket, and checks the tickets of joining processes. */
+/**
+ * Returns the options with which a node presents its own ticket, and checks the tickets of joining processes.
+ */
 export function joinTicketOptions(
   { joinTicket, requireJoinTicket }: AllSettings,
   validator: TicketValidator | null,

@@ -96,8 +96,8 @@ export interface Telemetry {
 }
 
 /**
- * A member of a group, with its optional servers. It is a whole node, but does not manage the process around it. It runs the
- * keyspace, unless the `machine` setting names another machine.
+ * A member of a group, with its optional servers. It is a whole node, but does not manage the process around
+ * it. It runs the keyspace, unless the `machine` setting names another machine.
  */
 export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
   node: KvService['node'];
@@ -198,8 +198,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   get awaitedPeers(): string | null {
-    // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a rollout would go on to stop the
-    // nodes that hold the data.
+    // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a
+    // rollout would go on to stop the nodes that hold the data.
     return this.group === null || this.#settings.ephemeral
       ? null
       : describeAwaitedPeers(this.group.status(), this.#readiness.aliveMs());
@@ -211,11 +211,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /**
-   * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is open; the node may still be
-   * waiting for its peers.
-   * @param signal aborts the wait for space on a full disk, and for the state machine's `open`. In the second case the node keeps its
-   *   directory and ports until `open` has settled, and then closes. A later start that needs them waits for that.
-   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing else is left running after a failure.
+   * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is
+   * open; the node may still be waiting for its peers.
+   * @param signal aborts the wait for space on a full disk, and for the state machine's `open`. In the second
+   *   case the node keeps its directory and ports until `open` has settled, and then closes. A later start
+   *   that needs them waits for that.
+   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing
+   * else is left running after a failure.
    */
   static async start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
@@ -266,17 +268,18 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /**
-   * Flushes the typed API's writes, transfers leadership, drains client connections, closes the group, and releases all resources.
-   * Idempotent.
+   * Flushes the typed API's writes, transfers leadership, drains client connections, closes the group, and
+   * releases all resources. Idempotent.
    */
   close(): Promise<void> {
     return this.#shutdown.close();
   }
 
   /**
-   * Leaves the group for good, and closes this node. If the node's voter role cannot be handed over to another member, the promise rejects
-   * and the node keeps running.
-   * @param options `options.drain` is called after the voter role has been handed over, while the node still serves clients.
+   * Leaves the group for good, and closes this node. If the node's voter role cannot be handed over to
+   * another member, the promise rejects and the node keeps running.
+   * @param options `options.drain` is called after the voter role has been handed over, while the node still
+   * serves clients.
    */
   leave(options: LeaveOptions = {}): Promise<void> {
     return this.#shutdown.leave(options);
@@ -292,7 +295,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#servers?.hasLiveFiles ?? false;
   }
 
-  /** Reloads the node's reloadable files now. The node also reloads them a few seconds after they change. Never rejects. */
+  /**
+   * Reloads the node's reloadable files now. The node also reloads them a few seconds after they change.
+   * Never rejects.
+   */
   async readFilesAgain(): Promise<void> {
     await this.#servers?.readFilesAgain();
   }
@@ -367,11 +373,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       const closed = settings.ephemeral
         ? this.#directory.closeAndMarkIfRemoved().finally(() => node.close())
         : node.close();
-      // The stores wait for the calls that the watch holds back. After a loss they cannot close cleanly, and that loss is logged already.
+      // The stores wait for the calls that the watch holds back. After a loss they cannot close cleanly, and
+      // that loss is logged already.
       this.#fileWatch?.close();
       await (this.fileLoss === null ? closed : closed.catch(() => {}));
     });
-    // A group closes its checkpoint store and its machine. Without a group, they close here, while the directory is still locked.
+    // A group closes its checkpoint store and its machine. Without a group, they close here, while the
+    // directory is still locked.
     closers.push(async () => {
       if (this.group !== null) return;
       await new Promise<void>((resolve) => (checkpoints ? checkpoints.close(() => resolve()) : resolve()));
@@ -467,7 +475,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return { bootstrapWarning: () => backups.describe() };
   }
 
-  /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
+  /**
+   * The servers close after the node, so that waiting clients still receive the outcome of their commands.
+   */
   async #startServers(logger: Logger): Promise<NodeServers> {
     const servers = await NodeServers.open(this, this.#settings, logger, this.#deps.loadProtocols);
     this.#shutdown.closers.push(() => servers.close());
@@ -542,7 +552,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 }
 
-/** Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory. */
+/**
+ * Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory.
+ */
 function memoryView(
   machine: AnyStateMachine,
 ): Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'> {

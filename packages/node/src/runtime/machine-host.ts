@@ -20,7 +20,10 @@ import type { AllSettings } from '../settings/settings.ts';
 
 /** Creates or opens the one state machine of a node, and closes it if no group has taken it over. */
 export class MachineHost {
-  /** The servers listen before an opener has run. Until then, this is a placeholder with the declared signature. */
+  /**
+   * The servers listen before an opener has run. Until then, this is a placeholder with the declared
+   * signature.
+   */
   machine: AnyCheckedMachine;
   /** Rejects if the start's signal aborts while `open` is pending. */
   readonly abandoned: Promise<never>;
@@ -69,7 +72,10 @@ export class MachineHost {
     if (signal?.aborted) throw aborted();
   }
 
-  /** Warns if clients can bypass the schemas while `requireCheckedInput` is unset. Call it after {@link open}, if the node serves clients. */
+  /**
+   * Warns if clients can bypass the schemas while `requireCheckedInput` is unset. Call it after {@link open},
+   * if the node serves clients.
+   */
   warnOfUncheckedInput(acceptsTickets: boolean, logger: Logger): void {
     const { requireCheckedInput, origin } = this.#settings;
     const { inner } = this.machine;

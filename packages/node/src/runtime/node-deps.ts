@@ -6,20 +6,28 @@ import type { LoadProtocols } from '../servers/protocols.ts';
 
 /** The dependencies that a program supplies to every node that it starts. */
 export interface NodeDeps {
-  /** The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin. */
+  /**
+   * The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin.
+   */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */
   readonly loadProtocols?: LoadProtocols;
-  /** Set this to true if no scraper or meter will read the node's metrics. The metrics code is then not loaded. */
+  /**
+   * Set this to true if no scraper or meter will read the node's metrics. The metrics code is then not
+   * loaded.
+   */
   readonly withoutMetrics?: boolean;
   /**
-   * Replaces the clock and the other platform services of Node.js, for a node on simulated time. Such a node does not watch the process's
-   * memory, and terminates an endless handler only if it gets a `watchdog` here.
+   * Replaces the clock and the other platform services of Node.js, for a node on simulated time. Such a node
+   * does not watch the process's memory, and terminates an endless handler only if it gets a `watchdog` here.
    */
   readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'watchdog'>;
   /** The heap that a node with `ports` watches in place of the process's memory. */
   readonly heap?: Heap;
-  /** Creates the stores of a node without a data directory. By default, the node gets new, empty stores in memory. */
+  /**
+   * Creates the stores of a node without a data directory. By default, the node gets new, empty stores in
+   * memory.
+   */
   readonly memoryStores?: (platform: Platform) => {
     /** The log store. */
     readonly log: LogStore;

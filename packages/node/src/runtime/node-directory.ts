@@ -25,7 +25,9 @@ type ClaimedJoinOptions = Pick<
   'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'
 >;
 
-/** Checks, claims and measures the data directory of a running node. Each step adds its cleanup to `closers`. */
+/**
+ * Checks, claims and measures the data directory of a running node. Each step adds its cleanup to `closers`.
+ */
 export class NodeDirectory {
   lastStart: LastStartRecord | null = null;
   diskMeter: DiskMeter | null = null;
@@ -39,7 +41,10 @@ export class NodeDirectory {
     this.#closers = closers;
   }
 
-  /** Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must belong to, or null. */
+  /**
+   * Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must
+   * belong to, or null.
+   */
   async check(logger: Logger, watch: StartWatch): Promise<string | null> {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
@@ -53,7 +58,10 @@ export class NodeDirectory {
     return settings.cluster ?? pinned;
   }
 
-  /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
+  /**
+   * Runs once the directory is locked against other processes. Returns the join options that follow from how
+   * it was last used.
+   */
   async claim({ clock, logger }: Platform): Promise<ClaimedJoinOptions> {
     const { data, id, listen, resp, http, peers, join, discover, ephemeral } = this.#settings;
     const dataName = settingName(this.#settings, 'data');

@@ -6,7 +6,9 @@ type TrackedGroup = Pick<Group<never, never, never>, 'when'>;
 
 /** Tracks whether a group is online on this node. It stops when the group closes. */
 export class OnlineTracker {
-  /** Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves. */
+  /**
+   * Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves.
+   */
   readonly removed: Promise<SmaltiError>;
   readonly #clock: Clock;
   #isOnline = false;

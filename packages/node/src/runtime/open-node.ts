@@ -27,17 +27,24 @@ import { noTransport, PORTLESS_KEY } from './no-peer-port.ts';
 import type { NodeDeps } from './node-deps.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
 
-/** The log of a node without a peer port starts small, because tests and development create many directories and write little. */
+/**
+ * The log of a node without a peer port starts small, because tests and development create many directories
+ * and write little.
+ */
 const SOLO_WAL_OPTIONS = { firstSegmentBytes: 64 * 1024 };
-/** A new node waits until its first log segment is zero-filled and synced. Later segments are prepared in the background. */
+/**
+ * A new node waits until its first log segment is zero-filled and synced. Later segments are prepared in the
+ * background.
+ */
 const CLUSTER_WAL_OPTIONS = { firstSegmentBytes: 1024 * 1024 };
 
 /** A transport, with the methods that only some transports have. */
 export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
 
 /**
- * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not contain the peers' names, and an expired
- * certificate cannot stop a group. A node without a certificate can still reach peers that already have one.
+ * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not
+ * contain the peers' names, and an expired certificate cannot stop a group. A node without a certificate can
+ * still reach peers that already have one.
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag.
  */
 export async function openTransport(
@@ -179,15 +186,20 @@ export interface GroupNaming extends SettingsOrigin {
   readonly group: GroupId | null;
 }
 
-/** The group ids under which a node looks for its log. The log store calls `accept` to check the ids that it finds in the directory. */
+/**
+ * The group ids under which a node looks for its log. The log store calls `accept` to check the ids that it
+ * finds in the directory.
+ */
 export interface GroupCandidates {
   readonly named: readonly GroupId[];
   /**
-   * The ids in `named` that are derived from comments in the key file. They are used only to find an existing log, never to create a new
-   * one.
+   * The ids in `named` that are derived from comments in the key file. They are used only to find an existing
+   * log, never to create a new one.
    */
   readonly fromComments: readonly GroupId[];
-  /** The id of a group that began without a peer port and without a group key. This id is the last in `named`. */
+  /**
+   * The id of a group that began without a peer port and without a group key. This id is the last in `named`.
+   */
   readonly portless: GroupId;
   /** @throws SmaltiError `STORAGE_FOREIGN` if the directory holds only the logs of other groups. */
   accept(groups: readonly GroupId[]): void;
@@ -212,8 +224,9 @@ export function groupCandidates(
   const portless = deriveGroupIds(toNetworkId(network), [PORTLESS_KEY], hasher, signature)[0] as GroupId;
   const named = [...(group === null ? [] : [group]), ...derived, ...fromComments, portless];
   const accept = (groups: readonly GroupId[]): void => {
-    // An id derived from the keys includes the state machine's signature, so a match proves that the state machine is the same. An
-    // explicitly given id proves no such thing, so in that case check the directory's machine record.
+    // An id derived from the keys includes the state machine's signature, so a match proves that the state
+    // machine is the same. An explicitly given id proves no such thing, so in that case check the directory's
+    // machine record.
     if (groups.length === 0 || [...derived, portless].some((id) => groups.includes(id))) return;
     const recorded = recordedMachine(data);
     if (recorded !== signature) throw machineMismatch(where, recorded, signature);

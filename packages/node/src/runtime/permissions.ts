@@ -12,7 +12,10 @@ export interface NodeNeeds {
   readonly listens: boolean;
 }
 
-/** @throws SmaltiError `STORAGE_ACCESS` or `BAD_OPTION` if the permission model denies something that the node needs. */
+/**
+ * @throws SmaltiError `STORAGE_ACCESS` or `BAD_OPTION` if the permission model denies something that the node
+ * needs.
+ */
 export function checkPermissions({ logDirectory, listens }: NodeNeeds): void {
   if (process.permission === undefined) return;
   // No flag allows fsync, so this comes before the errors that ask for flags.
@@ -20,7 +23,8 @@ export function checkPermissions({ logDirectory, listens }: NodeNeeds): void {
     const text = `the data directory ${logDirectory} needs fsync, which Node's permission model disables: start Node.js without --permission, or run the node in another process and connect as a client`;
     throw new SmaltiError('STORAGE_ACCESS', text, { details: { path: logDirectory } });
   }
-  // A denied `listen` throws outside its caller, and ends the process. Releases without the flag allow all sockets.
+  // A denied `listen` throws outside its caller, and ends the process. Releases without the flag allow all
+  // sockets.
   if (listens && process.allowedNodeEnvironmentFlags.has('--allow-net') && !process.permission.has('net')) {
     const text =
       "the node cannot listen, because Node's permission model denies it: start Node.js with --allow-net";
@@ -37,7 +41,10 @@ function isSyncDisabled(): boolean {
   }
 }
 
-/** Replaces the error of a start if the permission model has caused it. A store would advise checking the device or the path. */
+/**
+ * Replaces the error of a start if the permission model has caused it. A store would advise checking the
+ * device or the path.
+ */
 export function blamePermissionModel(error: unknown): unknown {
   const denial = explainDenial(error);
   const known = error instanceof SmaltiError ? error : null;

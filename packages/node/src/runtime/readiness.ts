@@ -4,9 +4,15 @@ import { describeCatchUp, type GroupStatus } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import { OnlineTracker } from './online-tracker.ts';
 
-/** How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once this node is ready. */
+/**
+ * How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once
+ * this node is ready.
+ */
 const PEER_WAIT_MS = 5_000;
-/** The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead address. */
+/**
+ * The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead
+ * address.
+ */
 const MEMBER_REFUSALS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'UNKNOWN_GROUP',
   'BAD_PROOF',
@@ -61,7 +67,10 @@ export class Readiness {
   }
 }
 
-/** Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected since are ignored. */
+/**
+ * Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected
+ * since are ignored.
+ */
 function findRefusal(
   { refusals, bonds }: Pick<GroupStatus, 'refusals' | 'bonds'>,
   matters: (code: Refusal['code']) => boolean = () => true,
@@ -74,9 +83,10 @@ function findRefusal(
 }
 
 /**
- * Returns why an uninitialized node counts as ready: it is waiting to bootstrap with peers that have never answered. Those peers may be
- * started, or become resolvable by name, only once this node is ready. Returns null in every other state: a node that belongs to a group,
- * has contacted a group, or was refused by a group is ready only when it is online.
+ * Returns why an uninitialized node counts as ready: it is waiting to bootstrap with peers that have never
+ * answered. Those peers may be started, or become resolvable by name, only once this node is ready. Returns
+ * null in every other state: a node that belongs to a group, has contacted a group, or was refused by a group
+ * is ready only when it is online.
  * @param waitedMs the time since the node started.
  */
 export function describeAwaitedPeers(status: GroupStatus, waitedMs: number): string | null {

@@ -11,14 +11,26 @@ import type { KvGroup, KvHandle } from '../service/node-service.ts';
 const DROP_RESULTS_MIN_VERSION = 7;
 /** Memory is short if less than this share of a voter's limit is free. */
 const LOW_FREE_SHARE = 1 / 4;
-/** Below these shares, the writes of ticket holders are about to be refused. The margins cover the delay of a voter's report. */
+/**
+ * Below these shares, the writes of ticket holders are about to be refused. The margins cover the delay of a
+ * voter's report.
+ */
 const URGENT_FREE_SHARE = UNSHARED_FRACTION + 1 / 16;
 const CRITICAL_FREE_SHARE = UNSHARED_FRACTION + 1 / 32;
-/** A program may read the results right after its held job, so they stay this long unless memory is needed urgently. */
+/**
+ * A program may read the results right after its held job, so they stay this long unless memory is needed
+ * urgently.
+ */
 const MIN_IDLE_MS = 60_000;
-/** Dropped results count as free for this long, because a voter may report them as used until its next garbage collection. */
+/**
+ * Dropped results count as free for this long, because a voter may report them as used until its next garbage
+ * collection.
+ */
 const COUNT_AS_FREED_MS = 5_000;
-/** A search that has found nothing pauses this long for each full page, which bounds its share of the processor. */
+/**
+ * A search that has found nothing pauses this long for each full page, which bounds its share of the
+ * processor.
+ */
 const PAUSE_PER_PAGE_MS = 50;
 const RETRY_MS = 1_000;
 const POLL_MS = 200;
@@ -57,8 +69,9 @@ export interface ResultTrimmerDeps {
 }
 
 /**
- * Drops the results of batches that no job needs, while this node leads and a voter is short of memory. It frees only the missing bytes,
- * with one command in flight. The machine checks each run again, so a deposed leader does no harm.
+ * Drops the results of batches that no job needs, while this node leads and a voter is short of memory. It
+ * frees only the missing bytes, with one command in flight. The machine checks each run again, so a deposed
+ * leader does no harm.
  */
 export class ResultTrimmer {
   readonly #deps: ResultTrimmerDeps;
@@ -73,7 +86,10 @@ export class ResultTrimmer {
     this.#deps = deps;
   }
 
-  /** Call this whenever the free memory may have changed. It only schedules the work, so it is safe during the admission of a command. */
+  /**
+   * Call this whenever the free memory may have changed. It only schedules the work, so it is safe during the
+   * admission of a command.
+   */
   check(): void {
     const { clock } = this.#deps;
     if (this.#isBusy || clock.now() < this.#pausedUntil || this.#bytesToDrop(LOW_FREE_SHARE) === 0) return;
@@ -149,7 +165,10 @@ export class ResultTrimmer {
     return execute({ op: 'dropresults', runs });
   }
 
-  /** Returns the bytes that are missing until `share` of the tightest voter's limit is free; 0 if this node must not drop any. */
+  /**
+   * Returns the bytes that are missing until `share` of the tightest voter's limit is free; 0 if this node
+   * must not drop any.
+   */
   #bytesToDrop(share: number): number {
     const { machine, clock, tightest, isLeader, version } = this.#deps;
     const free = this.#isClosed ? null : tightest();
@@ -161,7 +180,10 @@ export class ResultTrimmer {
   }
 }
 
-/** Returns a trimmer for a node whose group exists, or null for a custom machine. The caller must make it check or poll, and close it. */
+/**
+ * Returns a trimmer for a node whose group exists, or null for a custom machine. The caller must make it
+ * check or poll, and close it.
+ */
 export function createResultTrimmer(
   node: GatewayDeps,
   { clock, logger }: Pick<Platform, 'clock' | 'logger'>,

@@ -19,8 +19,8 @@ export function servedCheckpoints(group: AnyGroup, store: WatchedLeases, platfor
       return store.leases;
     },
     take: async ({ timeoutMs, quorumTimeoutMs = timeoutMs, signal }) => {
-      // The checkpoint includes the entries that this node has applied, so the node must first apply the writes that other nodes have
-      // acknowledged.
+      // The checkpoint includes the entries that this node has applied, so the node must first apply the
+      // writes that other nodes have acknowledged.
       await readBarrier(group, clock, quorumTimeoutMs);
       const finished = new AbortController();
       const taken = group.checkpoints.take(AbortSignal.any([finished.signal, ...(signal ? [signal] : [])]));
@@ -44,7 +44,8 @@ async function waitWhileProgressing(
   let last = { stage: '', at: clock.now() };
   while (!(await resolvesWithin(taken, clock, Math.min(timeoutMs, PROGRESS_CHECK_MS)))) {
     const { open = null, cutting = null } = group.status().checkpoints ?? {};
-    // This node cannot see the progress of the other nodes. The leader abandons the checkpoint after `abandonMs`, which rejects `taken`.
+    // This node cannot see the progress of the other nodes. The leader abandons the checkpoint after
+    // `abandonMs`, which rejects `taken`.
     const waitsForOthers = open !== null && cutting === null;
     if (waitsForOthers) await readBarrier(group, clock, quorumTimeoutMs);
     const stage = cutting === null ? '' : `${cutting.marker.index} ${cutting.bytes}`;
@@ -56,7 +57,9 @@ async function waitWhileProgressing(
   }
 }
 
-/** Resolves when this node has applied everything that was acknowledged before the call. This needs a quorum. */
+/**
+ * Resolves when this node has applied everything that was acknowledged before the call. This needs a quorum.
+ */
 async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Promise<void> {
   invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
   const late = new AbortController();

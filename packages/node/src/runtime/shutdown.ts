@@ -81,7 +81,10 @@ export class Shutdown {
     if (failures.length > 0) throw failures[0];
   }
 
-  /** The leadership transfer runs while clients are still served, so their requests are forwarded to the next leader. */
+  /**
+   * The leadership transfer runs while clients are still served, so their requests are forwarded to the next
+   * leader.
+   */
   async #handOver(): Promise<void> {
     const { group } = this.#node;
     if (group?.status().role !== 'leader') return;

@@ -9,15 +9,16 @@ import type { SyncChoice } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
 /**
- * The signature of the built-in sync strategies. A node's group id is derived from this signature regardless of the configured
- * strategies, so the configuration can change while the group runs. All releases derive the same id.
+ * The signature of the built-in sync strategies. A node's group id is derived from this signature regardless
+ * of the configured strategies, so the configuration can change while the group runs. All releases derive the
+ * same id.
  */
 export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti/snapshot-sync/1)';
 
 /**
- * Returns the node's sync strategies in order of preference: first the configured strategies, and then one that combines the two
- * built-in strategies. A configured strategy with the name of a built-in strategy replaces it. That is how a program sets the options of
- * a built-in strategy.
+ * Returns the node's sync strategies in order of preference: first the configured strategies, and then one
+ * that combines the two built-in strategies. A configured strategy with the name of a built-in strategy
+ * replaces it. That is how a program sets the options of a built-in strategy.
  */
 export function strategies(
   plugins: NodePlugins,

@@ -20,7 +20,10 @@ import type { KvGroup, KvHandle } from '../service/node-service.ts';
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;
 const MAX_BATCH_BYTES = 256 * 1024;
-/** A batch is closed when computing its occurrences has taken this long, unless it would be too small to keep up on a busy machine. */
+/**
+ * A batch is closed when computing its occurrences has taken this long, unless it would be too small to keep
+ * up on a busy machine.
+ */
 const MAX_PLANNING_MS = 20;
 const MIN_PLANNED_SCHEDULES = 20;
 /** A smaller batch is closed after this long, because one rare or impossible date can take milliseconds. */
@@ -30,7 +33,9 @@ const MAX_SLEEP_MS = 1_000;
 /** The pause after a batch that was not full, which also collects the schedules that are being set. */
 const BATCH_PAUSE_MS = 20;
 const RETRY_MS = 1_000;
-/** A schedule is put off for this long if this node cannot read it, or if its job does not fit into memory. */
+/**
+ * A schedule is put off for this long if this node cannot read it, or if its job does not fit into memory.
+ */
 const UNREADABLE_DELAY_MS = 600_000;
 const OUT_OF_MEMORY_DELAY_MS = 10_000;
 /** A warning of one kind is logged at most this often, however many schedules it applies to. */
@@ -54,8 +59,9 @@ export interface ScheduleServiceDeps {
 }
 
 /**
- * Fires the stored schedules while this node leads. It computes their occurrences, which the state machine must not do, and logs them in batches.
- * One batch is in flight at a time, so other writes get their turn. The machine accepts each decision only once, so a deposed leader does no harm.
+ * Fires the stored schedules while this node leads. It computes their occurrences, which the state machine
+ * must not do, and logs them in batches. One batch is in flight at a time, so other writes get their turn.
+ * The machine accepts each decision only once, so a deposed leader does no harm.
  */
 export class ScheduleService {
   readonly #deps: ScheduleServiceDeps;
@@ -117,7 +123,9 @@ export class ScheduleService {
     else this.#wakeIn(pauseMs);
   }
 
-  /** Sends one batch if one is needed. Returns the pause before the next step; null if no schedule is stored. */
+  /**
+   * Sends one batch if one is needed. Returns the pause before the next step; null if no schedule is stored.
+   */
   async #sendDueBatch(): Promise<number | null> {
     const { machine } = this.#deps;
     const exactTime = this.#deps.time();
@@ -201,7 +209,10 @@ export class ScheduleService {
     }
   }
 
-  /** Tries ever smaller batches, and then puts off the one schedule, whose job may be the only one that does not fit. */
+  /**
+   * Tries ever smaller batches, and then puts off the one schedule, whose job may be the only one that does
+   * not fit.
+   */
   async #shrinkOrPostpone(batch: Batch, error: SmaltiError): Promise<number> {
     this.#maxBatchSize = Math.ceil(sizeOf(batch) / 2);
     if (sizeOf(batch) > 1) return 0;
@@ -246,8 +257,8 @@ export class ScheduleService {
 }
 
 /**
- * Starts the service for a node whose group exists. The caller must pass the group's events to it, and close it. Returns null if the node runs a
- * custom machine, or already has the service.
+ * Starts the service for a node whose group exists. The caller must pass the group's events to it, and close
+ * it. Returns null if the node runs a custom machine, or already has the service.
  */
 export function serveSchedules(
   node: GatewayDeps,

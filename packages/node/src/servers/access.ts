@@ -3,8 +3,8 @@ import { isLoopback } from '../network/address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
 /**
- * Decides which clients may use a node. A client needs a password or a ticket. If no password is set, all clients are allowed, or only
- * local clients in protected mode.
+ * Decides which clients may use a node. A client needs a password or a ticket. If no password is set, all
+ * clients are allowed, or only local clients in protected mode.
  */
 export class Access {
   /** If set and there is no password, only clients on this machine are served. */

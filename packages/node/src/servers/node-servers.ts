@@ -21,14 +21,19 @@ import { ReloadedFiles } from './reloaded-files.ts';
 
 const EMPTY_BYTES = Buffer.alloc(0);
 
-/** The settings of the protocol servers, and those of an identity provider, which no protocol server reads. */
+/**
+ * The settings of the protocol servers, and those of an identity provider, which no protocol server reads.
+ */
 type ServerSettings = ServedSettings &
   Pick<AllSettings, 'ticketJwksUrl' | 'ticketIssuer' | 'ticketClientId'> & {
     /** The parser's warnings. They are logged here, because every entry point opens the servers. */
     readonly warnings?: readonly string[] | undefined;
   };
 
-/** The servers of a node, and their access control. A protocol's code is loaded only if that protocol is served. */
+/**
+ * The servers of a node, and their access control. A protocol's code is loaded only if that protocol is
+ * served.
+ */
 export class NodeServers {
   /** The listening addresses, with their actual ports; null for a protocol that is not served. */
   resp: string | null = null;
@@ -80,12 +85,17 @@ export class NodeServers {
     return !this.#fileReloader.isEmpty;
   }
 
-  /** Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they change. Never rejects. */
+  /**
+   * Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they
+   * change. Never rejects.
+   */
   async readFilesAgain(): Promise<void> {
     await this.#fileReloader.poll(true);
   }
 
-  /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `maxMs`. */
+  /**
+   * Stops accepting clients, and serves the connected ones until they are disconnected, for at most `maxMs`.
+   */
   async drain(maxMs: number): Promise<void> {
     await Promise.all(this.#servers.map((server) => server.drain(maxMs)));
   }
@@ -199,8 +209,8 @@ async function createTicketValidator(
 }
 
 /**
- * Wraps a ticket validator to log its failures, not counting denied tickets. Only the first failure of a series is logged. Clients
- * retry, so logging each one would flood the log.
+ * Wraps a ticket validator to log its failures, not counting denied tickets. Only the first failure of a
+ * series is logged. Clients retry, so logging each one would flood the log.
  */
 function withFailureLog(validator: TicketValidator, logger: Logger): TicketValidator {
   let isFailing = false;
@@ -253,7 +263,10 @@ export interface ClientPort {
   readonly boundTo: string;
 }
 
-/** Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise null. */
+/**
+ * Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise
+ * null.
+ */
 export function exposureWarning(
   ports: readonly ClientPort[],
   access: Access,

@@ -49,13 +49,16 @@ export interface Protocols {
   resp(deps: ProtocolDeps & { readonly service: KvService }): Promise<ProtocolServer>;
   http(deps: ProtocolDeps): Promise<ProtocolServer>;
   /**
-   * Loads the interpreter of Lua scripts. A leader needs the interpreter even without client ports, because the leader runs the scripts
-   * of all members.
+   * Loads the interpreter of Lua scripts. A leader needs the interpreter even without client ports, because
+   * the leader runs the scripts of all members.
    */
   scripts?(logger: Logger): Promise<ScriptEngine>;
 }
 
-/** Loads the protocol servers. The node calls it only when it opens a client port, or when it receives a script as leader. */
+/**
+ * Loads the protocol servers. The node calls it only when it opens a client port, or when it receives a
+ * script as leader.
+ */
 export type LoadProtocols = () => Promise<Protocols>;
 
 /** @throws Error if the program has supplied no interpreter. */

@@ -25,7 +25,10 @@ interface WatchedFiles {
   isMissing: boolean;
 }
 
-/** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in use. */
+/**
+ * Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay
+ * in use.
+ */
 export class ReloadedFiles {
   readonly #logger: Logger;
   readonly #watched: WatchedFiles[] = [];

@@ -1,9 +1,15 @@
 /** The state of a node's checkpoint archive. */
 export interface ArchiveStatus {
   readonly location: string;
-  /** The log index of the newest archived checkpoint. This field, `ageMs` and `bytes` are null on a follower, and while they are unknown. */
+  /**
+   * The log index of the newest archived checkpoint. This field, `ageMs` and `bytes` are null on a follower,
+   * and while they are unknown.
+   */
   readonly index: number | null;
-  /** The last log index that a restore reaches, with the archived log. Null on a follower, and while it is unknown. */
+  /**
+   * The last log index that a restore reaches, with the archived log. Null on a follower, and while it is
+   * unknown.
+   */
   readonly logIndex?: number | null;
   /** The age of the last good backup: the archive has every write older than this. */
   readonly ageMs: number | null;
@@ -11,15 +17,23 @@ export interface ArchiveStatus {
   readonly bytes: number | null;
   /** Why this leader's last backup failed, or null if it succeeded. */
   readonly error: string | null;
-  /** Problems that do not fail the backups but need an operator, such as a second writer. Empty on a follower. */
+  /**
+   * Problems that do not fail the backups but need an operator, such as a second writer. Empty on a follower.
+   */
   readonly warnings?: readonly string[];
   /** The layout in which this leader writes. Null on a follower, and while it is unknown. */
   readonly layout?: 1 | 2 | null;
-  /** The name of this node's own history, as `--history` takes it. Null before the group has switched to layout 2. */
+  /**
+   * The name of this node's own history, as `--history` takes it. Null before the group has switched to
+   * layout 2.
+   */
   readonly history?: string | null;
   /** Why this leader still writes layout 1; otherwise null. */
   readonly waitsFor?: string | null;
-  /** A suggestion that needs no action, such as the command that deletes the objects of layout 1; otherwise null. */
+  /**
+   * A suggestion that needs no action, such as the command that deletes the objects of layout 1; otherwise
+   * null.
+   */
   readonly advice?: string | null;
   /** The uploads that this node has finished. */
   readonly uploads: { readonly done: number; readonly failed: number };

@@ -13,7 +13,10 @@ interface LatencySample {
   readonly times: number;
 }
 
-/** Samples the recent latency of client commands. It takes a few samples after each report, and none while no reports are requested. */
+/**
+ * Samples the recent latency of client commands. It takes a few samples after each report, and none while no
+ * reports are requested.
+ */
 export class CommandTimes {
   readonly #now: () => number;
   #samples: LatencySample[] = [];
@@ -30,7 +33,9 @@ export class CommandTimes {
     this.#samples.push({ at: this.#now(), ms, times });
   }
 
-  /** Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling. */
+  /**
+   * Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling.
+   */
   report(): CommandReport | null {
     this.#samplesLeft = SAMPLES_PER_REPORT;
     const since = this.#now() - SAMPLE_WINDOW_MS;

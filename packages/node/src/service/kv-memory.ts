@@ -8,7 +8,10 @@ export const UNSHARED_FRACTION = 1 / 8;
 export interface KvMemory {
   /** The use and limit of this node. */
   readonly use: MemoryUse;
-  /** The voters that have reached their memory limit. While any voter is listed here, writes that need memory are refused. */
+  /**
+   * The voters that have reached their memory limit. While any voter is listed here, writes that need memory
+   * are refused.
+   */
   readonly full: readonly string[];
   /**
    * The voter with the least free memory, its free bytes, its limit and its report; null or absent if that is
@@ -20,11 +23,20 @@ export interface KvMemory {
     readonly limit: number;
     readonly use?: MemoryUse;
   } | null;
-  /** The bytes of the reserve that single operations have used since a voter became full; 0 or absent otherwise. */
+  /**
+   * The bytes of the reserve that single operations have used since a voter became full; 0 or absent
+   * otherwise.
+   */
   readonly grownWhileFull?: number;
-  /** The same including transactions: since a voter became full, and since the writes of ticket holders have been refused. */
+  /**
+   * The same including transactions: since a voter became full, and since the writes of ticket holders have
+   * been refused.
+   */
   readonly grownInAll?: { readonly whileFull: number; readonly whileShort: number };
-  /** Replaces `maxMemoryBytes` until the node restarts. With null, only the heap limit and the host's memory apply. */
+  /**
+   * Replaces `maxMemoryBytes` until the node restarts. With null, only the heap limit and the host's memory
+   * apply.
+   */
   setLimit?(bytes: number | null): void;
   /** Advice for the operator if job queues hold much of the state; otherwise null or absent. */
   readonly backlogAdvice?: string | null;
@@ -49,7 +61,10 @@ export function memoryTrouble(memory: AdviceSource): string | null {
   return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${memoryAdvice(memory)}`;
 }
 
-/** Returns why a node is degraded, or null. The divergence alarm and an uncompacted log can last for days, so they do not hide a shortage of memory. */
+/**
+ * Returns why a node is degraded, or null. The divergence alarm and an uncompacted log can last for days, so
+ * they do not hide a shortage of memory.
+ */
 export function nodeTrouble(
   { trouble, checkpoints }: Pick<GroupStatus, 'trouble' | 'checkpoints'>,
   memory: AdviceSource,

@@ -32,7 +32,10 @@ export function usesKeyspace(service: NodeService): service is KvService {
   return isKeyspace(service.machine);
 }
 
-/** Returns the node's state machine, wrapped so that a result of the wrong shape throws an error that names the method. */
+/**
+ * Returns the node's state machine, wrapped so that a result of the wrong shape throws an error that names
+ * the method.
+ */
 export function checkedMachineOf({ checkedMachine, machine }: NodeService): AnyCheckedMachine {
   return checkedMachine ?? CheckedMachine.of(machine);
 }
@@ -61,22 +64,33 @@ export interface NodeService<Machine = AnyStateMachine> {
   opened(): Promise<void>;
   /** Null while there is no group, and if the node keeps no checkpoints. */
   readonly checkpoints: KvCheckpoints | null;
-  /** True while this node is the leader or follows one, provided that it has applied the backlog of committed entries. */
+  /**
+   * True while this node is the leader or follows one, provided that it has applied the backlog of committed
+   * entries.
+   */
   readonly online: boolean;
   /** How long the node has been online without a break, in milliseconds. */
   readonly onlineMs?: number;
   /**
-   * The reason why this node counts as ready while offline: it is waiting for peers that may be started only once this node is ready.
-   * Otherwise null.
+   * The reason why this node counts as ready while offline: it is waiting for peers that may be started only
+   * once this node is ready. Otherwise null.
    */
   readonly awaitedPeers: string | null;
-  /** A warning, with advice, if other machines can use a port without a password; otherwise null or absent. */
+  /**
+   * A warning, with advice, if other machines can use a port without a password; otherwise null or absent.
+   */
   readonly exposed?: string | null;
-  /** Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own memory. */
+  /**
+   * Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own
+   * memory.
+   */
   readonly memory?: KvMemory | null;
   /** Null or absent if the node has no directory, or has not measured it yet. */
   readonly disk?: DiskUse | null;
-  /** Describes the files that the data directory has lost while the node was running. Null or absent if it has lost none. */
+  /**
+   * Describes the files that the data directory has lost while the node was running. Null or absent if it has
+   * lost none.
+   */
   readonly fileLoss?: string | null;
   /** True while the node's start is stalled, because its data directory does not respond. */
   readonly waitsForDirectory?: boolean;
@@ -88,9 +102,15 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly sentinelNames?: readonly string[] | undefined;
   /** True to refuse the calls of clients that a defined machine's schemas cannot check. */
   readonly requireCheckedInput?: boolean | undefined;
-  /** The time limit of a client's query of a custom machine, in milliseconds; 0 for none. The default depends on the machine. */
+  /**
+   * The time limit of a client's query of a custom machine, in milliseconds; 0 for none. The default depends
+   * on the machine.
+   */
   readonly clientQueryTimeoutMs?: number | undefined;
-  /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
+  /**
+   * The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no
+   * certificate.
+   */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
   /** The view of the whole cluster; null or absent if the node provides none. */
   readonly overview?: KvOverview | null;
@@ -104,7 +124,9 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly audit?: KvAudit | null;
   /** The checkpoint archive; null or absent if the node has none. */
   readonly archive?: { readonly status: ArchiveStatus } | null;
-  /** The backups that earlier clusters have left in the archive; null or absent if the node has no archive. */
+  /**
+   * The backups that earlier clusters have left in the archive; null or absent if the node has no archive.
+   */
   readonly earlierBackups?: KvEarlierBackups | null;
   /** Adds an admin operation to the audit log and to the dashboard's events. */
   recordOrder?(order: AuditOrder): void;
@@ -118,7 +140,10 @@ export interface NodeService<Machine = AnyStateMachine> {
 
 /** The backups of other clusters in a node's archive. */
 export interface KvEarlierBackups {
-  /** Returns a warning against a new cluster if there are such backups, or if the archive has not been listed in time; otherwise null. */
+  /**
+   * Returns a warning against a new cluster if there are such backups, or if the archive has not been listed
+   * in time; otherwise null.
+   */
   warningWithin(timeoutMs: number): Promise<string | null>;
 }
 
@@ -138,7 +163,10 @@ export interface KvMetrics {
 
 /** The whole cluster, as one node knows it. */
 export interface KvOverview {
-  /** Returns a `ClusterView` as JSON, computed at most once a second for all callers; null while there is no group. */
+  /**
+   * Returns a `ClusterView` as JSON, computed at most once a second for all callers; null while there is no
+   * group.
+   */
   look(): Promise<string> | null;
   /** True once a peer has named this node to a Sentinel client. */
   readonly wasNamedMaster?: boolean;
@@ -158,9 +186,15 @@ type Work<Answer> = () => Promise<Answer>;
 
 /** Records a span, with its outcome, for each command and query. */
 export interface KvTracer {
-  /** Traces a call that the program makes itself, rather than one from a client. The active span becomes the parent. */
+  /**
+   * Traces a call that the program makes itself, rather than one from a client. The active span becomes the
+   * parent.
+   */
   ofProgram<Answer extends { readonly at: Cursor }>(operation: string, work: Work<Answer>): Promise<Answer>;
-  /** Traces an HTTP request with this `traceparent` header. A request without that header belongs to no trace, and gets no span. */
+  /**
+   * Traces an HTTP request with this `traceparent` header. A request without that header belongs to no trace,
+   * and gets no span.
+   */
   ofRequest<Answer extends { readonly at: Cursor }>(
     operation: string,
     header: string | undefined,
@@ -169,14 +203,17 @@ export interface KvTracer {
 }
 
 /**
- * Returns the current time on the clock by which keys expire, in milliseconds since 1970. It falls back to this node's clock while group
- * time is unknown.
+ * Returns the current time on the clock by which keys expire, in milliseconds since 1970. It falls back to
+ * this node's clock while group time is unknown.
  */
 export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>): number {
   return group?.time ?? Math.max(machine.time, Date.now() + machine.leadMs);
 }
 
-/** Returns the current calendar time, in milliseconds since 1970. It is the time to show to people and to Redis clients. */
+/**
+ * Returns the current calendar time, in milliseconds since 1970. It is the time to show to people and to
+ * Redis clients.
+ */
 export function calendarTimeOf(service: Pick<KvService, 'group' | 'machine'>): number {
   return timeOf(service) - service.machine.leadMs;
 }

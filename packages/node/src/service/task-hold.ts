@@ -10,7 +10,8 @@ export function readTaskHold({ machine, group }: NodeService): TaskHold | null {
   try {
     since = serviceOf(machine)?.stats().heldSince ?? null;
     if (since === null) return null;
-    // Holds came with archive layout 2. A group that has switched to it has no blockers, but also refuses older members.
+    // Holds came with archive layout 2. A group that has switched to it has no blockers, but also refuses
+    // older members.
     const warnings = ancestryOf(group)
       .blockers()
       .map(({ id, reason }) =>

@@ -11,8 +11,8 @@ const MIN_LENGTH = 16;
 const MAX_LENGTH = 1_024;
 
 /**
- * Returns the admin token from the file, or else from the environment, or else null. The token is not taken from the command line, which every
- * user of the machine can read.
+ * Returns the admin token from the file, or else from the environment, or else null. The token is not taken
+ * from the command line, which every user of the machine can read.
  * @throws UsageError. The message never shows the token.
  */
 export function adminToken(

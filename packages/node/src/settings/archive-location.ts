@@ -1,4 +1,7 @@
-/** Tells the URL of a bucket from the path of a directory. Almost any text is a valid path, so a mistyped URL must be recognized here. */
+/**
+ * Tells the URL of a bucket from the path of a directory. Almost any text is a valid path, so a mistyped URL
+ * must be recognized here.
+ */
 import { existsSync } from 'node:fs';
 import { findInvisibleTypo } from './typing-hints.ts';
 
@@ -6,7 +9,10 @@ const S3_URL_ADVICE = 'write s3://bucket/prefix, and add ?endpoint=https://HOST 
 const SURROUNDING_QUOTES =
   /^[\s"'\u2018-\u201f\u200b-\u200f\u2060]+|[\s"'\u2018-\u201f\u200b-\u200f\u2060]+$/g;
 
-/** The forms in which other tools name a remote store, and the forms that slips leave of our own. The first match applies. */
+/**
+ * The forms in which other tools name a remote store, and the forms that slips leave of our own. The first
+ * match applies.
+ */
 const REMOTE_URL_MISTAKES: readonly (readonly [RegExp, string])[] = [
   // `path.join` and `path.resolve` leave one slash of a URL.
   [/(^|[/\\=])s3[an]?:|^s3[an]?;?\/\//i, `is not a valid S3 URL: ${S3_URL_ADVICE}`],
@@ -22,13 +28,19 @@ const REMOTE_URL_MISTAKES: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Returns the `s3://` URL in a location, without the blanks and quotation marks around it; null if the location is no such URL. */
+/**
+ * Returns the `s3://` URL in a location, without the blanks and quotation marks around it; null if the
+ * location is no such URL.
+ */
 export function s3UrlIn(location: string): string | null {
   const bare = location.replaceAll(SURROUNDING_QUOTES, '');
   return /^s3:\/\//i.test(bare) ? `s3${bare.slice(2)}` : null;
 }
 
-/** Returns why a location that is no `s3://` URL was probably not meant as a path; null if it was. `./` in front makes any text a path. */
+/**
+ * Returns why a location that is no `s3://` URL was probably not meant as a path; null if it was. `./` in
+ * front makes any text a path.
+ */
 export function whyNotLocalPath(location: string): string | null {
   if (/^\.[/\\]/.test(location)) return null;
   const bare = location.replaceAll(SURROUNDING_QUOTES, '');
@@ -37,7 +49,8 @@ export function whyNotLocalPath(location: string): string | null {
     return existsSync(location)
       ? `${rule}. A local folder of this name exists; to use it, give a path that starts with ./`
       : rule;
-  // Only a doubtful location is looked up. A hung network mount would block the call, and with it the start of the node.
+  // Only a doubtful location is looked up. A hung network mount would block the call, and with it the start
+  // of the node.
   const doubt = locationWarning(location, bare);
   return doubt === null || existsSync(location) ? null : doubt;
 }

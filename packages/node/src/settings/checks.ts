@@ -29,7 +29,8 @@ export const text: Check<string> = (value) => {
 export const path: Check<string> = (value) => {
   const name = text(value);
   if (name.includes('\0')) throw new RangeError('must be a path');
-  // Accept a name that looks mistyped if the path exists, so that existing data under that name stays reachable.
+  // Accept a name that looks mistyped if the path exists, so that existing data under that name stays
+  // reachable.
   const mistyped = findTypo(name) ?? findUnexpanded(name);
   if (mistyped !== null && !existsSync(name)) throw new RangeError(`does not exist, and ${mistyped}`);
   return name;
@@ -116,8 +117,9 @@ export const sentinelNames: Check<readonly string[]> = (value) => {
 };
 
 /**
- * Accepts the origins of web pages, as a list or separated by commas, and returns them without default ports and in lower case. App shells
- * and browser extensions have schemes of their own, for which `URL.origin` is `null`.
+ * Accepts the origins of web pages, as a list or separated by commas, and returns them without default ports
+ * and in lower case. App shells and browser extensions have schemes of their own, for which `URL.origin` is
+ * `null`.
  */
 export const origins: Check<readonly string[]> = (value) =>
   texts(value)
@@ -232,7 +234,10 @@ export function isTlsUrl(value: unknown): boolean {
   return typeof value === 'string' && /(^|,)\s*(https|rediss|wss):\/\//i.test(value);
 }
 
-/** Accepts `host:port`, a URL, or a bare port on 127.0.0.1, and returns `host:port`. Port 0 asks for any free port. */
+/**
+ * Accepts `host:port`, a URL, or a bare port on 127.0.0.1, and returns `host:port`. Port 0 asks for any free
+ * port.
+ */
 function addressCheck(schemes: Schemes): Check<string> {
   return (value) => {
     const given = typeof value === 'string' ? text(value) : String(value);
@@ -283,8 +288,8 @@ export const httpAddress = addressCheck(HTTP_SCHEMES);
 export const dialAddress = nonZeroPortCheck(addressCheck(PEER_SCHEMES));
 
 /**
- * Accepts an address of a transport plugin, which alone knows its syntax. An address that `dialAddress` accepts is normalized in the same
- * way, because stored node ids are derived from that form.
+ * Accepts an address of a transport plugin, which alone knows its syntax. An address that `dialAddress`
+ * accepts is normalized in the same way, because stored node ids are derived from that form.
  */
 export const pluginAddress: Check<string> = (value) => {
   try {
@@ -315,7 +320,10 @@ export function joinLists(earlier: string, later: string): string {
   return `${earlier},${later}`;
 }
 
-/** Combines the values of a repeated `--peers`. If the later list repeats a node id, it replaces the earlier list. */
+/**
+ * Combines the values of a repeated `--peers`. If the later list repeats a node id, it replaces the earlier
+ * list.
+ */
 export function joinPeers(earlier: string, later: string): string {
   const idsOf = (list: string) => list.split(',').map((peer) => peer.split('=')[0]?.trim());
   return idsOf(later).some((id) => idsOf(earlier).includes(id)) ? later : joinLists(earlier, later);
@@ -381,12 +389,18 @@ export function duration(minMs: number, maxMs: number, bareUnit: 'ms' | 's' = 'm
   });
 }
 
-/** Accepts the length of a queue's timed pause. The minimum catches a bare number that was meant as seconds or minutes. */
+/**
+ * Accepts the length of a queue's timed pause. The minimum catches a bare number that was meant as seconds or
+ * minutes.
+ */
 export function pauseDuration(value: unknown): number {
   return duration(1_000, 365 * 86_400_000)(value);
 }
 
-/** Accepts a whole number of `bareUnit`, or a text that `parse` converts. `parse` returns NaN for an invalid text. */
+/**
+ * Accepts a whole number of `bareUnit`, or a text that `parse` converts. `parse` returns NaN for an invalid
+ * text.
+ */
 function quantityCheck(
   min: number,
   max: number,
@@ -430,7 +444,10 @@ export const skipReason: Check<string> = (value) => {
 
 export const port = wholeNumber(1, MAX_PORT);
 
-/** Accepts a number of voters. It must be odd, because an even number tolerates no more failures than the odd one below it. */
+/**
+ * Accepts a number of voters. It must be odd, because an even number tolerates no more failures than the odd
+ * one below it.
+ */
 export const voters: Check<number> = (value) => {
   const number = wholeNumber(1, MAX_VOTERS)(value);
   if (number % 2 === 0)

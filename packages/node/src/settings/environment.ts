@@ -16,15 +16,16 @@ const PREFIX = 'SMALTI';
 const APPLICATION_VARIABLES = ['SMALTI_KEY', 'SMALTI_URL', 'SMALTI_URLS', 'SMALTI_TICKET'];
 
 /**
- * Finds empty and misspelled `SMALTI_*` variables, and returns a warning for each. Variables that resemble no setting belong to other
- * programs and are ignored.
+ * Finds empty and misspelled `SMALTI_*` variables, and returns a warning for each. Variables that resemble no
+ * setting belong to other programs and are ignored.
  *
  * @throws UsageError if such a variable was meant to set the password, and the node has none.
  */
 export function checkEnvironment(environment: Environment, hasPassword: boolean): string[] {
   const warnings: string[] = [];
   for (const [name, value] of Object.entries(environment)) {
-    // Windows ignores the case of variable names, so `environment` may also return this variable under its upper-case name.
+    // Windows ignores the case of variable names, so `environment` may also return this variable under its
+    // upper-case name.
     const isKnown = VARIABLES.includes(name.toUpperCase()) && environment[name.toUpperCase()] === value;
     if (value === undefined || (isKnown && value !== '')) continue;
     const meant = isKnown ? name.toUpperCase() : intendedVariable(name.toUpperCase());
@@ -59,8 +60,8 @@ function intendedVariable(name: string): string | undefined {
 }
 
 /**
- * Returns advice for a variable that has the words of a setting's flag or option, with some added or left out. `SMALTI_ARCHIVE_URL`,
- * `SMALTI_NODE_ID` and `SMALTI_JWKS_URL` are examples.
+ * Returns advice for a variable that has the words of a setting's flag or option, with some added or left
+ * out. `SMALTI_ARCHIVE_URL`, `SMALTI_NODE_ID` and `SMALTI_JWKS_URL` are examples.
  */
 function adviceByWords(name: string, value: string): string | undefined {
   if (!/^SMALTI[_.-]/.test(name) || APPLICATION_VARIABLES.includes(name)) return undefined;
@@ -76,7 +77,10 @@ function adviceByWords(name: string, value: string): string | undefined {
   return matches.sort((a, b) => b.score - a.score || a.length - b.length)[0]?.advice;
 }
 
-/** Returns true for the variables of a Kubernetes service or a Docker link. Only the value distinguishes some from an operator's own. */
+/**
+ * Returns true for the variables of a Kubernetes service or a Docker link. Only the value distinguishes some
+ * from an operator's own.
+ */
 function isSetByPlatform(name: string, value: string): boolean {
   if (/_SERVICE_(HOST|PORT)|_PORT_\d+_|_ENV_/.test(name)) return true;
   return /_PORT=(tcp|udp|sctp):|_NAME=\//.test(`${name}=${value}`);
@@ -110,8 +114,8 @@ function splitWords(name: string): string[] {
 }
 
 /**
- * Returns false for most variables of other programs, which then need no comparison with every known name. A typo removes at most one
- * letter of the prefix, and shifts the others by at most one place.
+ * Returns false for most variables of other programs, which then need no comparison with every known name. A
+ * typo removes at most one letter of the prefix, and shifts the others by at most one place.
  */
 function mayHavePrefix(name: string): boolean {
   const start = name.slice(0, PREFIX.length + MAX_TYPOS);

@@ -19,18 +19,21 @@ const MAX_FILE_BYTES = 64 * 1024;
 export interface GroupKeys {
   readonly keys: readonly Uint8Array[];
   /**
-   * Comment lines never authenticate a peer. But releases up to 0.2.0 treated them as keys, and a log is stored under an id derived from
-   * the first key, so the comment lines are still needed to find such a log.
+   * Comment lines never authenticate a peer. But releases up to 0.2.0 treated them as keys, and a log is
+   * stored under an id derived from the first key, so the comment lines are still needed to find such a log.
    */
   readonly comments?: readonly Uint8Array[];
   readonly exposed: boolean;
-  /** A warning about a suspect key, for example a key that could look identical in another file yet have different bytes; otherwise null. */
+  /**
+   * A warning about a suspect key, for example a key that could look identical in another file yet have
+   * different bytes; otherwise null.
+   */
   readonly doubt: string | null;
 }
 
 /**
- * Reads the group keys: one per line, 16 to 1,024 bytes each, with the preferred key first. Surrounding whitespace is trimmed, and empty
- * lines and comments are skipped.
+ * Reads the group keys: one per line, 16 to 1,024 bytes each, with the preferred key first. Surrounding
+ * whitespace is trimmed, and empty lines and comments are skipped.
  * @throws UsageError. The message never shows the file's content.
  */
 export function readKeyFile(file: string): GroupKeys {
@@ -80,7 +83,8 @@ export function readKeyFile(file: string): GroupKeys {
 }
 
 /**
- * Returns the keys of the `key` option. The content of a key file, as text or as bytes, gives the same keys as `readKeyFile`.
+ * Returns the keys of the `key` option. The content of a key file, as text or as bytes, gives the same keys
+ * as `readKeyFile`.
  *
  * @throws UsageError.
  */
@@ -133,8 +137,8 @@ function splitLines(text: string): readonly string[] {
 }
 
 /**
- * Returns true if other users can access the file. Group read permission is allowed if another user owns the file, because this process
- * then needs it. An example is a root-owned secret in a container.
+ * Returns true if other users can access the file. Group read permission is allowed if another user owns the
+ * file, because this process then needs it. An example is a root-owned secret in a container.
  */
 function isExposed({ mode, uid }: Stats): boolean {
   // Windows controls access with ACLs, and reports every file as readable by all.

@@ -1,4 +1,7 @@
-/** The `machine` setting. Validating it calls nothing, because a state machine may hold files, and each command needs at most one. */
+/**
+ * The `machine` setting. Validating it calls nothing, because a state machine may hold files, and each
+ * command needs at most one.
+ */
 import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
 import {
   CheckedMachine,
@@ -21,7 +24,10 @@ import { UsageError } from './usage-error.ts';
 const MACHINE_RULE_TEXT =
   'must be the result of defineMachine or defineService, a function that returns a new StateMachine, or { signature, version, oldestVersion, open }';
 
-/** A node replays its log into the state machine, so an instance that is used again would apply commands twice. */
+/**
+ * A node replays its log into the state machine, so an instance that is used again would apply commands
+ * twice.
+ */
 const usedMachines = new WeakSet<object>();
 const declarationCache = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
 
@@ -64,7 +70,8 @@ export function markUsed(machine: AnyStateMachine): AnyStateMachine {
 }
 
 /**
- * Calls an opener, and compares the state machine with the declaration, on which the group's id and `smalti restore` rely.
+ * Calls an opener, and compares the state machine with the declaration, on which the group's id and
+ * `smalti restore` rely.
  * @throws SmaltiError `MACHINE_FAILED`, `PLUGIN_MISMATCH`. No machine is left open then.
  */
 export async function openMachine(opener: MachineOpener, context: MachineContext): Promise<AnyStateMachine> {
@@ -90,7 +97,10 @@ export async function openMachine(opener: MachineOpener, context: MachineContext
   }
 }
 
-/** Returns the declaration of the configured state machine, or of the keyspace. Only a function is called, once, and its machine is closed. */
+/**
+ * Returns the declaration of the configured state machine, or of the keyspace. Only a function is called,
+ * once, and its machine is closed.
+ */
 export function declaredMachine(
   setting: MachineFactory | MachineOpener | undefined,
 ): Promise<DeclaredMachine> {
@@ -101,7 +111,10 @@ export function declaredMachine(
   return declaration;
 }
 
-/** Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of `close`. */
+/**
+ * Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of
+ * `close`.
+ */
 async function closeRefusedMachine(machine: AnyStateMachine): Promise<void> {
   if (usedMachines.has(machine) || typeof machine?.close !== 'function') return;
   await CheckedMachine.of(machine)

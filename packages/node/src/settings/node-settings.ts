@@ -1,4 +1,7 @@
-/** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
+/**
+ * Turns the values of the schema into the settings of a node, and applies the rules that involve more than
+ * one setting.
+ */
 import { hostname } from 'node:os';
 import { findTimingConflict } from '@smalti/raft';
 import { defaultIdIn } from '../data-directory/owner.ts';
@@ -20,7 +23,8 @@ const ARCHIVE_SETTINGS = ['archiveEveryMs', 'archiveGenerations', 'archiveDays',
 
 /**
  * Returns the settings of `smalti node`.
- * @throws UsageError that names the flag, variable or key, its value, and what to do; SmaltiError `STORAGE_*` for an unreadable id.
+ * @throws UsageError that names the flag, variable or key, its value, and what to do; SmaltiError `STORAGE_*`
+ * for an unreadable id.
  */
 export async function nodeSettings(
   flags: Flags,
@@ -48,7 +52,10 @@ export async function nodeSettings(
   return settings;
 }
 
-/** Returns the settings that the CLI and the library share. A setting that needs no conversion is copied under the same key. */
+/**
+ * Returns the settings that the CLI and the library share. A setting that needs no conversion is copied under
+ * the same key.
+ */
 export function commonSettings(source: SettingsSource) {
   const {
     // These settings are not copied directly: they are combined or converted below.
@@ -108,8 +115,8 @@ export function usesDiscovery({ discover, plugins }: Pick<AllSettings, 'discover
 }
 
 /**
- * Returns the host name as the id of a new node. This suits replicas that all share one configuration, because the host name differs between
- * containers.
+ * Returns the host name as the id of a new node. This suits replicas that all share one configuration,
+ * because the host name differs between containers.
  */
 export function hostId(): string {
   return hostname()

@@ -9,14 +9,15 @@ const PASSWORD_VARIABLE = SETTINGS.password.variable;
 
 const MAX_PASSWORDS = 8;
 /**
- * The maximum password length in UTF-8 bytes. Such a password fits in an HTTP header, and in a command from a Redis client that is not
- * yet authenticated.
+ * The maximum password length in UTF-8 bytes. Such a password fits in an HTTP header, and in a command from a
+ * Redis client that is not yet authenticated.
  */
 const MAX_PASSWORD_BYTES = 4_096;
 const PASSWORD_FILE_ADVICE = 'put a password in it, on a line of its own';
 
 /**
- * Returns the passwords in `texts`, one per line. Comment lines are detected separately in each text, so an element of an array may start with `#`.
+ * Returns the passwords in `texts`, one per line. Comment lines are detected separately in each text, so an
+ * element of an array may start with `#`.
  *
  * @param where the flag, option or variable.
  * @throws UsageError. The message never shows a password.

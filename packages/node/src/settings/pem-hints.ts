@@ -1,4 +1,7 @@
-/** Describes a text that was refused as a PEM key or certificate. The result names only the kinds of its blocks. */
+/**
+ * Describes a text that was refused as a PEM key or certificate. The result names only the kinds of its
+ * blocks.
+ */
 export function describePem(text: string): string {
   if (text.trim() === '') return 'it is empty';
   const labels = [...text.matchAll(/-----BEGIN ([A-Z\d ]{1,40})-----/g)].map(([, label]) => label);

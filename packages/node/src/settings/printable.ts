@@ -1,7 +1,12 @@
-/** Control characters, format characters such as those that reorder text, lone surrogates, and line separators. */
+/**
+ * Control characters, format characters such as those that reorder text, lone surrogates, and line
+ * separators.
+ */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
-/** Returns a user's text on one line, with JSON's escapes for the characters that could control a terminal. */
+/**
+ * Returns a user's text on one line, with JSON's escapes for the characters that could control a terminal.
+ */
 export function printable(text: string): string {
   return text.replaceAll(UNPRINTABLE, (character) => {
     if (character === '\n') return '\\n';
@@ -10,7 +15,10 @@ export function printable(text: string): string {
   });
 }
 
-/** Like {@link printable}, but keeps keys apart: it also escapes backslashes, and a last space, which a table's padding would hide. */
+/**
+ * Like {@link printable}, but keeps keys apart: it also escapes backslashes, and a last space, which a
+ * table's padding would hide.
+ */
 export function printableKey(key: string): string {
   return printable(key.replaceAll('\\', '\\\\')).replace(/ $/, '\\u0020');
 }

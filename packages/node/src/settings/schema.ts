@@ -1,6 +1,7 @@
 /**
- * Every setting of a node is one row of `SETTINGS`. The flags of `smalti node`, the keys of its config file, its environment variables, the
- * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
+ * Every setting of a node is one row of `SETTINGS`. The flags of `smalti node`, the keys of its config file,
+ * its environment variables, the options of `openSmalti` and the reference pages are derived from these rows.
+ * After a change, run `pnpm generate`.
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
 import type { CheckpointOptions, Limits, PagingOptions, Timing } from '@smalti/raft';
@@ -14,8 +15,8 @@ export interface ValueType<T = unknown> {
   /** Replaces `check` on a node with a transport plugin. */
   readonly pluginCheck?: checks.Check<T>;
   /**
-   * The TypeScript type of the option. `check` may accept more values, but a released type is never widened, because programs also read
-   * values of the option types.
+   * The TypeScript type of the option. `check` may accept more values, but a released type is never widened,
+   * because programs also read values of the option types.
    */
   readonly ts: string;
   /** The name of the value in the help, as in `--data <dir>`. A switch has none. */
@@ -28,7 +29,10 @@ export interface ValueType<T = unknown> {
 
 export interface Setting {
   readonly type: ValueType;
-  /** The flag without its dashes. It is also the key in the config file, and names the variable: `key-file` is `SMALTI_KEY_FILE`. */
+  /**
+   * The flag without its dashes. It is also the key in the config file, and names the variable: `key-file` is
+   * `SMALTI_KEY_FILE`.
+   */
   readonly flag?: string;
   /** The key in the config file, for a setting without a flag. */
   readonly fileKey?: string;
@@ -83,13 +87,15 @@ const addressListType = {
 /** A node accepts these options in `checkpoints`, beside those of its group. */
 export interface PacingOptions {
   /**
-   * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This background work also uses any
-   * idle time. From 1 to 100. Default 25.
+   * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This
+   * background work also uses any idle time. From 1 to 100. Default 25.
    */
   readonly backgroundPercent?: number;
 }
 
-/** A section takes its fields from these types, so that editors and the API reference show their doc comments. */
+/**
+ * A section takes its fields from these types, so that editors and the API reference show their doc comments.
+ */
 interface SectionFields {
   timing: Timing;
   limits: Limits & ServerLimits;
@@ -107,31 +113,33 @@ function sectionType<Name extends keyof SectionFields, Field extends keyof Secti
 
 /** The limits of a node's Redis and HTTP servers. */
 export interface ServerLimits {
-  /** The maximum number of Redis connections. Further ones receive an error and are closed. Default 10,000. */
+  /**
+   * The maximum number of Redis connections. Further ones receive an error and are closed. Default 10,000.
+   */
   readonly maxRespConnections: number;
   /**
-   * The maximum number of unanswered commands on one Redis connection. At the limit, the server stops reading from the connection.
-   * Default 1,024, and never more than `maxHandlePending`.
+   * The maximum number of unanswered commands on one Redis connection. At the limit, the server stops reading
+   * from the connection. Default 1,024, and never more than `maxHandlePending`.
    */
   readonly maxOutstanding: number;
   /**
-   * The maximum size of one Redis connection's unanswered commands and their replies, in bytes. At the limit, the server stops reading
-   * from the connection. Default 8 MiB.
+   * The maximum size of one Redis connection's unanswered commands and their replies, in bytes. At the limit,
+   * the server stops reading from the connection. Default 8 MiB.
    */
   readonly maxOutstandingBytes: number;
   /**
-   * The maximum number of HTTP connections. The same limit applies separately to clients' WebSockets. Further connections receive 503
-   * and are closed. Default 10,000.
+   * The maximum number of HTTP connections. The same limit applies separately to clients' WebSockets. Further
+   * connections receive 503 and are closed. Default 10,000.
    */
   readonly maxHttpConnections: number;
   /**
-   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that uses the most memory is
-   * closed. Default: an eighth of the Node.js heap.
+   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that
+   * uses the most memory is closed. Default: an eighth of the Node.js heap.
    */
   readonly maxClientBytes?: number;
   /**
-   * A node limits the connections, subscriptions, calls and processing time of all ticket holders together. This option is the percentage
-   * of each such limit that the tickets of one subject may use. Default 50.
+   * A node limits the connections, subscriptions, calls and processing time of all ticket holders together.
+   * This option is the percentage of each such limit that the tickets of one subject may use. Default 50.
    */
   readonly ticketSharePercent?: number;
 }
@@ -682,14 +690,19 @@ export type SettingKey = keyof typeof SETTINGS;
 type Row<Key extends SettingKey> = (typeof SETTINGS)[Key];
 type Parsed<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
 
-/** The validated value of each setting. A setting that was not given has its default, or else is undefined. */
+/**
+ * The validated value of each setting. A setting that was not given has its default, or else is undefined.
+ */
 export type SettingValues = {
   readonly [Key in SettingKey]:
     | Parsed<Key>
     | (Row<Key> extends { default: infer Default } ? Extract<Default, null> : undefined);
 };
 
-/** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
+/**
+ * A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be
+ * strings with a unit.
+ */
 export type Section<Key extends SettingKey> = {
   readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
 };

@@ -1,6 +1,7 @@
 /*
- * Keys, passwords and tokens share one format: one secret per line. A line that starts with `#` is a comment if another line holds a
- * secret. Otherwise that line is the secret, because generated passwords may start with any character.
+ * Keys, passwords and tokens share one format: one secret per line. A line that starts with `#` is a comment
+ * if another line holds a secret. Otherwise that line is the secret, because generated passwords may start
+ * with any character.
  */
 import { findShellTypo } from './typing-hints.ts';
 
@@ -24,14 +25,17 @@ export function secretLines(lines: readonly string[]): SecretLines {
 }
 
 /**
- * Unescapes a leading `#`: the line `\#abc` gives the secret `#abc`, even beside other secrets. The escaped line is accepted too,
- * because a group may already use it as a secret, backslash included.
+ * Unescapes a leading `#`: the line `\#abc` gives the secret `#abc`, even beside other secrets. The escaped
+ * line is accepted too, because a group may already use it as a secret, backslash included.
  */
 export function withUnescaped(secrets: readonly string[]): readonly string[] {
   return secrets.flatMap((secret) => (secret.startsWith('\\#') ? [secret, secret.slice(1)] : [secret]));
 }
 
-/** The lines of other file formats. Each pattern is specific enough that a generated secret practically never matches it. */
+/**
+ * The lines of other file formats. Each pattern is specific enough that a generated secret practically never
+ * matches it.
+ */
 const OTHER_FORMAT_PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/^-----BEGIN/, 'it starts a PEM block, and is public knowledge'],
   [/^(?:\/\/|;|--)\s/, 'it looks like a comment: start a comment with #'],
@@ -64,7 +68,10 @@ export function secretWarnings(text: string, kind: 'password' | 'key'): string[]
   return [describeWrapping(lines) ?? [], doubts].flat();
 }
 
-/** Describes a secret that its generator has wrapped; null if there is none. `openssl` wraps at 64 columns, `base64` at 76, and `xxd -p` at 60. */
+/**
+ * Describes a secret that its generator has wrapped; null if there is none. `openssl` wraps at 64 columns,
+ * `base64` at 76, and `xxd -p` at 60.
+ */
 export function describeWrapping(lines: readonly string[]): string | null {
   const at = lines.findIndex((tail, index) => {
     const head = lines[index - 1] ?? '';

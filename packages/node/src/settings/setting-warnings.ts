@@ -1,4 +1,7 @@
-/** Finds settings that are valid, but probably do not mean what the operator intended. Released nodes start with them, so none is refused. */
+/**
+ * Finds settings that are valid, but probably do not mean what the operator intended. Released nodes start
+ * with them, so none is refused.
+ */
 import { SETTING_ROWS, type Setting, type SettingKey } from './schema.ts';
 import { secretWarnings } from './secret-lines.ts';
 import type { SettingsSource } from './settings-source.ts';

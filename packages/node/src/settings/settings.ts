@@ -21,14 +21,20 @@ export interface TlsFiles {
 /** How a node catches up: with the cheaper strategy, or with the named strategy whenever possible. */
 export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
-/** `MemberSettings` plus every other row of `SETTINGS`, under its key. The code of this package takes this type. */
+/**
+ * `MemberSettings` plus every other row of `SETTINGS`, under its key. The code of this package takes this
+ * type.
+ */
 export type AllSettings = MemberSettings & Partial<Omit<SettingValues, keyof MemberSettings>>;
 
-/** The validated settings of a member, whether it is a standalone process or embedded in a program. A new setting needs no field here. */
+/**
+ * The validated settings of a member, whether it is a standalone process or embedded in a program. A new
+ * setting needs no field here.
+ */
 export interface MemberSettings extends SettingsOrigin {
   /**
-   * The initial members of a new group. After bootstrap, these are only addresses to dial. Empty for a node that joins, and for a node
-   * that bootstraps a single-node group.
+   * The initial members of a new group. After bootstrap, these are only addresses to dial. Empty for a node
+   * that joins, and for a node that bootstraps a single-node group.
    */
   readonly peers: Readonly<Record<string, string>>;
   readonly bootstrap: boolean;

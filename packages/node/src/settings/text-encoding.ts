@@ -12,7 +12,10 @@ export function detectEncoding(bytes: Uint8Array): TextEncoding {
   return 'utf-8';
 }
 
-/** Decodes a text as editors and shells save it: Windows PowerShell writes UTF-16, and other programs add a byte order mark. */
+/**
+ * Decodes a text as editors and shells save it: Windows PowerShell writes UTF-16, and other programs add a
+ * byte order mark.
+ */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = detectEncoding(bytes);
   return new TextDecoder(encoding.startsWith('utf-16') ? encoding : 'utf-8').decode(bytes);

@@ -1,6 +1,6 @@
 /*
- * Detects unintended characters that are hard to see in an argument. They come from scripts with Windows line endings, commands copied from
- * a document, and shells that pass quotation marks on to the program.
+ * Detects unintended characters that are hard to see in an argument. They come from scripts with Windows line
+ * endings, commands copied from a document, and shells that pass quotation marks on to the program.
  */
 
 /** Describes an evident typing mistake in a word or path; null if there is none. */
@@ -20,7 +20,10 @@ export function findInvisibleTypo(word: string): string | null {
   return findTypo(word) ?? (hasBlank ? 'it contains whitespace or an invisible character' : null);
 }
 
-/** Describes a `~` or variable that was not expanded, as happens in a config file or inside a word; null if there is none. */
+/**
+ * Describes a `~` or variable that was not expanded, as happens in a config file or inside a word; null if
+ * there is none.
+ */
 export function findUnexpanded(path: string): string | null {
   if (/^~[^/]*(\/|$)/.test(path))
     return 'a shell expands ~ only at the start of a word: use the full path, or a space instead of the = before it';
@@ -29,7 +32,10 @@ export function findUnexpanded(path: string): string | null {
   return null;
 }
 
-/** Like `findInvisibleTypo`, and also detects the syntax that a shell interprets, but that an env file or a manifest passes on. */
+/**
+ * Like `findInvisibleTypo`, and also detects the syntax that a shell interprets, but that an env file or a
+ * manifest passes on.
+ */
 export function findShellTypo(value: string): string | null {
   if (/\s#/.test(value)) return 'it includes a comment: put the comment on a line of its own';
   if (/\$\{\w+\}|\$\([A-Z_]+\)|^\$[A-Z_]+$|^%[A-Z_]+%$/.test(value))
@@ -38,8 +44,8 @@ export function findShellTypo(value: string): string | null {
 }
 
 /**
- * Returns a warning if a duration is a bare number, which means milliseconds, but was evidently meant as seconds; otherwise null. Such a
- * number is tiny, or is round only as seconds, like 300 and 3600.
+ * Returns a warning if a duration is a bare number, which means milliseconds, but was evidently meant as
+ * seconds; otherwise null. Such a number is tiny, or is round only as seconds, like 300 and 3600.
  */
 export function durationWarning(where: string, value: unknown, defaultMs = 0): string | null {
   if (!/^[1-9]\d*$/.test(String(value))) return null;
@@ -50,7 +56,10 @@ export function durationWarning(where: string, value: unknown, defaultMs = 0): s
   return `${where} ${count} means ${count} milliseconds: write ${count}s for seconds, or ${count}ms to confirm it`;
 }
 
-/** Returns the first argument with a hard-to-see mistake, with possible secrets redacted; null if there is none. */
+/**
+ * Returns the first argument with a hard-to-see mistake, with possible secrets redacted; null if there is
+ * none.
+ */
 export function findMistypedArgument(
   args: readonly string[],
 ): { readonly word: string; readonly why: string } | null {
@@ -61,7 +70,10 @@ export function findMistypedArgument(
   return null;
 }
 
-/** Hides the parts of a URL that may hold a secret: the user with the password, and the query. The URL may be mistyped. */
+/**
+ * Hides the parts of a URL that may hold a secret: the user with the password, and the query. The URL may be
+ * mistyped.
+ */
 export function withoutSecrets(text: string): string {
   return text
     .replace(/[?;](?=[\w-]+=).*/s, (query) => (query.includes('@') ? '@***' : `${query[0]}***`))

@@ -4,7 +4,10 @@ import { findShellTypo, withoutSecrets } from './typing-hints.ts';
 
 const SECRET_FIELD_PATTERN = /secret|password|token|credentials/i;
 
-/** A flag or a key of the config file is invalid. The code is `BAD_OPTION`, and the process exits with status 2. */
+/**
+ * A flag or a key of the config file is invalid. The code is `BAD_OPTION`, and the process exits with
+ * status 2.
+ */
 export class UsageError extends SmaltiError {
   override readonly name = 'UsageError';
 

@@ -12,7 +12,10 @@ interface CallResult {
   readonly at: Cursor;
 }
 
-/** Records a span, with its outcome, for each command. Spans never contain keys or values. A failing tracer only loses its span. */
+/**
+ * Records a span, with its outcome, for each command. Spans never contain keys or values. A failing tracer
+ * only loses its span.
+ */
 export class CommandTracer implements KvTracer {
   readonly #tracer: OpenTelemetryTracer;
   readonly #api: OpenTelemetryApi | null;

@@ -1,4 +1,7 @@
-/** Calls a program's tracer or meter, whose failure must not change the result of a call. Returns undefined if it throws. */
+/**
+ * Calls a program's tracer or meter, whose failure must not change the result of a call. Returns undefined if
+ * it throws.
+ */
 export function ignoringFailure<T>(call: () => T): T | undefined {
   try {
     const result = call();

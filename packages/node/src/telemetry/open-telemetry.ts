@@ -1,6 +1,6 @@
 /**
- * The subset of `@opentelemetry/api` that Smalti uses. Programs that use OpenTelemetry pass that package's objects. Other programs need
- * neither the package nor its types.
+ * The subset of `@opentelemetry/api` that Smalti uses. Programs that use OpenTelemetry pass that package's
+ * objects. Other programs need neither the package nor its types.
  */
 
 export type OpenTelemetryAttributes = Readonly<Record<string, string | number>>;

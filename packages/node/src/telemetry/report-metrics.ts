@@ -59,8 +59,8 @@ export function reportMetrics(
 const MAX_OBSERVATIONS = 1_000;
 
 /**
- * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are too many observations, the
- * same fraction of each bucket is recorded, which preserves proportions and means.
+ * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are
+ * too many observations, the same fraction of each bucket is recorded, which preserves proportions and means.
  */
 class SampledHistogram {
   readonly #histogram: ReturnType<OpenTelemetryMeter['createHistogram']>;

@@ -1,7 +1,10 @@
 import type { TicketGrants } from '@smalti/core';
 import { isOptionsObject } from '@smalti/core/internal';
 
-/** Every grant is one row. The validation of tickets and the flags of `smalti ticket` are derived from the rows. */
+/**
+ * Every grant is one row. The validation of tickets and the flags of `smalti ticket` are derived from the
+ * rows.
+ */
 export const GRANTS = {
   read: { kind: 'patterns', help: 'read and watch these collections' },
   write: { kind: 'patterns', help: 'read and change these collections' },
@@ -29,7 +32,8 @@ export const NAMED_GRANTS = { commands: 'command', queries: 'query' } as const;
 /**
  * Validates the grants of a ticket.
  *
- * @param unknown what to do with unknown grants. A node ignores them, because a newer release may have issued them.
+ * @param unknown what to do with unknown grants. A node ignores them, because a newer release may have issued
+ * them.
  * @throws RangeError that states the violated rule.
  */
 export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): TicketGrants {

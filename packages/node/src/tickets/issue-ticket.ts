@@ -16,13 +16,19 @@ export const ticketTtl = checks.duration(1_000, 3_650 * 86_400_000);
 
 /** The options of `issueTicket`. */
 export interface IssueTicketOptions {
-  /** A secret that the nodes have as their ticket key, or a private key in PEM or JWK format. If it holds several keys, the first one signs. */
+  /**
+   * A secret that the nodes have as their ticket key, or a private key in PEM or JWK format. If it holds
+   * several keys, the first one signs.
+   */
   readonly key: string | Uint8Array | undefined;
   /** Identifies the holder, such as a user id. */
   readonly subject: string;
   /** The rights of the holder. Everything that is not granted is denied. */
   readonly grants: TicketGrants;
-  /** The lifetime in milliseconds, or a string such as `1h`. The expiry is rounded up to a whole second. Default: 15 minutes. */
+  /**
+   * The lifetime in milliseconds, or a string such as `1h`. The expiry is rounded up to a whole second.
+   * Default: 15 minutes.
+   */
   readonly ttlMs?: number | string | undefined;
   /** Must equal the `ticketAudience` of the nodes. Default: none. */
   readonly audience?: string | undefined;
@@ -40,7 +46,8 @@ const ISSUE_OPTIONS: OptionNames<IssueTicketOptions> = {
 };
 
 /**
- * Returns a ticket for `connectSmalti`. The function signs the ticket locally, and needs no connection to the cluster.
+ * Returns a ticket for `connectSmalti`. The function signs the ticket locally, and needs no connection to the
+ * cluster.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is missing, unknown or invalid.
  *

@@ -1,4 +1,7 @@
-/** Validates tickets that are JSON Web Tokens, following RFC 8725. `jose` is loaded lazily, when the first ticket is handled. */
+/**
+ * Validates tickets that are JSON Web Tokens, following RFC 8725. `jose` is loaded lazily, when the first
+ * ticket is handled.
+ */
 import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import { VERSION } from '../service/version.ts';
 import type { RemoteKeySet } from './remote-key-set.ts';
@@ -8,13 +11,18 @@ import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn, type Warn } f
 /** The claim that holds the grants. A token that was signed for another purpose lacks it, and is denied. */
 export const GRANTS_CLAIM = 'smalti';
 /**
- * The issuer's clock may be this far ahead when `nbf` is checked. The expiry has no tolerance, because a client renews its ticket long
- * before.
+ * The issuer's clock may be this far ahead when `nbf` is checked. The expiry has no tolerance, because a
+ * client renews its ticket long before.
  */
 const CLOCK_TOLERANCE_SECONDS = 30;
-/** In milliseconds, every date since 2001 reaches this number. In seconds, no date before the year 33658 does. */
+/**
+ * In milliseconds, every date since 2001 reaches this number. In seconds, no date before the year 33658 does.
+ */
 const MIN_DATE_IN_MS = 1e12;
-/** The values of the header `typ` for a plain JWT and for an access token (RFC 9068). Other types, such as logout tokens, are no tickets. */
+/**
+ * The values of the header `typ` for a plain JWT and for an access token (RFC 9068). Other types, such as
+ * logout tokens, are no tickets.
+ */
 const TICKET_TYPE_PATTERN = /^(?:application\/)?(?:at\+)?jwt$/i;
 
 type JsonObject = Readonly<Record<string, unknown>>;
@@ -22,11 +30,17 @@ type JsonObject = Readonly<Record<string, unknown>>;
 export interface JwtValidatorOptions {
   /** Without it, a ticket must have no audience. */
   readonly audience?: string | undefined;
-  /** Admits the access tokens of `issuer` that name this `client_id` and have no audience, as those of Amazon Cognito do. */
+  /**
+   * Admits the access tokens of `issuer` that name this `client_id` and have no audience, as those of Amazon
+   * Cognito do.
+   */
   readonly clientId?: string | undefined;
   /** Without it, a ticket may have any issuer and any type. */
   readonly issuer?: string | undefined;
-  /** The keys of an identity provider. They verify the tickets of `issuer`, and the keys passed to `accept` verify all others. */
+  /**
+   * The keys of an identity provider. They verify the tickets of `issuer`, and the keys passed to `accept`
+   * verify all others.
+   */
   readonly keySet?: RemoteKeySet | undefined;
 }
 
@@ -56,7 +70,8 @@ export class JwtValidator implements TicketValidator {
 
   async validate(ticket: string, now: number): Promise<TicketClaims> {
     const { header, payload } = await decodeUnverified(ticket);
-    // The claims are checked first, so that a ticket which no key could make valid causes no request, and is denied during an outage too.
+    // The claims are checked first, so that a ticket which no key could make valid causes no request, and is
+    // denied during an outage too.
     const claims = this.#parseClaims(header, payload, now);
     const verify = (keys: readonly TicketKey[]): Promise<boolean> => isSignedBy(keys, ticket, now);
     const { keySet, issuer } = this.#options;
@@ -68,7 +83,10 @@ export class JwtValidator implements TicketValidator {
     throw this.#denialError("the ticket's signature matches none of the node's ticket keys", payload);
   }
 
-  /** Beside a JWKS URL, a provider's token with a wrong issuer is checked as a ticket of the key file. The error must then name the issuer. */
+  /**
+   * Beside a JWKS URL, a provider's token with a wrong issuer is checked as a ticket of the key file. The
+   * error must then name the issuer.
+   */
   #denialError(reason: string, { iss }: JsonObject): Error {
     const { issuer } = this.#options;
     return denied(

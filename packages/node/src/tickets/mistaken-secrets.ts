@@ -1,6 +1,7 @@
 /**
- * Recognizes text that is given as a shared secret by mistake. Anyone who knows such a text could sign tickets. Each pattern is specific
- * enough that a random secret practically never matches it, so bare key material is not recognized.
+ * Recognizes text that is given as a shared secret by mistake. Anyone who knows such a text could sign
+ * tickets. Each pattern is specific enough that a random secret practically never matches it, so bare key
+ * material is not recognized.
  */
 import { ECDH } from 'node:crypto';
 
@@ -8,9 +9,13 @@ const PUBLIC_KEY_ADVICE = 'give a public key in PEM format, with its BEGIN and E
 const JWKS_URL_ADVICE = 'give the URL of a key set with --ticket-jwks-url, or the option ticketJwksUrl';
 const SECRET_ADVICE = 'generate a secret with openssl rand -hex 32';
 
-/** The formats of keys. Binary formats are matched after decoding as UTF-8, which replaces most bytes above 127 by U+FFFD. */
+/**
+ * The formats of keys. Binary formats are matched after decoding as UTF-8, which replaces most bytes above
+ * 127 by U+FFFD.
+ */
 const KEY_FORMATS: readonly RegExp[] = [
-  // DER with the object identifier of an Edwards curve, of RSA or of an elliptic curve: a key, a certificate or a key store.
+  // DER with the object identifier of an Edwards curve, of RSA or of an elliptic curve: a key, a certificate
+  // or a key store.
   // biome-ignore lint/suspicious/noControlCharactersInRegex: DER is a binary format.
   /^0.{0,200}\x06(?:\x03\+e[n-q]|[\x07-\x0b]\*\uFFFDH|\x05\+\uFFFD\x04\0)/s,
   // DER of PKCS #1, which has no object identifier.
@@ -34,7 +39,10 @@ const OTHER_FORMATS: readonly (readonly [pattern: RegExp, description: string])[
 
 const CURVES = ['prime256v1', 'secp384r1', 'secp521r1', 'secp256k1'];
 
-/** Returns what `text` is, with advice, if it cannot be a secret; otherwise null. The result never quotes the text. */
+/**
+ * Returns what `text` is, with advice, if it cannot be a secret; otherwise null. The result never quotes the
+ * text.
+ */
 export function describeNonSecret(text: string): string | null {
   const unquoted = withoutQuotes(text).replaceAll(/%(?:2B|2F|3A|3D|0A)/gi, decodeURIComponent);
   for (const form of new Set([text, unquoted, withoutQuotes(unquoted.replace(/^[\w.-]+["']?[=:]/, ''))])) {

@@ -2,10 +2,15 @@ import type { Clock, Logger, Timer } from '@smalti/core';
 import { KeysUnavailable } from './ticket.ts';
 import { MAX_KEYS, publishedKeysIn, type TicketKey } from './ticket-keys.ts';
 
-/** A key that the provider has withdrawn is accepted for at most this long, provided that the provider is reachable. */
+/**
+ * A key that the provider has withdrawn is accepted for at most this long, provided that the provider is
+ * reachable.
+ */
 const REFRESH_MS = 5 * 60_000;
 const RETRY_MS = 10_000;
-/** Anyone can present a ticket with an unknown key id, so such tickets cause at most one request in this time. */
+/**
+ * Anyone can present a ticket with an unknown key id, so such tickets cause at most one request in this time.
+ */
 const COOLDOWN_MS = 5_000;
 /** While the provider is unreachable, its last keys stay in use for this long. */
 const MAX_STALE_MS = 24 * 3_600_000;
@@ -21,8 +26,8 @@ export interface RemoteKeySetDeps {
 }
 
 /**
- * Caches the JWK set that an identity provider publishes at a URL. The cache of `jose` is not used, because it reads the system clock,
- * limits no size, and drops its keys while the provider is down.
+ * Caches the JWK set that an identity provider publishes at a URL. The cache of `jose` is not used, because
+ * it reads the system clock, limits no size, and drops its keys while the provider is down.
  */
 export class RemoteKeySet {
   readonly #url: string;
@@ -46,7 +51,8 @@ export class RemoteKeySet {
   }
 
   /**
-   * Returns true if `verify` accepts one of the keys that a ticket with the key id `id` can mean. A failure causes a new request.
+   * Returns true if `verify` accepts one of the keys that a ticket with the key id `id` can mean. A failure
+   * causes a new request.
    * @throws KeysUnavailable if the provider may have a key that this node could not fetch yet.
    */
   async verifies(id: unknown, verify: (keys: readonly TicketKey[]) => Promise<boolean>): Promise<boolean> {
@@ -59,7 +65,8 @@ export class RemoteKeySet {
       if (isConfirmed) return false;
       if (fetchedAt !== this.#fetchedAt) continue;
       const lookup = this.#awaitKeys(id);
-      // A provider may replace a key under the same id. That is rare, so a wrong signature is final if no newer keys can be fetched.
+      // A provider may replace a key under the same id. That is rare, so a wrong signature is final if no
+      // newer keys can be fetched.
       isConfirmed = await (named.length > 0 ? lookup.catch(() => true) : lookup);
     }
   }
@@ -71,7 +78,8 @@ export class RemoteKeySet {
   }
 
   /**
-   * Waits for newer keys. Returns false if they come from a request that was sent for another reason, which may precede the key `id`.
+   * Waits for newer keys. Returns false if they come from a request that was sent for another reason, which
+   * may precede the key `id`.
    * @throws KeysUnavailable
    */
   async #awaitKeys(id: unknown): Promise<boolean> {

@@ -22,10 +22,15 @@ const PEM_ATTRIBUTE = /^(?:(?:Bag|Key) Attributes|subject=|issuer=|\s+(?:localKe
 type Algorithms = readonly [string, ...string[]];
 type KeyHalf = 'public' | 'private';
 
-/** Receives the description of a part of a text that is ignored, or probably misread. The description never shows a key. */
+/**
+ * Receives the description of a part of a text that is ignored, or probably misread. The description never
+ * shows a key.
+ */
 export type Warn = (doubt: string) => void;
 
-/** The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing. */
+/**
+ * The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing.
+ */
 const PUBLIC_KEY_ALGORITHMS: Readonly<Record<string, Algorithms>> = {
   ed25519: ['EdDSA', 'Ed25519'],
   prime256v1: ['ES256'],
@@ -36,11 +41,14 @@ const PUBLIC_KEY_ALGORITHMS: Readonly<Record<string, Algorithms>> = {
 const SECRET_ALGORITHMS: Algorithms = ['HS256', 'HS384', 'HS512'];
 
 /**
- * A key and the algorithms that are allowed with it. This prevents algorithm confusion: a ticket cannot have a public key used as a
- * shared secret.
+ * A key and the algorithms that are allowed with it. This prevents algorithm confusion: a ticket cannot have
+ * a public key used as a shared secret.
  */
 export interface TicketKey {
-  /** A `KeyObject`. That type is not imported, because the published declarations must compile without the types of Node.js. */
+  /**
+   * A `KeyObject`. That type is not imported, because the published declarations must compile without the
+   * types of Node.js.
+   */
   readonly key: { readonly type: string };
   readonly algorithms: Algorithms;
   /** The `kid` of a JWK. */
@@ -77,7 +85,10 @@ function noKeyError(text: string): RangeError {
   );
 }
 
-/** Returns the usable keys among the members of a published JWK set. A secret or a private key that was published proves nothing. */
+/**
+ * Returns the usable keys among the members of a published JWK set. A secret or a private key that was
+ * published proves nothing.
+ */
 export function publishedKeysIn(members: readonly unknown[]): readonly TicketKey[] {
   const isPublic = (member: unknown): boolean => !['k', 'd'].some((name) => name in Object(member));
   return readKeySet(members.filter(isPublic), 'public').keys;
@@ -91,7 +102,8 @@ function parseKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
 function parsePemKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
   const content = text.replaceAll(/^[ \t]*#.*/gm, '');
   const blocks = [...content.matchAll(PEM_BLOCK)];
-  // Other text never becomes a secret, because tools write public facts, such as a certificate's subject, around the blocks.
+  // Other text never becomes a secret, because tools write public facts, such as a certificate's subject,
+  // around the blocks.
   const outside = content
     .replaceAll(PEM_BLOCK, (block) => block.replaceAll(/[^\n]/g, ''))
     .replaceAll(/\\[nr]/g, '');
@@ -131,7 +143,10 @@ function parseJsonKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
   return keys.map(withRs256);
 }
 
-/** `issueTicket` of release 0.3.0 signs with RS256 whatever the `alg` of its JWK is, so a local RSA key keeps allowing it. */
+/**
+ * `issueTicket` of release 0.3.0 signs with RS256 whatever the `alg` of its JWK is, so a local RSA key keeps
+ * allowing it.
+ */
 function withRs256(key: TicketKey): TicketKey {
   const { algorithms } = key;
   const lacksIt = /^[RP]S/.test(algorithms[0]) && !algorithms.includes('RS256');

@@ -8,7 +8,10 @@ import {
 } from '@smalti/keyspace';
 import { checkGrants, NAMED_GRANTS, NameMatcher, type PatternGrant } from './grants.ts';
 
-/** The maximum length of a ticket. It must fit in a client's hello message, and in the headers of an HTTP request. */
+/**
+ * The maximum length of a ticket. It must fit in a client's hello message, and in the headers of an HTTP
+ * request.
+ */
 export const MAX_TICKET_LENGTH = 8_192;
 
 type TicketRight = Right | 'join' | 'command' | 'query';
@@ -36,7 +39,10 @@ export class Ticket {
   readonly principal: string;
   /** The wall-clock time from which the ticket is invalid. */
   readonly expiresAt: number;
-  /** False if the ticket allows no command. Its holder then gets no client session, and adds nothing to the log. */
+  /**
+   * False if the ticket allows no command. Its holder then gets no client session, and adds nothing to the
+   * log.
+   */
   readonly mayWrite: boolean;
   /** True unless the ticket grants `all`. Its holder then gets only a share of a node's resources. */
   readonly isLimited: boolean;
@@ -151,7 +157,10 @@ function checkClaims(claims: TicketClaims): void {
   }
 }
 
-/** The ticket may be valid, but the node cannot check it yet. Unlike `DENIED`, this error makes a client try again with the same ticket. */
+/**
+ * The ticket may be valid, but the node cannot check it yet. Unlike `DENIED`, this error makes a client try
+ * again with the same ticket.
+ */
 export class KeysUnavailable extends SmaltiError {
   constructor() {
     const text = "the node has not fetched the ticket's key from the identity provider yet: try again";

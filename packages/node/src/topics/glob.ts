@@ -4,8 +4,9 @@ export interface GlobBudget {
 }
 
 /**
- * Matches a Redis glob: `*` is any text, `?` one character, `[a-c]` one of a class and `[^a-c]` one outside it; `\` escapes the
- * next character. An unclosed class ends with the pattern. The worst-case time is proportional to the product of both lengths.
+ * Matches a Redis glob: `*` is any text, `?` one character, `[a-c]` one of a class and `[^a-c]` one outside
+ * it; `\` escapes the next character. An unclosed class ends with the pattern. The worst-case time is
+ * proportional to the product of both lengths.
  *
  * @param budget is charged for the work. The result is false if the budget runs out.
  */

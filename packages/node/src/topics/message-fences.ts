@@ -3,7 +3,10 @@ import type { TopicMessageId, TopicPeer, When } from '@smalti/raft';
 
 /** The topic of a fence. Its payload is a log index in decimal. */
 const FENCE_TOPIC = 'f';
-/** A fence holds messages back for at most this long, so that they still arrive at a node that cannot apply the log. */
+/**
+ * A fence holds messages back for at most this long, so that they still arrive at a node that cannot apply
+ * the log.
+ */
 const MAX_HOLD_MS = 1_000;
 
 /** The dependencies of {@link MessageFences}. */
@@ -16,8 +19,9 @@ export interface MessageFencesDeps {
 }
 
 /**
- * Keeps the messages that travel directly between nodes from overtaking those in the log. Before a message, the sender sends a fence: the
- * index of the last entry that it has applied and that may have had a message or a notification. The receiver holds later messages back until it has applied that entry too.
+ * Keeps the messages that travel directly between nodes from overtaking those in the log. Before a message,
+ * the sender sends a fence: the index of the last entry that it has applied and that may have had a message
+ * or a notification. The receiver holds later messages back until it has applied that entry too.
  */
 export class MessageFences {
   readonly #deps: MessageFencesDeps;

@@ -1,6 +1,9 @@
 import type { GroupTopics, TopicPeer } from '@smalti/raft';
 
-/** A wait queue is announced as two topics, whose subscriber counts carry its two numbers. No message is ever sent on them. */
+/**
+ * A wait queue is announced as two topics, whose subscriber counts carry its two numbers. No message is ever
+ * sent on them.
+ */
 const SINCE_TOPIC_PREFIX = 'w';
 const DEMAND_TOPIC_PREFIX = 'd';
 /** A subscriber count has 32 bits. */
@@ -11,7 +14,10 @@ const NAME_OVERHEAD_BYTES = 128;
 /** A longer name is not announced, because it might not fit into a message between members. */
 const MAX_NAME_LENGTH = 4 * 1024;
 
-/** Exchanges the wait queues of blocked clients with the other members, so that a node can leave items to those who have waited longer. */
+/**
+ * Exchanges the wait queues of blocked clients with the other members, so that a node can leave items to
+ * those who have waited longer.
+ */
 export class RemoteWaiters {
   /** Called when another member's announcements have changed. */
   onChange: (() => void) | null = null;
@@ -49,7 +55,10 @@ export class RemoteWaiters {
     topics?.announce('topics', DEMAND_TOPIC_PREFIX + queue, Math.min(demand, MAX_COUNT));
   }
 
-  /** Returns the demand of the members whose first waiter began before `since`; of all members if that is null. */
+  /**
+   * Returns the demand of the members whose first waiter began before `since`; of all members if that is
+   * null.
+   */
   demandBefore(queue: string, since: number | null): number {
     let demand = 0;
     for (const peer of this.#peers) {

@@ -1,7 +1,10 @@
 import type { TopicMessageId } from '@smalti/raft';
 import { type GlobBudget, matchesGlob } from './glob.ts';
 
-/** Sharded channels have a separate namespace, and no pattern matches them. They behave like other channels otherwise. */
+/**
+ * Sharded channels have a separate namespace, and no pattern matches them. They behave like other channels
+ * otherwise.
+ */
 export type ChannelKind = 'channel' | 'shard';
 export type SubscriptionKind = ChannelKind | 'pattern';
 
@@ -12,7 +15,10 @@ export interface TopicDelivery {
   readonly payload: string;
   /** The pattern of the subscription, if it has one. */
   readonly pattern: string | null;
-  /** Only the direct messages of release 0.5.0 and later have an id. Logged ones need none, because a client never moves back in the log. */
+  /**
+   * Only the direct messages of release 0.5.0 and later have an id. Logged ones need none, because a client
+   * never moves back in the log.
+   */
   readonly id: TopicMessageId | undefined;
 }
 
@@ -23,7 +29,10 @@ export interface Subscriber {
   lost(): void;
 }
 
-/** Matching channels against patterns takes at most this many steps at a time, which is about a quarter of a second. */
+/**
+ * Matching channels against patterns takes at most this many steps at a time, which is about a quarter of a
+ * second.
+ */
 const MAX_MATCH_STEPS = 25_000_000;
 /** The memory that a subscribed name takes on every member, in addition to its characters. */
 const NAME_OVERHEAD_BYTES = 128;
@@ -68,8 +77,8 @@ export class Subscribers {
   }
 
   /**
-   * Delivers a message once for each subscription that matches, and returns the number of deliveries. A null payload instead notifies
-   * the subscribers that a message was lost.
+   * Delivers a message once for each subscription that matches, and returns the number of deliveries. A null
+   * payload instead notifies the subscribers that a message was lost.
    */
   deliver(kind: ChannelKind, channel: string, payload: string | null, id?: TopicMessageId): number {
     let count = 0;
@@ -108,8 +117,8 @@ export function matchBudget(): GlobBudget {
 }
 
 /**
- * Returns a function that provides the matching budget. All messages that are handled without yielding, such as the notifications of a
- * large write, share one budget.
+ * Returns a function that provides the matching budget. All messages that are handled without yielding, such
+ * as the notifications of a large write, share one budget.
  */
 export function sharedMatchBudget(): () => GlobBudget {
   let budget: GlobBudget | null = null;

@@ -23,9 +23,15 @@ import {
 const TOPICS_MIN_VERSION = 4;
 /** The first calls wait this long for that version, in case an upgrade is just ending. */
 const VERSION_WAIT_MS = 2_000;
-/** How long a subscription waits for the other members. The transport closes the connection to a dead member before this timeout. */
+/**
+ * How long a subscription waits for the other members. The transport closes the connection to a dead member
+ * before this timeout.
+ */
 const SUBSCRIBE_TIMEOUT_MS = 10_000;
-/** How long a new subscription waits for this node to catch up with the log. A subscription needs no majority, so it then goes on. */
+/**
+ * How long a new subscription waits for this node to catch up with the log. A subscription needs no majority,
+ * so it then goes on.
+ */
 const MAX_CATCH_UP_MS = 1_000;
 /** How long a publisher waits for a member that is congested, or that does not acknowledge messages. */
 const MAX_PUBLISH_DELAY_MS = 1_000;
@@ -34,12 +40,15 @@ const MAX_NAME_BYTES = 64 * 1024;
 /** The largest payload, in bytes. */
 const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
 /**
- * Limits the channels and patterns that one node subscribes to. Every member stores their names, and this is the maximum memory that
- * they may take there.
+ * Limits the channels and patterns that one node subscribes to. Every member stores their names, and this is
+ * the maximum memory that they may take there.
  */
 const MAX_SUBSCRIBED_BYTES = 24 * 1024 * 1024;
 
-/** Normal and sharded channels share the group's single topic namespace. A one-character prefix keeps them apart. */
+/**
+ * Normal and sharded channels share the group's single topic namespace. A one-character prefix keeps them
+ * apart.
+ */
 const PREFIXES = { channel: 'c', shard: 's' } as const;
 
 /** The channels of keyspace notifications begin with this. */
@@ -59,7 +68,10 @@ export interface ChannelListener {
   failed(error: SmaltiError): void;
 }
 
-/** Implements pub/sub on one node, for both Redis clients and the typed API. Names and payloads are latin1 strings. */
+/**
+ * Implements pub/sub on one node, for both Redis clients and the typed API. Names and payloads are latin1
+ * strings.
+ */
 export class TopicBroker {
   readonly remoteWaiters = new RemoteWaiters(() => (this.isReady ? this.#topics : undefined));
   readonly #deps: BrokerDeps;
@@ -76,30 +88,42 @@ export class TopicBroker {
       ),
   });
   readonly #peerMatchBudget = sharedMatchBudget();
-  /** Whether a peer has a subscription that keyspace notifications can match. An entry is dropped when its subscriptions change. */
+  /**
+   * Whether a peer has a subscription that keyspace notifications can match. An entry is dropped when its
+   * subscriptions change.
+   */
   readonly #keyspaceInterestByPeer = new WeakMap<TopicPeer, boolean>();
   #topics: GroupTopics | undefined;
   #isReady = false;
   /** The id of the last message that this node has published. */
   #lastId: TopicMessageId | null = null;
   #versionWait: Promise<void> | null = null;
-  /** The subscribed names that keyspace notifications can match. While this set is empty, the state machine generates no notifications. */
+  /**
+   * The subscribed names that keyspace notifications can match. While this set is empty, the state machine
+   * generates no notifications.
+   */
   readonly #keyspaceNames = new Set<string>();
-  /** Which events the state machine delivers to this broker: none, published messages, or those and keyspace notifications. */
+  /**
+   * Which events the state machine delivers to this broker: none, published messages, or those and keyspace
+   * notifications.
+   */
   #followedEvents: 'nothing' | 'messages' | 'all' = 'nothing';
 
   constructor(deps: BrokerDeps) {
     this.#deps = deps;
   }
 
-  /** True once this node has caught up after its start, and every member supports pub/sub. No subscription may be added before then. */
+  /**
+   * True once this node has caught up after its start, and every member supports pub/sub. No subscription may
+   * be added before then.
+   */
   get isReady(): boolean {
     return this.#isReady || (this.#deps.online === true && this.#tryStart());
   }
 
   /**
-   * Resolves when {@link isReady} is true. A node that is replaying its log reports an old machine version, so this method waits for a
-   * read barrier.
+   * Resolves when {@link isReady} is true. A node that is replaying its log reports an old machine version,
+   * so this method waits for a read barrier.
    */
   async ready(): Promise<void> {
     if (/* mark: broker-is-ready */ this.isReady) return;
@@ -130,7 +154,10 @@ export class TopicBroker {
     });
   }
 
-  /** Resolves once this node has applied the messages that were committed before the call, so that a new subscription gets none of them. */
+  /**
+   * Resolves once this node has applied the messages that were committed before the call, so that a new
+   * subscription gets none of them.
+   */
   async caughtUp(): Promise<void> {
     await /* mark: subscription-barrier */ this.#deps.group
       ?.query(READ_BARRIER, 'strong', { timeoutMs: MAX_CATCH_UP_MS })
@@ -138,8 +165,8 @@ export class TopicBroker {
   }
 
   /**
-   * Adds a subscription, or returns the error that prevents it. The subscription receives other nodes' messages once {@link
-   * whenSubscribed} has called back.
+   * Adds a subscription, or returns the error that prevents it. The subscription receives other nodes'
+   * messages once {@link whenSubscribed} has called back.
    */
   subscribe(kind: SubscriptionKind, name: string, subscriber: Subscriber): SmaltiError | null {
     const refusal = this.#findSizeError(name, '');
@@ -159,15 +186,18 @@ export class TopicBroker {
     this.#announce(kind, name);
   }
 
-  /** Calls `done` once every connected member has received all subscriptions made so far. That may be immediately. */
+  /**
+   * Calls `done` once every connected member has received all subscriptions made so far. That may be
+   * immediately.
+   */
   whenSubscribed(done: (error: SmaltiError | null) => void): void {
     if (this.#topics === undefined) done(null);
     else this.#topics.whenAnnounced(SUBSCRIBE_TIMEOUT_MS, done);
   }
 
   /**
-   * Subscribes to one channel once this node is ready, and returns the function that unsubscribes. The caller must call that function
-   * even after the listener's `failed` was called.
+   * Subscribes to one channel once this node is ready, and returns the function that unsubscribes. The caller
+   * must call that function even after the listener's `failed` was called.
    */
   follow(channel: string, listener: ChannelListener): () => void {
     const subscriber: Subscriber = {
@@ -195,8 +225,9 @@ export class TopicBroker {
   }
 
   /**
-   * Sends a message to the subscribers of all connected members. Returns the number of receivers, or the reason why nothing was sent.
-   * Call it once this node is ready, or after a command has returned its result, which also proves that the node has caught up.
+   * Sends a message to the subscribers of all connected members. Returns the number of receivers, or the
+   * reason why nothing was sent. Call it once this node is ready, or after a command has returned its result,
+   * which also proves that the node has caught up.
    */
   publish(kind: ChannelKind, channel: string, payload: string): number | SmaltiError {
     const refusal = this.#tryStart() ? this.#findSizeError(channel, payload) : upgradeNeededError();
@@ -216,8 +247,9 @@ export class TopicBroker {
   }
 
   /**
-   * Sends the messages in the result of a script that ran under machine version 4. Only the node that called the script gets that result,
-   * and only once, so nothing is sent when the leader runs the script or when the log is replayed.
+   * Sends the messages in the result of a script that ran under machine version 4. Only the node that called
+   * the script gets that result, and only once, so nothing is sent when the leader runs the script or when
+   * the log is replayed.
    */
   publishForScript([, ...messages]: readonly (string | null)[]): void {
     for (let at = 0; at < messages.length; at += 3)
@@ -240,7 +272,10 @@ export class TopicBroker {
     else this.#topics.whenUncongested(MAX_PUBLISH_DELAY_MS, done);
   }
 
-  /** Calls `done` once the other members have received the messages that this node has sent so far. That may be immediately. */
+  /**
+   * Calls `done` once the other members have received the messages that this node has sent so far. That may
+   * be immediately.
+   */
   whenReceived(done: () => void): void {
     if (this.#topics?.whenReceived === undefined) done();
     else this.#topics.whenReceived(MAX_PUBLISH_DELAY_MS, done);
@@ -252,7 +287,9 @@ export class TopicBroker {
     return this.#peers.some((peer) => peer.wantsAll || countReceiversAt(peer, kind, channel, budget) > 0);
   }
 
-  /** Returns the number that {@link publish} would return. This node must have caught up, as for that method. */
+  /**
+   * Returns the number that {@link publish} would return. This node must have caught up, as for that method.
+   */
   receiversOf(kind: ChannelKind, channel: string): number {
     this.#tryStart();
     const budget = matchBudget();
@@ -262,7 +299,9 @@ export class TopicBroker {
     return this.#peers.reduce((sum, peer) => sum + countReceiversAt(peer, kind, channel, budget), count);
   }
 
-  /** Returns the number of a channel's subscribers on all connected members, excluding pattern subscribers. */
+  /**
+   * Returns the number of a channel's subscribers on all connected members, excluding pattern subscribers.
+   */
   subscribersOf(kind: ChannelKind, channel: string): number {
     const own = this.#subscribers.of(kind, channel).size;
     return this.#peers.reduce((sum, { topics }) => sum + (topics.get(PREFIXES[kind] + channel) ?? 0), own);
@@ -301,7 +340,10 @@ export class TopicBroker {
     return this.#lastId;
   }
 
-  /** Only nodes with subscribers know which entries cause notifications, so a message then follows every entry that was applied here. */
+  /**
+   * Only nodes with subscribers know which entries cause notifications, so a message then follows every entry
+   * that was applied here.
+   */
   get #fenceIndex(): number {
     const { machine } = this.#deps;
     return Math.max(
@@ -358,7 +400,10 @@ export class TopicBroker {
     this.#followLog();
   }
 
-  /** Every node applies the log, so each delivers the logged messages and the keyspace notifications only to its own subscribers. */
+  /**
+   * Every node applies the log, so each delivers the logged messages and the keyspace notifications only to
+   * its own subscribers.
+   */
   #followLog(): void {
     const { machine, notifyKeyspaceEvents: defaultFlags = '' } = this.#deps;
     const wanted =

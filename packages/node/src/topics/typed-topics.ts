@@ -5,7 +5,10 @@ import type { CallOptions } from '@smalti/raft';
 import type { TypedCalls } from '../gateway/typed-calls.ts';
 import type { ChannelListener, TopicBroker } from './topic-broker.ts';
 
-/** Returns the topics of a member's typed API. Messages are sent in call order, each after the writes that were called before it. */
+/**
+ * Returns the topics of a member's typed API. Messages are sent in call order, each after the writes that
+ * were called before it.
+ */
 export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
   /** Settles once the newest message has been sent or refused. */
   let sent: Promise<unknown> = Promise.resolve();

@@ -2,8 +2,8 @@
 const PADDED_DIGITS = 256;
 
 /**
- * Compares names in natural order, ignoring case: `n2` sorts before `n10`. It avoids `localeCompare`, whose first call loads locale data
- * and would delay commands by 20 ms or more.
+ * Compares names in natural order, ignoring case: `n2` sorts before `n10`. It avoids `localeCompare`, whose
+ * first call loads locale data and would delay commands by 20 ms or more.
  */
 export function byName(a: string, b: string): number {
   return compare(toSortKey(a), toSortKey(b)) || compare(b, a);

@@ -1,6 +1,7 @@
 /**
- * The data of the dashboard. Positions are log indexes, and times are in milliseconds. Nodes of different releases exchange these types, so
- * new fields must be optional, and a change of meaning needs a new {@link REPORT}.
+ * The data of the dashboard. Positions are log indexes, and times are in milliseconds. Nodes of different
+ * releases exchange these types, so new fields must be optional, and a change of meaning needs a new
+ * {@link REPORT}.
  */
 
 import type { TaskHold } from './work-view.ts';
@@ -30,7 +31,9 @@ export interface ClusterView {
   readonly rehearsal: DemoView | null;
 }
 
-/** The fields of `ArchiveStatus` that describe the history and the layout. A report omits those that are null. */
+/**
+ * The fields of `ArchiveStatus` that describe the history and the layout. A report omits those that are null.
+ */
 export interface ArchiveNotes {
   readonly history?: string | null;
   readonly waitsFor?: string | null;
@@ -39,7 +42,10 @@ export interface ArchiveNotes {
 
 /** The state of a cluster's backups to its archive. Its texts may come from the object store. */
 export interface BackupReport extends ArchiveNotes {
-  /** `pending` means that the leader knows no backup yet, and no attempt has failed. `unknown` means that no leader has reported. */
+  /**
+   * `pending` means that the leader knows no backup yet, and no attempt has failed. `unknown` means that no
+   * leader has reported.
+   */
   readonly state: 'good' | 'pending' | 'failing' | 'unknown';
   readonly location: string;
   /** The age of the last good backup; null if none is known. */
@@ -97,7 +103,10 @@ export interface NodeReport {
   readonly trouble: string | null;
   readonly committed: number;
   readonly applied: number;
-  /** The number of writes that this process has applied. It is absent for a custom machine, and in releases up to 0.5.0. */
+  /**
+   * The number of writes that this process has applied. It is absent for a custom machine, and in releases up
+   * to 0.5.0.
+   */
   readonly writes?: number;
   readonly log: { readonly first: number; readonly last: number; readonly bytes: number };
   /** The number of keys in the keyspace; 0 for a custom machine. */
@@ -161,8 +170,8 @@ export interface CatchUpReport {
   readonly leftMs: number | null;
   readonly tookMs: number;
   /**
-   * Null while the session runs. `done` also covers the case that the leader sent the remaining entries itself; `ended` means that a
-   * full disk stopped the session.
+   * Null while the session runs. `done` also covers the case that the leader sent the remaining entries
+   * itself; `ended` means that a full disk stopped the session.
    */
   readonly outcome: 'done' | 'failed' | 'ended' | null;
 }
@@ -201,7 +210,9 @@ export interface DemoNode {
 /** A fault that can be injected into a node of `smalti start`; `heal` undoes all of them. */
 export type DemoFault = 'kill' | 'pause' | 'cut-off' | 'heal';
 
-/** A page of the keys with a prefix. Texts from the database are latin1 strings, with one character per byte. */
+/**
+ * A page of the keys with a prefix. Texts from the database are latin1 strings, with one character per byte.
+ */
 export interface KeyPage {
   readonly keys: readonly KeySummary[];
   /** The key after which the next page starts, or null. */

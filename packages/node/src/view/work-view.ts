@@ -1,6 +1,7 @@
 /**
- * The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules`, `/tasks` and `/locks`. Optional fields are absent on
- * nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users.
+ * The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules`, `/tasks` and `/locks`.
+ * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970.
+ * Texts come from users.
  */
 
 import type { BatchView, QueueLimitsView } from '@smalti/keyspace/wire';
@@ -86,7 +87,10 @@ export interface JobSummary {
   readonly errors?: readonly { readonly attempt: number; readonly at: number; readonly reason: string }[];
   /** True for a running job that was cancelled, until its attempt ends. */
   readonly cancelling?: boolean;
-  /** The batch of which a live or dead job is a member. Nodes up to release 0.4.0 leave out this field and the next two. */
+  /**
+   * The batch of which a live or dead job is a member. Nodes up to release 0.4.0 leave out this field and the
+   * next two.
+   */
   readonly batch?: NamedBatch | null;
   /** The batch for which a delayed job waits, or for which a dead job would wait after a retry. */
   readonly after?: NamedBatch | null;
@@ -145,7 +149,9 @@ export interface ScheduleFacts extends Named {
   /** Null if the expression has no further occurrence. */
   readonly nextAt: number | null;
   readonly lastAt: number | null;
-  /** True if the next occurrence is long past. For a declared schedule, that means that no process runs it. */
+  /**
+   * True if the next occurrence is long past. For a declared schedule, that means that no process runs it.
+   */
   readonly overdue: boolean;
   /** `queue`, `skip` or `latest`. */
   readonly overlap?: string;
@@ -199,9 +205,14 @@ export interface TaskListing extends Listing {
     readonly state: 'pending' | 'failed';
     /** The group time for which the task was scheduled. */
     readonly dueAt: number;
-    /** The group time of the next attempt, or null for a failed task. Release 0.6.0 lacks this field and the next. */
+    /**
+     * The group time of the next attempt, or null for a failed task. Release 0.6.0 lacks this field and the
+     * next.
+     */
     readonly nextAt?: number | null | undefined;
-    /** True while an attempt has no result, and its lease lasts. It is running, or was lost with its leader. */
+    /**
+     * True while an attempt has no result, and its lease lasts. It is running, or was lost with its leader.
+     */
     readonly mayBeRunning?: boolean | undefined;
     readonly attempts: number;
     readonly error: string | null;

@@ -2,7 +2,10 @@ import { type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { retryWhileFull } from '../../src/data-directory/disk-full-retry.ts';
 
-/** Returns a task that fails with each of these codes in order and then succeeds. Also returns a record of the waits and messages. */
+/**
+ * Returns a task that fails with each of these codes in order and then succeeds. Also returns a record of the
+ * waits and messages.
+ */
 function failingTask(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
   const waits: number[] = [];
   const warnings: string[] = [];

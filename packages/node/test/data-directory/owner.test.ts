@@ -31,7 +31,9 @@ const STORES: Record<string, (data: string) => Promise<unknown>> = {
     }),
 };
 
-/** Returns a new directory, and functions that return the id that the command and the library choose for it. */
+/**
+ * Returns a new directory, and functions that return the id that the command and the library choose for it.
+ */
 function directory() {
   const data = mkdtempSync(join(tmpdir(), 'smalti-owner-'));
   onTestFinished(() => rmSync(data, { recursive: true }));

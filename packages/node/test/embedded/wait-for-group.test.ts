@@ -5,7 +5,10 @@ import type { AnyGroup } from '../../src/machine/node-machine.ts';
 
 const HEAP_FULL = new SmaltiError('MACHINE_FAILED', 'out of memory', { details: { reason: 'heap-full' } });
 
-/** Waits for a group that fails at a skippable entry, and becomes safe in the next turn if the wait has not ended by then. */
+/**
+ * Waits for a group that fails at a skippable entry, and becomes safe in the next turn if the wait has not
+ * ended by then.
+ */
 function waitAfterFailure({
   cause = HEAP_FULL as unknown,
   members = ['n1'],

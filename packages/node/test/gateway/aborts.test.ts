@@ -79,8 +79,8 @@ class Harness {
   }
 
   /**
-   * Returns the error of a write that is too large for the queue and for the memory. Only a queue that counts no waiting byte takes it, and only
-   * a window that counts no command in flight refuses it without waiting.
+   * Returns the error of a write that is too large for the queue and for the memory. Only a queue that counts
+   * no waiting byte takes it, and only a window that counts no command in flight refuses it without waiting.
    */
   errorOfOversizedWrite(): Promise<string> {
     this.capacity = 0;

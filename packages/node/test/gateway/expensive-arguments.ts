@@ -20,8 +20,9 @@ export function times<T>(count: number, make: (index: number) => T): T[] {
 }
 
 /**
- * Lists the most expensive arguments for each operation of the operation table. The type has a property for each operation, so a new row
- * must be added here. Each call builds the arguments of only one operation, because the arguments share the small heap with the node.
+ * Lists the most expensive arguments for each operation of the operation table. The type has a property for
+ * each operation, so a new row must be added here. Each call builds the arguments of only one operation,
+ * because the arguments share the small heap with the node.
  *
  * @param size the number of members at {@link BIG_KEY}.
  * @param length the number of elements in a long list of arguments.

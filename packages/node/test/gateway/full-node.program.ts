@@ -1,6 +1,7 @@
 /**
- * Runs a node, fills it with one type of data, and sends it every operation with its most expensive arguments. It reports to its parent
- * and then waits to be killed. Started again on the same directory, it reports the state that it has recovered, and deletes that state.
+ * Runs a node, fills it with one type of data, and sends it every operation with its most expensive
+ * arguments. It reports to its parent and then waits to be killed. Started again on the same directory, it
+ * reports the state that it has recovered, and deletes that state.
  */
 import { silentLogger } from '@smalti/core';
 import {
@@ -157,8 +158,8 @@ function measureEntries(): void {
 }
 
 /**
- * Yields each operation with each of its argument lists. The flags say whether it is a command, and whether it can be a transaction
- * step.
+ * Yields each operation with each of its argument lists. The flags say whether it is a command, and whether
+ * it can be a transaction step.
  */
 function* operationCases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
   const table: Record<string, () => readonly object[]> = expensiveArguments(filledCount, plan.seed, 20_000);

@@ -22,7 +22,10 @@ const TYPES: readonly DataType[] = [
 /** Applying one log entry must take less than the shortest election timeout. */
 const MAX_ENTRY_MS = 1_000;
 
-/** With half of the memory free, commands use up their memory allowances. In a larger heap, they reach the work limit first. */
+/**
+ * With half of the memory free, commands use up their memory allowances. In a larger heap, they reach the
+ * work limit first.
+ */
 const RUNS: readonly (readonly [type: DataType, share: number, heapMiB: number])[] = [
   ...TYPES.map((type) => [type, 0.95, 64] as const),
   ...TYPES.map((type) => [type, 0.55, 64] as const),

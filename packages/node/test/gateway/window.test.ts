@@ -5,7 +5,10 @@ import { CallQueue } from '../../src/gateway/call-queue.ts';
 
 const COMMAND: KvCommand = { op: 'incrby', key: 'n', delta: 1 };
 
-/** Sends a burst to a group that takes `commandMs` for each command, one after the other, and a round trip of 50 ms. */
+/**
+ * Sends a burst to a group that takes `commandMs` for each command, one after the other, and a round trip of
+ * 50 ms.
+ */
 async function burst(commandMs: number, options = {}): Promise<{ maxLatencyMs: number; totalMs: number }> {
   const sim = new Simulation();
   const { clock } = sim.node('n1');

@@ -4,8 +4,8 @@ import { paceCollector } from '../../src/memory/collector-pace.ts';
 const MIB = 1024 * 1024;
 
 /**
- * Simulates one garbage collection for each given heap size, in MiB. Returns the heap growth percentages that were passed to V8,
- * starting with the initial one.
+ * Simulates one garbage collection for each given heap size, in MiB. Returns the heap growth percentages that
+ * were passed to V8, starting with the initial one.
  */
 function reported(
   limitMiB: number,

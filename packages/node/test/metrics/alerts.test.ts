@@ -15,7 +15,10 @@ type Series = Readonly<Record<string, Values>>;
 
 interface Scenario {
   readonly name: string;
-  /** The differences of the nodes from a healthy cluster that n1 leads. While `up` is 0, a node has no other series. */
+  /**
+   * The differences of the nodes from a healthy cluster that n1 leads. While `up` is 0, a node has no other
+   * series.
+   */
   readonly nodes?: Readonly<Record<string, Series>>;
   readonly all?: Series;
   /** The name of the Prometheus job, if it matters. */
@@ -83,7 +86,10 @@ const NO_ARCHIVE: Series = {
   [AGE]: null,
 };
 
-/** Lets n1 and n2 lead in turns of four minutes. The leader has the values of `series`, except in the first minute of its turn. */
+/**
+ * Lets n1 and n2 lead in turns of four minutes. The leader has the values of `series`, except in the first
+ * minute of its turn.
+ */
 function inTurns(series: Readonly<Record<string, number | null>>): Record<string, Series> {
   const ofNode = (turn: number): Series => {
     const leads = (minute: number): boolean => Math.floor(minute / 4) % 2 === turn;
@@ -248,7 +254,9 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-/** Returns the input of promtool for a cluster of three nodes. All clusters use the same node and queue names. */
+/**
+ * Returns the input of promtool for a cluster of three nodes. All clusters use the same node and queue names.
+ */
 function seriesOf(job: string, namespace: string, { nodes = {}, all = {} }: Partial<Scenario>) {
   return ['n1', 'n2', 'n3'].flatMap((node) => {
     const series: Series = { ...FOLLOWER, ...(node === 'n1' ? LEADER : {}), ...all, ...nodes[node] };
@@ -271,8 +279,8 @@ function seriesOf(job: string, namespace: string, { nodes = {}, all = {} }: Part
 }
 
 /**
- * One Prometheus scrapes a cluster for each scenario, so an alert that mixes up clusters fails some of them. Each cluster shares its job with
- * some clusters, and its namespace with others.
+ * One Prometheus scrapes a cluster for each scenario, so an alert that mixes up clusters fails some of them.
+ * Each cluster shares its job with some clusters, and its namespace with others.
  */
 function promtoolTest() {
   const clusters = SCENARIOS.map((scenario, at) => ({

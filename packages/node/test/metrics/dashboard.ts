@@ -9,7 +9,10 @@ interface Panel {
   readonly queries: readonly Query[];
   /** The panel's width, out of 24 columns. */
   readonly width?: number;
-  /** Shows only the latest value, in large type. With `names`, the panel shows the series name instead of the value. */
+  /**
+   * Shows only the latest value, in large type. With `names`, the panel shows the series name instead of the
+   * value.
+   */
   readonly stat?: 'values' | 'names';
 }
 
@@ -308,8 +311,8 @@ function renderPanel({ title, description, unit, queries, stat }: Panel): Record
 }
 
 /**
- * Restricts an expression to the selected Prometheus job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from
- * names.
+ * Restricts an expression to the selected Prometheus job, and makes units optional: OpenTelemetry's exporter
+ * for Node.js omits them from names.
  */
 export function filterByJob(expression: string): string {
   return expression.replaceAll(/\b(smalti_\w+)(?:\{([^}]+)\})?/g, (_, name: string, labels?: string) => {

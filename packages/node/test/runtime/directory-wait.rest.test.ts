@@ -34,7 +34,10 @@ async function holdAsOtherProcess(): Promise<() => Promise<void>> {
   return release;
 }
 
-/** Runs a start that fails with each of `errors` and then succeeds. Pauses take no real time, and `onPause` runs during each. */
+/**
+ * Runs a start that fails with each of `errors` and then succeeds. Pauses take no real time, and `onPause`
+ * runs during each.
+ */
 function startWith(
   directoryTimeoutMs: number | undefined,
   errors: readonly Error[] = [],

@@ -19,11 +19,12 @@ export interface ParkedFile {
 type Opened = (error: Error | null, descriptor: number) => void;
 
 /**
- * Keeps the descriptors of the parked files that were read last. At most half as many asynchronous reads run as there are descriptors, so
- * an idle one can always be closed.
+ * Keeps the descriptors of the parked files that were read last. At most half as many asynchronous reads run
+ * as there are descriptors, so an idle one can always be closed.
  *
- * The pool closes one descriptor and opens the next in one synchronous step, so that a socket cannot take the free number. Under a flood
- * of clients, the pool would otherwise shrink, or move into the high numbers that a server reserves for its log.
+ * The pool closes one descriptor and opens the next in one synchronous step, so that a socket cannot take the
+ * free number. Under a flood of clients, the pool would otherwise shrink, or move into the high numbers that
+ * a server reserves for its log.
  */
 export class DescriptorPool {
   readonly #limit: number;
@@ -67,7 +68,10 @@ export class DescriptorPool {
     }
   }
 
-  /** Gives a descriptor for one read, perhaps synchronously. Call {@link release} afterwards, also after an error. */
+  /**
+   * Gives a descriptor for one read, perhaps synchronously. Call {@link release} afterwards, also after an
+   * error.
+   */
   acquire(file: ParkedFile, done: Opened): void {
     if (2 * this.#runningReads >= this.#limit) {
       this.#waitingReads.push(() => this.acquire(file, done));
@@ -122,7 +126,8 @@ export function closeQuietly(descriptor: number): void {
   try {
     fs.closeSync(descriptor);
   } catch {
-    // The system frees the descriptor even then, and the failure says nothing about the file that is being read.
+    // The system frees the descriptor even then, and the failure says nothing about the file that is being
+    // read.
   }
 }
 

@@ -13,7 +13,8 @@ import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
 /*
  * A directory lock consists of two locks, acquired in this order and released in reverse:
  * - a file lock in the directory, which is visible to every process that can see the directory;
- * - a socket, which is the only lock that older releases take, and the only one on file systems without locks.
+ * - a socket, which is the only lock that older releases take, and the only one on file systems without
+ *   locks.
  *
  * A separate file names the holder. It is used only for messages, and is trusted only while the lock is held.
  */
@@ -43,17 +44,18 @@ export interface LockHolder {
   /** A description of the holder, such as `process 12 on alpha`. */
   readonly name: string;
   /**
-   * False if the holder is on another machine or in another container. Such a holder may have exited, or this directory may be a copy of
-   * the one that it locked.
+   * False if the holder is on another machine or in another container. Such a holder may have exited, or this
+   * directory may be a copy of the one that it locked.
    */
   readonly isSeen: boolean;
 }
 
 /**
- * Returns the holder of the lock `name` in a directory, or null if the lock is free. The call does not try to acquire the lock, so it never
- * makes a concurrent attempt to acquire it fail.
+ * Returns the holder of the lock `name` in a directory, or null if the lock is free. The call does not try to
+ * acquire the lock, so it never makes a concurrent attempt to acquire it fail.
  *
- * @throws the system's error if the directory does not exist, or this process lacks file descriptors or memory.
+ * @throws the system's error if the directory does not exist, or this process lacks file descriptors or
+ * memory.
  */
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
@@ -71,8 +73,9 @@ export async function findHolder(folder: string, name: string): Promise<LockHold
 }
 
 /**
- * Returns the holder of the lock `name` only if its socket proves that it is running. Null means that the lock is free, that its holder is in
- * another container, or that the check has failed. Like {@link findHolder}, the call does not try to acquire the lock.
+ * Returns the holder of the lock `name` only if its socket proves that it is running. Null means that the
+ * lock is free, that its holder is in another container, or that the check has failed. Like
+ * {@link findHolder}, the call does not try to acquire the lock.
  */
 export async function findLiveHolder(
   folder: string,
@@ -109,7 +112,8 @@ async function acquireSocketLock(found: BigIntStats, folder: string, name: strin
     const holder = `${describeThisProcess()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
-    // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to free space.
+    // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to
+    // free space.
     if (toDiskError(error as Error, name).code !== 'full') {
       await socket.release();
       throw error;

@@ -1,7 +1,10 @@
 import { DiskError, type DiskErrorCode } from '@smalti/core';
 import { explainDenial } from '../permission-model.ts';
 
-/** Error codes for a temporary lack of resources, such as file descriptors. The call had no effect, and the disk is not at fault. */
+/**
+ * Error codes for a temporary lack of resources, such as file descriptors. The call had no effect, and the
+ * disk is not at fault.
+ */
 const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
   'EMFILE',
   'ENFILE',
@@ -11,7 +14,10 @@ const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
   'EINTR',
 ]);
 
-/** The error codes that Windows returns while a virus scanner, an indexer or a backup program has the file open. */
+/**
+ * The error codes that Windows returns while a virus scanner, an indexer or a backup program has the file
+ * open.
+ */
 const BUSY_ERROR_CODES: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
 
 const DISK_CODE_BY_ERRNO: Readonly<Record<string, DiskErrorCode>> = {
@@ -57,7 +63,10 @@ export function toDiskError(error: Error, path: string): DiskError {
   return new DiskError(meaning, path, error.message, error);
 }
 
-/** Translates the error of a failed fsync. Even a lack of resources becomes `io`, because written data may have been lost. */
+/**
+ * Translates the error of a failed fsync. Even a lack of resources becomes `io`, because written data may
+ * have been lost.
+ */
 export function toSyncError(error: Error, path: string): DiskError {
   return isResourceError(error) ? new DiskError('io', path, error.message, error) : toDiskError(error, path);
 }

@@ -6,7 +6,8 @@ const READ_BITS = 0o044;
 const EXECUTE_BITS = 0o011;
 
 /**
- * Emits a warning if other users can read files in a directory. It does not change the modes of existing files.
+ * Emits a warning if other users can read files in a directory. It does not change the modes of existing
+ * files.
  *
  * @param except the name of a file that holds no secrets.
  */
@@ -20,8 +21,9 @@ export async function warnIfExposed(folder: string, except: string): Promise<voi
 }
 
 /**
- * Returns the name of a file in the directory that other users can read, or null. They need read permission on the file, and
- * permission to traverse every directory above it. Always returns null on Windows, where modes are meaningless.
+ * Returns the name of a file in the directory that other users can read, or null. They need read permission
+ * on the file, and permission to traverse every directory above it. Always returns null on Windows, where
+ * modes are meaningless.
  */
 export async function findExposed(folder: string, except: string): Promise<string | null> {
   if (process.platform === 'win32') return null;
@@ -35,7 +37,10 @@ export async function findExposed(folder: string, except: string): Promise<strin
   return null;
 }
 
-/** Returns the execute bits of the classes of users, group or other, that can traverse the whole path to a directory. */
+/**
+ * Returns the execute bits of the classes of users, group or other, that can traverse the whole path to a
+ * directory.
+ */
 async function readTraverseBits(folder: string): Promise<number> {
   let passing = EXECUTE_BITS;
   for (let at = folder; passing !== 0; at = dirname(at)) {

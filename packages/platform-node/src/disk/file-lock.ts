@@ -4,12 +4,13 @@ import type { DatabaseSync } from 'node:sqlite';
 import { PRIVATE_FILE } from './private-modes.ts';
 
 /*
- * Node.js has no API for file locks, but its built-in SQLite takes such a lock: an open write transaction locks an empty database, which stays
- * empty. The lock is released however the process exits. It is visible to every process that can see the file, in any namespace
- * and, on a network file system, on any host. SQLite also refuses the lock to a second connection in the same process.
+ * Node.js has no API for file locks, but its built-in SQLite takes such a lock: an open write transaction
+ * locks an empty database, which stays empty. The lock is released however the process exits. It is visible
+ * to every process that can see the file, in any namespace and, on a network file system, on any host. SQLite
+ * also refuses the lock to a second connection in the same process.
  *
- * POSIX releases such a lock when the process closes any descriptor of the file. Only SQLite may therefore open the file, and the
- * holder's name must be stored elsewhere.
+ * POSIX releases such a lock when the process closes any descriptor of the file. Only SQLite may therefore
+ * open the file, and the holder's name must be stored elsewhere.
  */
 
 /** The result of an attempt to lock a file. */
@@ -31,8 +32,8 @@ const NO_SQLITE =
   'this Node.js has no node:sqlite: use Node.js 22.13 or newer, without --no-experimental-sqlite';
 
 /**
- * Locks a file, creating it if necessary. The holder must never remove the file, because another process may already have opened
- * it.
+ * Locks a file, creating it if necessary. The holder must never remove the file, because another process may
+ * already have opened it.
  *
  * @throws the system's error if the file cannot be created or written.
  */
@@ -41,8 +42,8 @@ export function lockFile(file: string): FileLock {
   if (sqlite === undefined) return { state: 'unsupported', why: NO_SQLITE };
   const lock = tryLock(sqlite, file);
   if (lock.state !== 'taken') return lock;
-  // Some systems also report "busy" if the file system has no locks. To tell the two cases apart, lock a new file that no other process
-  // knows.
+  // Some systems also report "busy" if the file system has no locks. To tell the two cases apart, lock a new
+  // file that no other process knows.
   const unknown = `${file}-${randomBytes(8).toString('hex')}`;
   try {
     const other = tryLock(sqlite, unknown);
@@ -94,7 +95,10 @@ function handleLockError(file: string, error: Error & { errcode?: number }): Fil
   throw new Error(`${file} should be empty: remove it while no process uses the directory`);
 }
 
-/** Ensures that the file exists and is writable. SQLite would open an unwritable file read-only, and lock nothing. */
+/**
+ * Ensures that the file exists and is writable. SQLite would open an unwritable file read-only, and lock
+ * nothing.
+ */
 function ensureWritableFile(file: string): void {
   try {
     // Closing is safe here: the file is new, so nothing in this process can have locked it yet.
@@ -112,7 +116,8 @@ function inodeOf(file: string): bigint | null {
 /** Loads `node:sqlite`. Returns undefined if Node.js was built or started without it. */
 function loadSqlite(): typeof import('node:sqlite') | undefined {
   const { emitWarning } = process;
-  // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
+  // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide
+  // it.
   process.emitWarning = (warning: string | Error, ...more: unknown[]) => {
     if (more[0] === 'ExperimentalWarning' && String(warning).includes('SQLite')) return;
     Reflect.apply(emitWarning, process, [warning, ...more]);

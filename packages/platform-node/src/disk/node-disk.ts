@@ -27,10 +27,11 @@ import { retryTemporaryErrors, type SystemCall } from './retry.ts';
 export interface NodeDiskOptions {
   /**
    * Selects the thread on which disk calls wait for the device. By default, a writable disk has
-   * [a thread of its own](docs/reference/opening.md#disk-threads), so a stalled device does not block the event loop, and a full thread
-   * pool does not delay the disk.
+   * [a thread of its own](docs/reference/opening.md#disk-threads), so a stalled device does not block the
+   * event loop, and a full thread pool does not delay the disk.
    *
-   * - `pool`: in the libuv thread pool, behind the application's own jobs. This saves the thread's memory, and is the default with `readOnly`.
+   * - `pool`: in the libuv thread pool, behind the application's own jobs. This saves the thread's memory,
+   *   and is the default with `readOnly`.
    * - `inline`: `writeAndSync` waits on the main thread, and other calls in the pool. On a fast device a sync
    *   ends sooner, but a slow device blocks the whole process, including heartbeats.
    */
@@ -38,9 +39,9 @@ export interface NodeDiskOptions {
   /** Creates the directory and its parents if needed. The default is true, or false with `readOnly`. */
   readonly create?: boolean;
   /**
-   * Opens files read-only, for inspecting another process's data. Writes are kept in memory, so memory use grows with each write, and no
-   * directory is created. With `shared`, the directory may be in use at the same time: locking always succeeds and excludes no other
-   * process. The default is false.
+   * Opens files read-only, for inspecting another process's data. Writes are kept in memory, so memory use
+   * grows with each write, and no directory is created. With `shared`, the directory may be in use at the
+   * same time: locking always succeeds and excludes no other process. The default is false.
    */
   readonly readOnly?: boolean | 'shared';
   /** With `readOnly`, called after each read from a file with the number of bytes read. */
@@ -48,10 +49,11 @@ export interface NodeDiskOptions {
 }
 
 /**
- * Opens a directory as a disk, and creates it if needed. Nothing in the directory is read or changed. Call it once for each
- * store's directory.
+ * Opens a directory as a disk, and creates it if needed. Nothing in the directory is read or changed. Call it
+ * once for each store's directory.
  *
- * @throws SmaltiError `STORAGE_ACCESS` if the directory does not exist and cannot be created; `STORAGE_FULL`; `STORAGE_FAILED`.
+ * @throws SmaltiError `STORAGE_ACCESS` if the directory does not exist and cannot be created; `STORAGE_FULL`;
+ * `STORAGE_FAILED`.
  */
 export async function openDisk(directory: string, options: NodeDiskOptions = {}): Promise<Disk> {
   const location = resolve(directory);
@@ -72,7 +74,10 @@ function lockNothing(_path: string, done: DiskCallback<DiskLock>): void {
   setImmediate(() => done(null, { release: (released) => setImmediate(() => released(null)) }));
 }
 
-/** File systems such as ext4 have this directory in their root. It is ignored, so a fresh volume counts as empty. */
+/**
+ * File systems such as ext4 have this directory in their root. It is ignored, so a fresh volume counts as
+ * empty.
+ */
 const LOST_AND_FOUND = 'lost+found';
 
 class NodeDisk implements Disk {

@@ -14,10 +14,16 @@ import { SyncedWriter } from './synced-writer.ts';
 export type SyncMode = 'pool' | 'inline';
 
 const NO_BYTES = new Uint8Array(0);
-/** A large allocation writes this many zeros in one call, because each call waits for a turn of the event loop. */
+/**
+ * A large allocation writes this many zeros in one call, because each call waits for a turn of the event
+ * loop.
+ */
 const MAX_ZEROS_BYTES = 16 * 1024 * 1024;
 
-/** An open file. Calls run on the disk's thread or in the libuv thread pool, except for inline syncs and `readNow`. */
+/**
+ * An open file. Calls run on the disk's thread or in the libuv thread pool, except for inline syncs and
+ * `readNow`.
+ */
 export class NodeFile implements DiskFile {
   static {
     declareBorrower(NodeFile.prototype.readAt);
@@ -25,15 +31,18 @@ export class NodeFile implements DiskFile {
 
   readonly path: string;
   readonly #location: string;
-  /** Once the file is parked, the pool may close this descriptor, and its number may belong to another file. */
+  /**
+   * Once the file is parked, the pool may close this descriptor, and its number may belong to another file.
+   */
   readonly #descriptor: number;
   readonly #pool: DescriptorPool;
   #parked: ParkedFile | null = null;
   readonly #syncMode: SyncMode | undefined;
   readonly #claim: ThreadClaim;
   /**
-   * True if only the thread that opened a descriptor may close it. Inside a `Worker`, Node.js records the descriptors that each thread opens,
-   * and closes the remaining numbers when that thread ends. By then they could belong to the application.
+   * True if only the thread that opened a descriptor may close it. Inside a `Worker`, Node.js records the
+   * descriptors that each thread opens, and closes the remaining numbers when that thread ends. By then they
+   * could belong to the application.
    */
   readonly #mustOpenerClose: boolean;
   #inFlight = 0;
@@ -209,19 +218,26 @@ export class NodeFile implements DiskFile {
     this.#syncedWriter.close(() => finished?.(null));
   }
 
-  /** Parks the file with a descriptor that this thread has opened, because the pool closes descriptors synchronously. */
+  /**
+   * Parks the file with a descriptor that this thread has opened, because the pool closes descriptors
+   * synchronously.
+   */
   #parkReopened(): void {
     try {
       this.#parked = this.#pool.add(this.#location, fs.openSync(this.#location, 'r'));
     } catch {
-      // The file keeps its descriptor, which may be the last link to its data. The end of the next read tries again.
+      // The file keeps its descriptor, which may be the last link to its data. The end of the next read tries
+      // again.
       return;
     }
     const finished = this.#beginOperation<void>(() => {}, true);
     this.#claim.call('close', [this.#descriptor], () => finished?.(null));
   }
 
-  /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
+  /**
+   * Closes the file after all calls in flight have completed. A descriptor closed too early could be reused
+   * for another file.
+   */
   close(done: DiskCallback): void {
     if (this.#isClosed) {
       setImmediate(() => done(this.#closedError()));
@@ -247,7 +263,10 @@ export class NodeFile implements DiskFile {
     else this.#whenIdle = close;
   }
 
-  /** Registers an operation and returns its wrapped callback. If the file is closed, fails `done` and returns null. */
+  /**
+   * Registers an operation and returns its wrapped callback. If the file is closed, fails `done` and returns
+   * null.
+   */
   #beginOperation<T>(done: DiskCallback<T>, isRead = false): DiskCallback<T> | null {
     if (this.#isClosed) {
       setImmediate(() => done(this.#closedError(), undefined as T));
@@ -289,8 +308,9 @@ export class NodeFile implements DiskFile {
   }
 
   /**
-   * Syncs the file. A failure is permanent, because the kernel may have dropped the unwritten pages. The exception is a full disk, which
-   * is reported once: the caller may then write the data again and retry the sync.
+   * Syncs the file. A failure is permanent, because the kernel may have dropped the unwritten pages. The
+   * exception is a full disk, which is reported once: the caller may then write the data again and retry the
+   * sync.
    */
   #sync(done: (error: DiskError | null) => void): void {
     if (this.#syncError !== null) {
@@ -360,8 +380,8 @@ export class NodeFile implements DiskFile {
 }
 
 /**
- * Moves the result of a read to `target`, and frees its own buffer at once, so that it causes no garbage collection. The disk's thread
- * cannot read into the caller's memory.
+ * Moves the result of a read to `target`, and frees its own buffer at once, so that it causes no garbage
+ * collection. The disk's thread cannot read into the caller's memory.
  */
 function movingTo(target: Uint8Array, done: DiskCallback<Uint8Array>): DiskCallback<Uint8Array> {
   return (error, bytes) => {

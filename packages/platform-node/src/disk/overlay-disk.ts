@@ -23,8 +23,8 @@ interface Content {
 type ReadableDisk = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
 
 /**
- * A copy-on-write overlay for a directory. Stores can be opened on it, but all their changes stay in memory and the real files
- * are untouched. It is meant for reading, because memory use grows with every write.
+ * A copy-on-write overlay for a directory. Stores can be opened on it, but all their changes stay in memory
+ * and the real files are untouched. It is meant for reading, because memory use grows with every write.
  */
 export class OverlayDisk implements Disk {
   readonly location: string;
@@ -199,7 +199,10 @@ class OverlayFile implements DiskFile {
     return patched(this.#file.readNow(offset, through));
   }
 
-  /** Returns how many bytes of a read come from the real file, and a function that applies the changes in memory to those bytes. */
+  /**
+   * Returns how many bytes of a read come from the real file, and a function that applies the changes in
+   * memory to those bytes.
+   */
   #planRead(offset: number, length: number): { through: number; patched(below: Uint8Array): Uint8Array } {
     const { shown, length: end, patches } = this.#content;
     const bytes = new Uint8Array(Math.max(0, Math.min(length, end - offset)));

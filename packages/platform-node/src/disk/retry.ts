@@ -8,17 +8,21 @@ const WARN_EVERY_ATTEMPTS = 600;
 /** How long a busy file is retried on Windows. */
 const MAX_BUSY_WINDOWS_MS = 10_000;
 /**
- * How long a call on a busy file is retried on systems other than Windows. On those systems a "busy" error usually means wrong
- * permissions, but the directory may be shared from a Windows host.
+ * How long a call on a busy file is retried on systems other than Windows. On those systems a "busy" error
+ * usually means wrong permissions, but the directory may be shared from a Windows host.
  */
 const MAX_BUSY_MS = 1_000;
 
-/** A call of `node:fs`, without its callback. On success, Node.js passes null as the error and Deno may pass undefined. */
+/**
+ * A call of `node:fs`, without its callback. On success, Node.js passes null as the error and Deno may pass
+ * undefined.
+ */
 export type SystemCall<T> = (done: (error: Error | null | undefined, value: T) => void) => void;
 
 /**
- * Retries a file system call after temporary errors, which would otherwise stop a store whose data is intact. A lack of descriptors or
- * memory is retried without limit. If another program holds the file open, the call is retried for a bounded time.
+ * Retries a file system call after temporary errors, which would otherwise stop a store whose data is intact.
+ * A lack of descriptors or memory is retried without limit. If another program holds the file open, the call
+ * is retried for a bounded time.
  */
 export function retryTemporaryErrors<T>(
   call: SystemCall<T>,
@@ -42,9 +46,9 @@ export function retryTemporaryErrors<T>(
 }
 
 /**
- * Runs `call`, which should call a function of `node:fs/promises`, with the same retries as a `Disk`. If another program, such as a virus
- * scanner, holds the file open, it retries for a bounded time. If file descriptors are exhausted, it retries without limit. The call must be
- * safe to repeat after it failed.
+ * Runs `call`, which should call a function of `node:fs/promises`, with the same retries as a `Disk`. If
+ * another program, such as a virus scanner, holds the file open, it retries for a bounded time. If file
+ * descriptors are exhausted, it retries without limit. The call must be safe to repeat after it failed.
  */
 export function retryFileCall(call: () => Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {

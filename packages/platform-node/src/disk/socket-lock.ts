@@ -7,19 +7,23 @@ import { join } from 'node:path';
 import { isResourceError } from './disk-errors.ts';
 
 /*
- * A listening socket is a lock that lasts exactly as long as its process, on any file system. Its name is derived from the
- * directory's device and inode, so every path to the directory gives the same name. The kind of socket depends on the system:
+ * A listening socket is a lock that lasts exactly as long as its process, on any file system. Its name is
+ * derived from the directory's device and inode, so every path to the directory gives the same name. The kind
+ * of socket depends on the system:
  * - Linux: a name in the abstract namespace, outside any file system. Listening on it holds the lock.
  * - Windows: a named pipe, which works in the same way.
  * - Elsewhere: a socket file. It outlives its process, so it is removed if nothing accepts connections on it.
  *
- * Abstract names belong to a network namespace, so containers that share a volume but not a network do not see each other's
- * locks.
+ * Abstract names belong to a network namespace, so containers that share a volume but not a network do not
+ * see each other's locks.
  */
 
 /** How long the owner of a socket file has to answer. */
 const PROBE_TIMEOUT_MS = 1000;
-/** The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
+/**
+ * The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different
+ * locks collide.
+ */
 const MAX_SOCKET_PATH_BYTES = 103;
 
 const NO_UNIX_SOCKETS =
@@ -31,7 +35,8 @@ export interface SocketLock {
 }
 
 /**
- * Acquires the lock `name` for a directory. Returns null if another process, or another caller in this one, holds it.
+ * Acquires the lock `name` for a directory. Returns null if another process, or another caller in this one,
+ * holds it.
  *
  * @throws the system's error if no socket can be created.
  */
@@ -77,7 +82,10 @@ function listen(address: string): Promise<Server | null> {
   });
 }
 
-/** Replaces a stale socket file and listens on it. Returns null if the address is not a file, or its owner is alive. */
+/**
+ * Replaces a stale socket file and listens on it. Returns null if the address is not a file, or its owner is
+ * alive.
+ */
 async function replaceStaleSocket(address: string): Promise<Server | null> {
   const isFile = !address.startsWith('\0') && process.platform !== 'win32';
   if (!isFile || (await isListening(address))) return null;

@@ -1,12 +1,16 @@
 import * as fs from 'node:fs';
 
-/** The number of writes after which a second descriptor pays off. Most files are written and synced only once or twice. */
+/**
+ * The number of writes after which a second descriptor pays off. Most files are written and synced only once
+ * or twice.
+ */
 const MIN_WRITES_FOR_DSYNC = 4;
 
 /**
- * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. Such a write takes one system call and one round
- * trip to the thread pool, where `write` and `fdatasync` take two. Such a write syncs only its own bytes. This class is used only on
- * Linux, because elsewhere the flag is weaker or missing.
+ * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. Such a write takes one
+ * system call and one round trip to the thread pool, where `write` and `fdatasync` take two. Such a write
+ * syncs only its own bytes. This class is used only on Linux, because elsewhere the flag is weaker or
+ * missing.
  */
 export class SyncedWriter {
   readonly #mainDescriptor: number;
@@ -19,7 +23,10 @@ export class SyncedWriter {
     this.#mainDescriptor = descriptor;
   }
 
-  /** Starts a synced write, or returns false without writing if that is not possible. An error may come from the write or the sync. */
+  /**
+   * Starts a synced write, or returns false without writing if that is not possible. An error may come from
+   * the write or the sync.
+   */
   write(offset: number, bytes: Uint8Array, done: (error: Error | null) => void): boolean {
     const descriptor = this.#dsyncDescriptor;
     if (descriptor === null) {
@@ -52,8 +59,8 @@ export class SyncedWriter {
   }
 
   /**
-   * Reopens the file through its descriptor, because the file may have been renamed. On failure, writes keep using `write` and
-   * `fdatasync`.
+   * Reopens the file through its descriptor, because the file may have been renamed. On failure, writes keep
+   * using `write` and `fdatasync`.
    */
   #open(): void {
     this.#isOpening = true;

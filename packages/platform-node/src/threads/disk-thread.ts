@@ -18,7 +18,10 @@ const START_SAMPLE_MS = 1_000;
 const MAX_START_SAMPLES = 10;
 /** V8 would otherwise reserve up to 512 MiB of address space for the thread's code. */
 const CODE_RANGE_MIB = 16;
-/** The most that a thread maps under each limit. Its address space is about 100 MiB on Node.js 24, and 400 MiB on Node.js 26. */
+/**
+ * The most that a thread maps under each limit. Its address space is about 100 MiB on Node.js 24, and 400 MiB
+ * on Node.js 26.
+ */
 const THREAD_MIB_BY_LIMIT = [
   ['address space', 512],
   ['data size', 128],
@@ -35,10 +38,11 @@ interface Probe {
 }
 
 /**
- * A worker thread that makes blocking calls, one at a time. It keeps the process alive only while a call is pending.
+ * A worker thread that makes blocking calls, one at a time. It keeps the process alive only while a call is
+ * pending.
  *
- * If the thread cannot start, or its descriptors do not work on this thread, all calls go to the thread pool. If it dies later, all calls
- * fail, because the effect of the pending ones is unknown.
+ * If the thread cannot start, or its descriptors do not work on this thread, all calls go to the thread pool.
+ * If it dies later, all calls fail, because the effect of the pending ones is unknown.
  */
 export class DiskThread {
   #state: 'starting' | 'started' | 'unavailable' = 'starting';
@@ -50,7 +54,9 @@ export class DiskThread {
   #nextId = 1;
   /** The call that occupies the slot of the shared memory. */
   #slotId: number | null = null;
-  /** The replies from this id on are deferred. It is null until the first reply in a turn of the event loop. */
+  /**
+   * The replies from this id on are deferred. It is null until the first reply in a turn of the event loop.
+   */
   #firstDeferredId: number | null = null;
   #startTimer: Timeout | undefined;
 
@@ -69,7 +75,10 @@ export class DiskThread {
     return this.#state === 'started';
   }
 
-  /** The error of all calls once the thread has died, or null. Its descriptors may have been closed, and their numbers reused. */
+  /**
+   * The error of all calls once the thread has died, or null. Its descriptors may have been closed, and their
+   * numbers reused.
+   */
   get exitError(): Error | null {
     return this.#exitError;
   }
@@ -80,7 +89,10 @@ export class DiskThread {
     else this.#callsBeforeStart.push(inCurrentContext(() => this.call(name, args, done)));
   }
 
-  /** Writes all bytes and syncs in one round trip. The thread must have started. An error of the sync has the `syscall` `fdatasync`. */
+  /**
+   * Writes all bytes and syncs in one round trip. The thread must have started. An error of the sync has the
+   * `syscall` `fdatasync`.
+   */
   writeAndSync(descriptor: number, bytes: Uint8Array, offset: number, done: Done<void>): void {
     const { signals, slotHeader, slotBytes } = this.#memory;
     if (this.#slotId !== null || bytes.length > slotBytes.length || this.#exitError !== null) {
@@ -108,7 +120,8 @@ export class DiskThread {
       eval: true,
       name: 'smalti disk',
       workerData: this.#memory,
-      // The application's preloaded modules must not run again, and its output streams get no further listeners.
+      // The application's preloaded modules must not run again, and its output streams get no further
+      // listeners.
       execArgv: [],
       env: {},
       stdout: true,
@@ -156,7 +169,8 @@ export class DiskThread {
       setImmediate(() => done(this.#exitError, undefined as T));
       return;
     }
-    // A message would clone the whole buffer behind a view, so the viewed bytes are copied, and the copy is transferred.
+    // A message would clone the whole buffer behind a view, so the viewed bytes are copied, and the copy is
+    // transferred.
     const sent = args.map((each) => (isBytes(each) ? new Uint8Array(each) : each));
     const buffers = sent.filter(isBytes).map(({ buffer }) => buffer);
     this.#worker?.postMessage([this.#nextId, name, sent], buffers);
@@ -183,8 +197,9 @@ export class DiskThread {
   }
 
   /**
-   * A port also delivers the messages that arrive while its listener runs, so a chain of calls could keep timers and sockets waiting.
-   * The reply to a call from the same turn is therefore deferred. Deferring every reply would cost each write a turn of a busy event loop.
+   * A port also delivers the messages that arrive while its listener runs, so a chain of calls could keep
+   * timers and sockets waiting. The reply to a call from the same turn is therefore deferred. Deferring every
+   * reply would cost each write a turn of a busy event loop.
    */
   #complete(id: number, error: Error | null, value: unknown): void {
     const done = this.#pendingCalls.get(id) as Done<unknown> | undefined;
@@ -221,7 +236,10 @@ export class DiskThread {
   }
 }
 
-/** V8 aborts the process if a thread cannot map its memory. The amount of one more thread is left to the application. */
+/**
+ * V8 aborts the process if a thread cannot map its memory. The amount of one more thread is left to the
+ * application.
+ */
 function checkMemoryLimits(): void {
   for (const [limit, threadMiB] of THREAD_MIB_BY_LIMIT) {
     const unusedMiB = Math.floor(readUnusedBytes(limit) / 2 ** 20);
@@ -230,7 +248,10 @@ function checkMemoryLimits(): void {
   }
 }
 
-/** Binds a callback to its caller's async context, as the pool does. `AsyncResource.bind` is too slow for every write. */
+/**
+ * Binds a callback to its caller's async context, as the pool does. `AsyncResource.bind` is too slow for
+ * every write.
+ */
 function inCurrentContext<Args extends unknown[]>(run: (...args: Args) => void): (...args: Args) => void {
   const scope = new AsyncScope('SmaltiDiskCall');
   return (...args) => scope.runInAsyncScope(run, undefined, ...args);
@@ -240,7 +261,10 @@ function isBytes(value: unknown): value is Uint8Array<ArrayBuffer> {
   return ArrayBuffer.isView(value);
 }
 
-/** Returns false where each thread has its own descriptors, or where `node:fs` is replaced by a file system in memory. */
+/**
+ * Returns false where each thread has its own descriptors, or where `node:fs` is replaced by a file system in
+ * memory.
+ */
 function worksHere({ descriptor, dev, ino }: Probe): boolean {
   try {
     const stats = fs.fstatSync(descriptor);

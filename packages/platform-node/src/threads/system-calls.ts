@@ -9,7 +9,9 @@ export interface FileFacts {
   readonly isDirectory: boolean;
 }
 
-/** The blocking calls that both a disk thread and the thread pool can make. A read or a write may be short. */
+/**
+ * The blocking calls that both a disk thread and the thread pool can make. A read or a write may be short.
+ */
 export interface SystemCalls {
   open(path: string, flags: string, mode: number): number;
   close(descriptor: number): void;
@@ -36,7 +38,9 @@ export interface SystemCalls {
 export type CallName = keyof SystemCalls;
 export type CallArguments<Name extends CallName> = Parameters<SystemCalls[Name]>;
 export type CallResult<Name extends CallName> = ReturnType<SystemCalls[Name]>;
-/** Receives the result of a call. On success, Node.js passes null as the error and Deno may pass undefined. */
+/**
+ * Receives the result of a call. On success, Node.js passes null as the error and Deno may pass undefined.
+ */
 export type Done<T> = (error: Error | null | undefined, value: T) => void;
 
 const ZEROS = new Uint8Array(1024 * 1024);

@@ -3,7 +3,10 @@ import { clearTimeout, setTimeout, type Timeout } from '../real-timers.ts';
 import { DiskThread } from './disk-thread.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 
-/** Bounds the memory of a process with many stores. Further stores use the pool, because on a shared thread they could delay a log. */
+/**
+ * Bounds the memory of a process with many stores. Further stores use the pool, because on a shared thread
+ * they could delay a log.
+ */
 export const MAX_THREADS = 8;
 /** How long a thread without a claim waits for the next one before it ends. */
 export const MAX_IDLE_MS = 2_000;
@@ -12,8 +15,8 @@ const claimsWithThread = new Set<ThreadClaim>();
 const idleThreads = new Map<DiskThread, Timeout>();
 
 /**
- * Gives its owner, such as a disk, a thread of its own for as long as a call is pending or a file is open. A `Disk` is never closed, so
- * nothing else shows when its thread can end.
+ * Gives its owner, such as a disk, a thread of its own for as long as a call is pending or a file is open. A
+ * `Disk` is never closed, so nothing else shows when its thread can end.
  */
 export class ThreadClaim {
   /** The directory in which the owner works, if any. */
@@ -28,12 +31,18 @@ export class ThreadClaim {
     this.#wantsThread = wantsThread && canUseThreads();
   }
 
-  /** The thread that makes the calls, or null if the pool does. It stays the same from a completed call until the last `release`. */
+  /**
+   * The thread that makes the calls, or null if the pool does. It stays the same from a completed call until
+   * the last `release`.
+   */
   get thread(): DiskThread | null {
     return this.#thread?.hasStarted ? this.#thread : null;
   }
 
-  /** Makes a call. The thread is held until `done` returns, so a further call from there may use a descriptor that this one opened. */
+  /**
+   * Makes a call. The thread is held until `done` returns, so a further call from there may use a descriptor
+   * that this one opened.
+   */
   call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
     this.hold();
     const finished: typeof done = (error, value) => {
@@ -67,7 +76,10 @@ export class ThreadClaim {
   }
 }
 
-/** A thread would escape the restrictions of Node's permission model, and Deno cannot read a thread's port without an event loop. */
+/**
+ * A thread would escape the restrictions of Node's permission model, and Deno cannot read a thread's port
+ * without an event loop.
+ */
 function canUseThreads(): boolean {
   return (
     process.permission === undefined &&
@@ -87,8 +99,9 @@ function takeIdleThread(): DiskThread | null {
 }
 
 /**
- * Examines a directory or a file in it, on the thread of the store that has files open there. Without such a store it uses the pool,
- * because a periodic check does not justify a thread. It rejects with the system's error.
+ * Examines a directory or a file in it, on the thread of the store that has files open there. Without such a
+ * store it uses the pool, because a periodic check does not justify a thread. It rejects with the system's
+ * error.
  */
 export function examinePath<Name extends 'stat' | 'lstat' | 'readdir'>(
   name: Name,

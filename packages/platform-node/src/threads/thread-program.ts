@@ -1,8 +1,9 @@
 /*
  * The program of a disk thread, and the memory that it shares with its owner.
  *
- * The thread has no event loop: it sleeps on a counter, and takes calls from its port. One synced write at a time can bypass the port
- * through a slot in the shared memory. That write overtakes the queued calls, and saves a serialization and an allocation.
+ * The thread has no event loop: it sleeps on a counter, and takes calls from its port. One synced write at a
+ * time can bypass the port through a slot in the shared memory. That write overtakes the queued calls, and
+ * saves a serialization and an allocation.
  */
 
 /** The indexes of {@link SharedMemory.signals}. */
@@ -36,7 +37,10 @@ export function createSharedMemory(): SharedMemory {
   };
 }
 
-/** The program is a string, because a bundler would not find a second file, and might add its own helpers to a function. */
+/**
+ * The program is a string, because a bundler would not find a second file, and might add its own helpers to a
+ * function.
+ */
 export const THREAD_PROGRAM: string = `
 const fs = process.getBuiltinModule('node:fs');
 const { parentPort, receiveMessageOnPort, workerData } = process.getBuiltinModule('node:worker_threads');

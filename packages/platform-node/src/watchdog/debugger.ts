@@ -3,7 +3,10 @@ import { listNodeOptions } from '../process-settings.ts';
 
 /** The flags that open the inspector. `--inspect-port` only configures it. */
 const INSPECT_FLAG = /^"?--inspect([-_](brk|brk[-_]node|wait))?(=|"?$)/;
-/** The debug terminals and launchers of VS Code and of the JetBrains IDEs set one of these, and preload code that opens the inspector. */
+/**
+ * The debug terminals and launchers of VS Code and of the JetBrains IDEs set one of these, and preload code
+ * that opens the inspector.
+ */
 const EDITOR_VARIABLES = ['VSCODE_INSPECTOR_OPTIONS', 'JB_IDE_PORT'];
 
 let inspector: { url(): string | undefined } | undefined;
@@ -18,7 +21,9 @@ export function isInspectorOpen(): boolean {
   }
 }
 
-/** Returns true if the inspector is open for a debugger. Libraries such as Sentry also open it, in production. */
+/**
+ * Returns true if the inspector is open for a debugger. Libraries such as Sentry also open it, in production.
+ */
 export function isDebugged(): boolean {
   // A `Worker` cannot see whether the inspector is open.
   return (!isMainThread || isInspectorOpen()) && expectsDebugger(process);

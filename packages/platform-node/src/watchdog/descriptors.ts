@@ -5,9 +5,15 @@ import { performance } from '../real-timers.ts';
 
 /** The event loop of a `vm` timeout opens up to five descriptors. The rest is a margin. */
 const NEEDED_DESCRIPTORS = 8;
-/** Other threads can take descriptors right after a check, so they count as scarce once this share of the limit is in use. */
+/**
+ * Other threads can take descriptors right after a check, so they count as scarce once this share of the
+ * limit is in use.
+ */
 const MAX_USED_SHARE = 1 / 2;
-/** A process at its limit frees and takes descriptors all the time, so they count as scarce for this long after a failed check. */
+/**
+ * A process at its limit frees and takes descriptors all the time, so they count as scarce for this long
+ * after a failed check.
+ */
 const SCARCE_MS = 60_000;
 
 /** Windows has no such limit, and the other runtimes need no descriptors for a timeout. */

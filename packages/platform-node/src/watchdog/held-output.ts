@@ -1,6 +1,9 @@
 import { nextTick } from '../real-timers.ts';
 
-/** Further writes are joined, because the system calls of an endless loop's lines would block the process for seconds. */
+/**
+ * Further writes are joined, because the system calls of an endless loop's lines would block the process for
+ * seconds.
+ */
 const MAX_SEPARATE_WRITES = 1000;
 /** Output is dropped once this much is held. */
 const MAX_HELD_BYTES = 16 * 1024 * 1024;
@@ -33,10 +36,16 @@ interface HeldWrite {
   readonly done: Callback | undefined;
 }
 
-/** Maps each replacement that a library has wrapped to the method behind it. The library may put the replacement back later. */
+/**
+ * Maps each replacement that a library has wrapped to the method behind it. The library may put the
+ * replacement back later.
+ */
 const replacedWrites = new WeakMap<object, OutputStream['write']>();
 
-/** Holds the writes to stdout and stderr back while the watchdog runs. A stream whose write is terminated waits for that write for ever. */
+/**
+ * Holds the writes to stdout and stderr back while the watchdog runs. A stream whose write is terminated
+ * waits for that write for ever.
+ */
 export class HeldOutput {
   readonly #targets: readonly Target[];
   readonly #writes: HeldWrite[] = [];
@@ -64,7 +73,8 @@ export class HeldOutput {
     this.#isReleased = true;
     process.off('exit', this.release);
     for (const { stream, write, isOwnWrite, replacement } of this.#targets) {
-      // A library that the handler has loaded may have wrapped the replacement, which now passes all writes on.
+      // A library that the handler has loaded may have wrapped the replacement, which now passes all writes
+      // on.
       if (stream.write !== replacement) replacedWrites.set(replacement, write);
       else if (isOwnWrite) Reflect.set(stream, 'write', write);
       else Reflect.deleteProperty(stream, 'write');
@@ -97,7 +107,8 @@ export class HeldOutput {
         this.#droppedCounts.set(done, (this.#droppedCounts.get(done) ?? 0) + 1);
       return true;
     };
-    // A library often saves and restores `write.bind(stream)`. The replacement ignores `this`, so it can stay recognizable.
+    // A library often saves and restores `write.bind(stream)`. The replacement ignores `this`, so it can stay
+    // recognizable.
     const bind = (_this: unknown, ...bound: unknown[]) =>
       bound.length === 0 ? replacement : (...args: unknown[]) => replacement(...bound, ...args);
     Object.defineProperty(replacement, 'bind', { value: bind });

@@ -1,7 +1,10 @@
 import v8 from 'node:v8';
 import { clearTimeout, nextTick, setTimeout, type Timeout } from '../real-timers.ts';
 
-/** The hooks slow every promise of the process down, so they wait no longer than this for the last promises of a handler. */
+/**
+ * The hooks slow every promise of the process down, so they wait no longer than this for the last promises of
+ * a handler.
+ */
 const MAX_WAIT_MS = 10_000;
 /** Tracking costs about 10 µs for each promise. Every rejection of a further promise counts as unhandled. */
 const MAX_TRACKED_PER_RUN = 10_000;
@@ -11,12 +14,18 @@ export type OnPromise = (promise: Promise<unknown>) => void;
 interface Tracked {
   /** The promise that this one continues, if that is tracked. */
   readonly parent: Tracked | undefined;
-  /** Counts the uses of `then`, `catch`, `finally` and `await`. Each handles a rejection, or passes it on to another promise. */
+  /**
+   * Counts the uses of `then`, `catch`, `finally` and `await`. Each handles a rejection, or passes it on to
+   * another promise.
+   */
   continuations: number;
   isSettled: boolean;
 }
 
-/** Finds the promises of handlers whose rejections no code handles. A listener for `unhandledRejection` would hide the application's own. */
+/**
+ * Finds the promises of handlers whose rejections no code handles. A listener for `unhandledRejection` would
+ * hide the application's own.
+ */
 export class PromiseTracker {
   readonly #tracked = new WeakMap<Promise<unknown>, Tracked>();
   /** Maps each continuation that was created after its handler's run to its parent. */
@@ -26,7 +35,10 @@ export class PromiseTracker {
   #stopLateHooks: (() => void) | null = null;
   #isCatching = false;
 
-  /** Must enclose each use of the watchdog. Reports and tracks each new promise, until the returned function is called. */
+  /**
+   * Must enclose each use of the watchdog. Reports and tracks each new promise, until the returned function
+   * is called.
+   */
   beginRun(onPromise: OnPromise | undefined): () => void {
     let count = 0;
     const init = (promise: Promise<unknown>, parent: Promise<unknown> | undefined): void => {
@@ -119,7 +131,10 @@ export class PromiseTracker {
   }
 }
 
-/** V8 wraps an awaited value in a child of the async function's promise. Unlike a continuation, that child settles before its parent. */
+/**
+ * V8 wraps an awaited value in a child of the async function's promise. Unlike a continuation, that child
+ * settles before its parent.
+ */
 function discountAwaitedValue(parentOfSettled: Tracked | undefined): void {
   if (parentOfSettled?.isSettled === false) parentOfSettled.continuations -= 1;
 }

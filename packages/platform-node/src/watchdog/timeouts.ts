@@ -1,4 +1,7 @@
-/* The two ways in which Node.js can terminate synchronous code. Each function here returns false if it has terminated the work. */
+/*
+ * The two ways in which Node.js can terminate synchronous code. Each function here returns false if it has
+ * terminated the work.
+ */
 import type { Session } from 'node:inspector';
 import { createContext, runInThisContext, Script } from 'node:vm';
 import { areDescriptorsScarce, withSpareDescriptors } from './descriptors.ts';
@@ -34,8 +37,8 @@ function runInVm(ms: number, work: () => void): boolean {
 }
 
 /**
- * A session within the process opens no port and no descriptor, and answers synchronously. Its timeout can be late, because it shares V8's
- * background threads with the compiler and the garbage collector.
+ * A session within the process opens no port and no descriptor, and answers synchronously. Its timeout can be
+ * late, because it shares V8's background threads with the compiler and the garbage collector.
  */
 export function runInInspector(ms: number, work: () => void): boolean {
   inspector ??= connectInspector();

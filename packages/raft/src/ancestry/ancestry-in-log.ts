@@ -8,7 +8,10 @@ import {
   MIN_CLOCK_STEP_MS,
 } from '../engine/time/time-jumps.ts';
 
-/** A replica remembers at most this many epochs, and this many changes after a checkpoint marker. Beyond that, it forgets the oldest. */
+/**
+ * A replica remembers at most this many epochs, and this many changes after a checkpoint marker. Beyond that,
+ * it forgets the oldest.
+ */
 export const MAX_EPOCHS = 4_096;
 
 /** A `table` record holds this part of an ancestry. */

@@ -201,7 +201,10 @@ export class AncestryKeeper implements AncestryPort {
     return context.consensus.leads && applier.at.term === context.consensus.term;
   }
 
-  /** Returns null for a machine without a calendar, and undefined if it cannot answer. An error must not interrupt the engine's step. */
+  /**
+   * Returns null for a machine without a calendar, and undefined if it cannot answer. An error must not
+   * interrupt the engine's step.
+   */
   #machineOffsetMs(): number | null | undefined {
     const { machine, applier } = this.#deps;
     if (machine.calendarLead === undefined) return null;

@@ -7,7 +7,10 @@ const MIB = 1024 * 1024;
 
 /** The maximum number of entries in one proposal. */
 export const MAX_BATCH_ENTRIES = 16_384;
-/** The maximum bytes of commands in one proposal, or in one batch forwarded to the leader. A single command may be larger. */
+/**
+ * The maximum bytes of commands in one proposal, or in one batch forwarded to the leader. A single command
+ * may be larger.
+ */
 export const MAX_BATCH_BYTES = 4 * MIB;
 /** A large command, and the effects of a slow command, may have this many times `maxCommandBytes`. */
 export const LARGE_COMMAND_FACTOR = 4;
@@ -49,14 +52,20 @@ export function resolveLeaseMs(reads: ReadOptions = {}, timing: Timing): number 
   return leaderLeaseMs(timing, maxDriftRatio);
 }
 
-/** The maximum space in a message that is reserved for fields other than entries and commands, mainly the term table. */
+/**
+ * The maximum space in a message that is reserved for fields other than entries and commands, mainly the term
+ * table.
+ */
 const MESSAGE_HEAD_BYTES = 128 * 1024;
 /**
- * The share of a message that is reserved for fields other than entries and commands, if the message size limit is small. The term table
- * of so small a message always fits in this share.
+ * The share of a message that is reserved for fields other than entries and commands, if the message size
+ * limit is small. The term table of so small a message always fits in this share.
  */
 const MESSAGE_HEAD_SHARE = 1 / 16;
-/** The share of a message's space, after the reserved fields, that entry frames may fill. Each entry also needs a tag and a length. */
+/**
+ * The share of a message's space, after the reserved fields, that entry frames may fill. Each entry also
+ * needs a tag and a length.
+ */
 const FRAMES_SHARE = 0.8;
 
 /** A group's limits, including those derived from its transport. */
@@ -68,7 +77,8 @@ export interface GroupLimits extends Limits {
 }
 
 /**
- * Validates the limits against the transport. An entry too large for any message would block every later commit.
+ * Validates the limits against the transport. An entry too large for any message would block every later
+ * commit.
  *
  * @param maxMessageBytes the transport's message size limit.
  * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
@@ -105,7 +115,10 @@ export function resolveLimits(
   return { ...limits, maxAppendBytes, carriedBytes };
 }
 
-/** Returns the maximum size of a large command. It travels to the leader in one message, and a leader may append it as one entry. */
+/**
+ * Returns the maximum size of a large command. It travels to the leader in one message, and a leader may
+ * append it as one entry.
+ */
 export function largeCommandBytes(limits: {
   /** The size limit of an ordinary command, in bytes. */
   readonly maxCommandBytes: number;
@@ -117,9 +130,9 @@ export function largeCommandBytes(limits: {
 }
 
 /**
- * Returns how long a node listens before it bootstraps, in milliseconds: the time that a member of an existing cluster may need to reach
- * it. Returns 0 if the node cannot be dialled, or if its store is in memory, because an empty in-memory store is no sign of a lost data
- * directory.
+ * Returns how long a node listens before it bootstraps, in milliseconds: the time that a member of an
+ * existing cluster may need to reach it. Returns 0 if the node cannot be dialled, or if its store is in
+ * memory, because an empty in-memory store is no sign of a lost data directory.
  */
 export function bootstrapDelayMs({ durable }: LogStore, { address, reachedWithinMs }: Transport): number {
   if (!durable) return 0;

@@ -35,7 +35,10 @@ export function callError(code: ErrorCode, message: string, outcome: Outcome, ca
   return new GroupError(code, message, { outcome, retryable: RETRYABLE_CODES.includes(code), cause });
 }
 
-/** Creates a command's error. If the command may have been applied, `details.id` identifies it for `Group.outcome`. */
+/**
+ * Creates a command's error. If the command may have been applied, `details.id` identifies it for
+ * `Group.outcome`.
+ */
 function commandError(
   code: ErrorCode,
   message: string,
@@ -79,7 +82,9 @@ export function catchingUpReason(text: string): SmaltiError {
   return new SmaltiError('OFFLINE', text, { retryable: true, details: { isCatchingUp: true } });
 }
 
-/** Returns the reason why calls wait on a stalled node. It keeps the code and the details of any other reason. */
+/**
+ * Returns the reason why calls wait on a stalled node. It keeps the code and the details of any other reason.
+ */
 export function stalledReason(text: string, other: SmaltiError | null): SmaltiError {
   if (other === null) return catchingUpReason(text);
   return new SmaltiError(other.code, `${other.message}; ${text}`, {
@@ -135,13 +140,19 @@ export function commandOvertaken(term: Term, at: Cursor): GroupError {
   return callError('OVERTAKEN', text, 'not-applied');
 }
 
-/** The read needed the state from before a later command of the same handle, but installing a checkpoint skipped past that state. */
+/**
+ * The read needed the state from before a later command of the same handle, but installing a checkpoint
+ * skipped past that state.
+ */
 export function readOvertaken(): GroupError {
   const text = 'a checkpoint replaced the state that would have served the read; try again';
   return callError('OVERTAKEN', text, 'none');
 }
 
-/** The command's outcome was requested before the command arrived. That request consumed the command's sequence number. */
+/**
+ * The command's outcome was requested before the command arrived. That request consumed the command's
+ * sequence number.
+ */
 export function sequenceConsumed(id: CommandId | null, runsOnLeader = false): GroupError {
   const hint = runsOnLeader
     ? '. That happens after two lost leaders, because the command may have crashed them: see the logs of the nodes before you retry'
@@ -186,7 +197,10 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
   return commandError('SESSION_UNKNOWN', text, outcome, id);
 }
 
-/** If only some commands of an atomic batch were rejected, the others took effect, and a retry would apply them twice. */
+/**
+ * If only some commands of an atomic batch were rejected, the others took effect, and a retry would apply
+ * them twice.
+ */
 export function rejectedError(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
   const { cause, details } = splitIssues(reason);
@@ -203,22 +217,26 @@ export type SkipRefusal =
   /** This node is not the leader. Use the address of the leader that the message names. */
   | 'not-leader'
   /**
-   * The leader's state machine is working, or failed at another entry. Check the status of all nodes. If the leader's state machine
-   * works, deploy the leader's program to the other nodes.
+   * The leader's state machine is working, or failed at another entry. Check the status of all nodes. If the
+   * leader's state machine works, deploy the leader's program to the other nodes.
    */
   | 'not-failed'
-  /** The entry is not a command, or holds the writes of a service, or the program is too old to read it. Upgrade the program. */
+  /**
+   * The entry is not a command, or holds the writes of a service, or the program is too old to read it.
+   * Upgrade the program.
+   */
   | 'not-a-command'
   /** A membership change is in progress. Try again. */
   | 'changing'
   /**
-   * A majority has already applied the entry, as a later agreed checkpoint shows. Run the program that the nodes were running when they
-   * applied it.
+   * A majority has already applied the entry, as a later agreed checkpoint shows. Run the program that the
+   * nodes were running when they applied it.
    */
   | 'applied'
   /**
-   * The listed members may have applied the entry, or may still do so. Start any that are down and wait until they fail too, or remove
-   * them if they are gone for good. If a member has applied the entry, deploy that member's program to the other nodes.
+   * The listed members may have applied the entry, or may still do so. Start any that are down and wait until
+   * they fail too, or remove them if they are gone for good. If a member has applied the entry, deploy that
+   * member's program to the other nodes.
    */
   | 'not-all-failed'
   /** Another leader was elected in the meantime. Try again. */
@@ -243,7 +261,10 @@ export function skipRefused(
   return new GroupError('SKIP_REFUSED', message, { retryable, details: { reason, ...details } });
 }
 
-/** The range of `retryAfterMs`. An earlier retry would find nothing changed, and a longer estimate would be unreliable. */
+/**
+ * The range of `retryAfterMs`. An earlier retry would find nothing changed, and a longer estimate would be
+ * unreliable.
+ */
 const MIN_RETRY_MS = 10;
 const MAX_RETRY_MS = 5_000;
 
@@ -255,13 +276,13 @@ export function clampRetryAfterMs(waitMs: number): number {
 /** Describes which limit was reached, and when to retry. */
 export interface OverloadFacts {
   /**
-   * The name of the limit: `maxPending`, `maxPendingBytes`, `maxHandlePending` or `maxHandleBytes`. It is `maxUncommitted` or
-   * `maxUncommittedBytes` if clients write faster than a majority can store.
+   * The name of the limit: `maxPending`, `maxPendingBytes`, `maxHandlePending` or `maxHandleBytes`. It is
+   * `maxUncommitted` or `maxUncommittedBytes` if clients write faster than a majority can store.
    */
   readonly bound: string;
   /**
-   * The effective limit for this call, in calls or bytes. It is below the configured value if the handle already has pending calls, or
-   * if the configured amount could not be committed in time.
+   * The effective limit for this call, in calls or bytes. It is below the configured value if the handle
+   * already has pending calls, or if the configured amount could not be committed in time.
    */
   readonly limit: number;
   /** How much of the limit was in use, in calls or bytes. */
@@ -270,7 +291,10 @@ export interface OverloadFacts {
   readonly retryAfterMs: number;
 }
 
-/** A call was rejected because too many are pending. Nothing was sent. `details` repeats the fields of this error. */
+/**
+ * A call was rejected because too many are pending. Nothing was sent. `details` repeats the fields of this
+ * error.
+ */
 export class Overloaded extends GroupError implements OverloadFacts {
   static {
     brand(Overloaded, 'Overloaded');
@@ -300,13 +324,19 @@ export function machineFailed(cause: unknown, outcome: Outcome, id: CommandId | 
 
 /** The reason why a node's state is quarantined. */
 export interface QuarantineReason {
-  /** The checkpoint marker entry at which the state diverged, or the marker of the checkpoint that could not be loaded. */
+  /**
+   * The checkpoint marker entry at which the state diverged, or the marker of the checkpoint that could not
+   * be loaded.
+   */
   readonly at: Cursor;
   /** The error from reading the checkpoint at `at`, or null if the state diverged. */
   readonly damage: SmaltiError | null;
 }
 
-/** The error for a call on a node whose state is quarantined (diverged or unreadable). Other nodes can still answer. */
+/**
+ * The error for a call on a node whose state is quarantined (diverged or unreadable). Other nodes can still
+ * answer.
+ */
 export function quarantinedError(
   { at, damage }: QuarantineReason,
   outcome: Outcome,
@@ -343,7 +373,10 @@ export function removedError(at: Index, isRequested: boolean): GroupError {
   return new GroupError('REMOVED', text, { outcome: 'none', retryable: false, details: { isRequested } });
 }
 
-/** Returns false if the group has ended with `why` because this node has closed it, or has asked for its own removal. */
+/**
+ * Returns false if the group has ended with `why` because this node has closed it, or has asked for its own
+ * removal.
+ */
 export function isUnrequestedEnd(why: SmaltiError): boolean {
   return why.code !== 'GROUP_CLOSED' && why.details?.isRequested !== true;
 }
@@ -357,7 +390,10 @@ export function callAfterRemovalError(
   return commandError('REMOVED', why.message, outcome, outcome === 'unknown' ? id : null, why);
 }
 
-/** The state at the wanted index is unavailable: later entries were applied, or a checkpoint install skipped it. */
+/**
+ * The state at the wanted index is unavailable: later entries were applied, or a checkpoint install skipped
+ * it.
+ */
 export function indexPassedError(wanted: Index, { index: applied }: Cursor): GroupError {
   const text = `index ${wanted} has passed: ${applied} is applied, and older states are not kept`;
   return new GroupError('INDEX_PASSED', text, { details: { index: wanted, applied } });
@@ -385,14 +421,20 @@ export function startedTwiceError(peer: PeerId, detail: string): SmaltiError {
   return new SmaltiError('ALREADY_BONDED', text, { details: { peer } });
 }
 
-/** A sync strategy failed to start. The node stops, because its peers expect this node to serve every strategy. */
+/**
+ * A sync strategy failed to start. The node stops, because its peers expect this node to serve every
+ * strategy.
+ */
 export function strategyStartFailed(cause: unknown): SmaltiError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const text = `a sync strategy failed to start on this node: ${why}`;
   return cause instanceof SmaltiError ? cause : new SmaltiError('STOPPED', text, { cause });
 }
 
-/** Returns the error for a method that would log a command of a service without running its handler on the leader. */
+/**
+ * Returns the error for a method that would log a command of a service without running its handler on the
+ * leader.
+ */
 export function unsupportedByService(method: string): SmaltiError {
   const text = `a service does not support ${method}: send each command with execute, and put changes that must be atomic into one handler`;
   return callError('BAD_OPTION', text, 'not-applied');

@@ -15,23 +15,32 @@ import type { SkippedCommand } from './skips.ts';
 
 /** The stages of catching up on this node, as reported in events. */
 export type CatchUpEvent =
-  /** A strategy has started, because this node lacks committed entries that the leader does not have in memory. */
+  /**
+   * A strategy has started, because this node lacks committed entries that the leader does not have in
+   * memory.
+   */
   | {
       readonly stage: 'opened';
       readonly strategy: string;
       readonly position: Cursor;
       readonly ceiling: Index;
     }
-  /** The strategy's latest progress, at most once per second. `remainingMs` is the strategy's estimate of the time left. */
+  /**
+   * The strategy's latest progress, at most once per second. `remainingMs` is the strategy's estimate of the
+   * time left.
+   */
   | { readonly stage: 'progress'; readonly strategy: string; readonly progress: SyncProgress }
   /** The node has caught up. `strategy` is null if catch-up finished before the strategy was observed. */
   | { readonly stage: 'done'; readonly strategy: string | null }
   /**
-   * The strategy failed. The next strategy is tried, or, after the last one, all are retried after a pause. `reason` is set once all
-   * have failed.
+   * The strategy failed. The next strategy is tried, or, after the last one, all are retried after a pause.
+   * `reason` is set once all have failed.
    */
   | { readonly stage: 'failed'; readonly strategy: string | null; readonly reason: string | null }
-  /** The strategy was stopped: the leader is sending the missing entries, this node was elected, or its disk is full. */
+  /**
+   * The strategy was stopped: the leader is sending the missing entries, this node was elected, or its disk
+   * is full.
+   */
   | { readonly stage: 'ended'; readonly strategy: string };
 
 /** An event of a group on this node that may interest an operator. */
@@ -74,13 +83,16 @@ export type GroupEventBody =
   | { readonly type: 'machine-failed'; readonly error: SmaltiError }
   /** A command is skipped permanently. Each node emits this once, and again after a restart. */
   | ({ readonly type: 'skip' } & SkippedCommand)
-  /** This node or a connected peer has stalled, or its stall has ended. A peer's stall also ends with its connection. */
+  /**
+   * This node or a connected peer has stalled, or its stall has ended. A peer's stall also ends with its
+   * connection.
+   */
   | { readonly type: 'stall'; readonly member: PeerId; readonly stalled: boolean }
   /** The disk became full, or has free space again. */
   | { readonly type: 'disk'; readonly full: boolean }
   /**
-   * The node may have lost acknowledged entries, or has recovered them. While in doubt, the node's vote counts only in a unanimous
-   * election.
+   * The node may have lost acknowledged entries, or has recovered them. While in doubt, the node's vote
+   * counts only in a unanimous election.
    */
   | { readonly type: 'doubt'; readonly doubt: boolean }
   /** A message that also goes to the process's log. */
@@ -103,6 +115,9 @@ export type GroupEvent =
 export interface EventOptions {
   /** Ends the stream of events when it is aborted. */
   readonly signal?: AbortSignal;
-  /** The number of events buffered for a slow consumer before the oldest are dropped. At least 2. Default 1,024. */
+  /**
+   * The number of events buffered for a slow consumer before the oldest are dropped. At least 2. Default
+   * 1,024.
+   */
   readonly buffer?: number;
 }

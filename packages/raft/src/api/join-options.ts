@@ -27,8 +27,9 @@ const FIRST_PRINTABLE_ASCII = 0x20;
 const LAST_PRINTABLE_ASCII = 0x7e;
 
 /**
- * Returns the keys to accept. A key read from a file as bytes may end in a newline that other nodes have trimmed, so the trimmed form is
- * accepted too. The trimmed form comes last, because existing groups derived their id from the untrimmed bytes.
+ * Returns the keys to accept. A key read from a file as bytes may end in a newline that other nodes have
+ * trimmed, so the trimmed form is accepted too. The trimmed form comes last, because existing groups derived
+ * their id from the untrimmed bytes.
  */
 export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[] {
   const texts = keys.flatMap((key) => withoutLineEnd(key) ?? []);
@@ -37,8 +38,8 @@ export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[]
 }
 
 /**
- * Returns the key without its trailing newline. Returns null if the key is not printable text, has no such newline, or would be too
- * short.
+ * Returns the key without its trailing newline. Returns null if the key is not printable text, has no such
+ * newline, or would be too short.
  */
 function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   const length = key.findLastIndex((byte) => byte !== LF && byte !== CR) + 1;
@@ -63,7 +64,10 @@ export function groupIdSignatures({ sync, namedBy }: GroupNames): string[] {
   return (namedBy ?? sync).map(({ signature }) => signature);
 }
 
-/** Returns the ids that the group may have: the `group` option first, then those derived from the keys, in order. */
+/**
+ * Returns the ids that the group may have: the `group` option first, then those derived from the keys, in
+ * order.
+ */
 export function deriveCandidateGroupIds(join: GroupNames, network: NetworkId, hasher: Hasher): GroupId[] {
   const { keys, machine, validators = [] } = join;
   const strategies = groupIdSignatures(join);
@@ -141,7 +145,9 @@ export function parseJoinAddresses<C, Q, R>(
   return contacts;
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the options conflict with discovery or its absence; `PLUGIN_MISMATCH`. */
+/**
+ * @throws SmaltiError `BAD_OPTION` if the options conflict with discovery or its absence; `PLUGIN_MISMATCH`.
+ */
 export function checkDiscovery<C, Q, R>(
   join: Pick<JoinOptions<C, Q, R>, 'discovery' | 'autoInit' | 'peers' | 'bootstrap'>,
 ): void {

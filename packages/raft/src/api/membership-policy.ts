@@ -6,20 +6,29 @@ export interface MemberView {
   readonly key: MemberKey;
   readonly member: Member;
   readonly role: 'voter' | 'learner';
-  /** How long the member has not responded, in milliseconds; 0 while it responds. It is counted from this leader's election at the earliest. */
+  /**
+   * How long the member has not responded, in milliseconds; 0 while it responds. It is counted from this
+   * leader's election at the earliest.
+   */
   readonly silentMs: number;
   /**
-   * How long the member has reported that it is stalled, in milliseconds; 0 if it is not stalled. It is counted from this leader's election
-   * at the earliest, whether or not the member is silent.
+   * How long the member has reported that it is stalled, in milliseconds; 0 if it is not stalled. It is
+   * counted from this leader's election at the earliest, whether or not the member is silent.
    */
   readonly stalledMs?: number;
   /** The number of committed entries that the member lacks. */
   readonly lag: number;
   /** How long the member has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
   readonly closeMs: number;
-  /** True if the member has reported reaching its memory limit. If it were a voter, it would block writes that grow the state. */
+  /**
+   * True if the member has reported reaching its memory limit. If it were a voter, it would block writes that
+   * grow the state.
+   */
   readonly full?: boolean;
-  /** True if the member's data directory does not outlive its process. Such a member is unlikely to return once it stops responding. */
+  /**
+   * True if the member's data directory does not outlive its process. Such a member is unlikely to return
+   * once it stops responding.
+   */
   readonly ephemeral?: boolean;
   /** True if the member is not responding because it stopped cleanly. */
   readonly departed?: boolean;
@@ -44,8 +53,9 @@ export interface MembershipView {
 }
 
 /**
- * Decides on automatic membership changes. The leader calls the policy periodically while no change is in progress. The returned changes are
- * applied atomically, and are refused like any other changes if they are risky. The decision must depend only on the argument of `decide`.
+ * Decides on automatic membership changes. The leader calls the policy periodically while no change is in
+ * progress. The returned changes are applied atomically, and are refused like any other changes if they are
+ * risky. The decision must depend only on the argument of `decide`.
  *
  * @example
  * ```ts
@@ -66,9 +76,9 @@ export interface MembershipPolicy {
   /** Returns the changes to make now, or null to make none. */
   decide(view: MembershipView): readonly MemberChange[] | null;
   /**
-   * True if the policy promotes learners in place of lost voters, as {@link autopilot} does. A closing voter then hands its vote to a
-   * learner, `when.safe()` waits for promotions, and a group that has the maximum number of members evicts a silent learner to admit a
-   * new one. Default false.
+   * True if the policy promotes learners in place of lost voters, as {@link autopilot} does. A closing voter
+   * then hands its vote to a learner, `when.safe()` waits for promotions, and a group that has the maximum
+   * number of members evicts a silent learner to admit a new one. Default false.
    */
   readonly replacesVoters?: boolean;
 }

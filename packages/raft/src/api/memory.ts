@@ -4,9 +4,9 @@ import type { PeerId } from '@smalti/core';
 export interface MemoryUse {
   readonly used: number;
   /**
-   * The limit; at least 1. A node that reaches the limit is *full*: it keeps running, but the state must not grow. Leave headroom above
-   * the limit, because commands that were already accepted still arrive. At 10/9 of the limit the node releases the state snapshots that
-   * it holds for checkpoints.
+   * The limit; at least 1. A node that reaches the limit is *full*: it keeps running, but the state must not
+   * grow. Leave headroom above the limit, because commands that were already accepted still arrive. At 10/9
+   * of the limit the node releases the state snapshots that it holds for checkpoints.
    */
   readonly limit: number;
   /**
@@ -19,9 +19,10 @@ export interface MemoryUse {
 }
 
 /**
- * Tracks memory across all members. Each member holds the whole state and cannot reject a committed entry, so the member with the least
- * memory limits the state's size. The application reports its node's use, and the reports reach all members. The application must reject
- * commands that would grow the state while any voter is full. A full learner does not limit the state's size.
+ * Tracks memory across all members. Each member holds the whole state and cannot reject a committed entry, so
+ * the member with the least memory limits the state's size. The application reports its node's use, and the
+ * reports reach all members. The application must reject commands that would grow the state while any voter
+ * is full. A full learner does not limit the state's size.
  *
  * @example
  * ```ts
@@ -38,8 +39,8 @@ export interface MemoryUse {
  */
 export interface GroupMemory {
   /**
-   * Reports this node's memory use. Call it several times per second while the use changes; insignificant changes are not sent. Peers know
-   * nothing about a node that does not report.
+   * Reports this node's memory use. Call it several times per second while the use changes; insignificant
+   * changes are not sent. Peers know nothing about a node that does not report.
    *
    * @throws SmaltiError `BAD_OPTION` unless `used` and `state` are integers of at least 0, and `limit` an
    * integer of at least 1.
@@ -62,7 +63,10 @@ export interface GroupMemory {
 /** How far a voter is from its memory limit. */
 export interface FreeMemory {
   readonly voter: PeerId;
-  /** The voter's memory limit minus its memory use, in bytes, as last reported. It is 0 or less if the voter is full. */
+  /**
+   * The voter's memory limit minus its memory use, in bytes, as last reported. It is 0 or less if the voter
+   * is full.
+   */
   readonly bytes: number;
   /**
    * The voter's memory limit. For a crowded voter that the group can do without, this limit and `bytes`

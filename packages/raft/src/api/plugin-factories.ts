@@ -7,15 +7,18 @@ export interface StoreContext extends Platform {
   readonly directory: string;
   /** The same directory, through the `Disk` port. */
   readonly disk: Disk;
-  /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
+  /**
+   * A path in that directory, for a store that needs one file. The store may also create files that add a
+   * suffix to this name.
+   */
   readonly file: string;
   /**
-   * The original directory. Only `smalti doctor` and `smalti recover` set it, because these commands may pass a temporary copy as
-   * `directory`. If a store keeps data outside its directory, it should then derive the location of that data from `copyOf`. It should open
-   * the data read-only, because a node may be using it.
+   * The original directory. Only `smalti doctor` and `smalti recover` set it, because these commands may pass
+   * a temporary copy as `directory`. If a store keeps data outside its directory, it should then derive the
+   * location of that data from `copyOf`. It should open the data read-only, because a node may be using it.
    *
-   * The copy keeps the plugin from changing the original. A store without any files in its directory is opened in place. `recover` also
-   * opens a checkpoint store in place, except in a dry run.
+   * The copy keeps the plugin from changing the original. A store without any files in its directory is
+   * opened in place. `recover` also opens a checkpoint store in place, except in a dry run.
    */
   readonly copyOf?: string;
 }
@@ -25,11 +28,14 @@ export interface LogStoreContext extends StoreContext {
   /** The node that owns the store. */
   readonly node: PeerId;
   /**
-   * Throws if the store's groups are not this node's. The node checks this too, but a store can call this function earlier, before it
-   * changes anything.
+   * Throws if the store's groups are not this node's. The node checks this too, but a store can call this
+   * function earlier, before it changes anything.
    */
   readonly accept: (groups: readonly GroupId[]) => void;
-  /** The store calls this function while it opens, with the bytes of the log that it has read so far and the total. */
+  /**
+   * The store calls this function while it opens, with the bytes of the log that it has read so far and the
+   * total.
+   */
   readonly progress: (done: number, all: number) => void;
 }
 
@@ -39,7 +45,10 @@ export interface CheckpointStoreContext extends StoreContext {
   readonly owner: {
     /** The id of the node that owns the store. */
     readonly node: PeerId;
-    /** The random id of the node's stored data. It survives restarts, and changes only if the node starts again without that data. */
+    /**
+     * The random id of the node's stored data. It survives restarts, and changes only if the node starts
+     * again without that data.
+     */
     readonly incarnation: Incarnation;
     /** The group whose state the checkpoints hold. */
     readonly group: GroupId;
@@ -49,8 +58,9 @@ export interface CheckpointStoreContext extends StoreContext {
 /**
  * A function or class that creates a plugin. The node calls it once, and closes the result when it stops.
  *
- * Its one argument holds the platform's ports, such as `clock` and `logger`. A store also gets a {@link StoreContext}, and a transport
- * gets `listen`. To set a plugin's options, add them: `logStore: (context) => openWal({ ...context, options })`.
+ * Its one argument holds the platform's ports, such as `clock` and `logger`. A store also gets a
+ * {@link StoreContext}, and a transport gets `listen`. To set a plugin's options, add them:
+ * `logStore: (context) => openWal({ ...context, options })`.
  */
 export type PluginFactory<Context, Plugin> =
   | ((context: Context) => Plugin | Promise<Plugin>)

@@ -4,18 +4,19 @@ import type { PeerId } from '@smalti/core';
 export type Answerer = (question: Uint8Array, from: PeerId) => Uint8Array | null;
 
 /**
- * Application-defined requests between members, such as health queries. They bypass the log: nothing is stored or agreed, and an answer may
- * never arrive.
+ * Application-defined requests between members, such as health queries. They bypass the log: nothing is
+ * stored or agreed, and an answer may never arrive.
  */
 export interface GroupQuestions {
   /**
-   * Sets the handler for incoming questions, replacing any previous one. It is called synchronously, once per question, and blocks the
-   * group meanwhile. Nothing is sent if it throws or returns more than 64 KiB.
+   * Sets the handler for incoming questions, replacing any previous one. It is called synchronously, once per
+   * question, and blocks the group meanwhile. Nothing is sent if it throws or returns more than 64 KiB.
    */
   answerBy(answer: Answerer): void;
   /**
-   * Sends a question to another member, and resolves with the bytes of the answer. The result is null if no answer arrives within
-   * `timeoutMs`, or if the member is not connected, runs release 0.1.0 or does not answer.
+   * Sends a question to another member, and resolves with the bytes of the answer. The result is null if no
+   * answer arrives within `timeoutMs`, or if the member is not connected, runs release 0.1.0 or does not
+   * answer.
    *
    * @throws SmaltiError `BAD_OPTION` if the question is larger than 64 KiB.
    */

@@ -6,29 +6,40 @@ export type AnyStateSync = StateSync<any, any>;
 
 /** The status of catching up on this node. */
 export interface SyncStatus {
-  /** The active sync session; null if there is none, including during the backoff after all strategies have failed. */
+  /**
+   * The active sync session; null if there is none, including during the backoff after all strategies have
+   * failed.
+   */
   readonly session: {
     readonly strategy: string;
-    /** Set when `strategy` has delegated the session, as `auto-sync` does. It names the chosen strategy, such as `snapshot-sync`. */
+    /**
+     * Set when `strategy` has delegated the session, as `auto-sync` does. It names the chosen strategy, such
+     * as `snapshot-sync`.
+     */
     readonly chosenStrategy?: string;
-    /** The number of this sync session since the node started. It is unrelated to the epochs of an archive. */
+    /**
+     * The number of this sync session since the node started. It is unrelated to the epochs of an archive.
+     */
     readonly epoch: number;
     /** The session's start time, in milliseconds on the monotonic clock. */
     readonly since: number;
     readonly position: Cursor;
     readonly ceiling: Index;
     readonly verified: Cursor;
-    /** The bytes buffered from the leader, which are appended after the session. At most `limits.maxInflightBytes`. */
+    /**
+     * The bytes buffered from the leader, which are appended after the session. At most
+     * `limits.maxInflightBytes`.
+     */
     readonly keptBytes: number;
     /** The session's latest progress report, or null before the first. */
     readonly progress: SyncProgress | null;
   } | null;
   /**
-   * The last catch-up since the group was joined, or undefined before the first. A session that failed does not count. A session that was
-   * stopped as no longer needed counts only if it had fetched some data.
+   * The last catch-up since the group was joined, or undefined before the first. A session that failed does
+   * not count. A session that was stopped as no longer needed counts only if it had fetched some data.
    *
-   * The entries that `snapshot-sync` replays after its checkpoint count as part of the same catch-up. If the node is still too far behind
-   * afterwards, another catch-up follows and replaces this one.
+   * The entries that `snapshot-sync` replays after its checkpoint count as part of the same catch-up. If the
+   * node is still too far behind afterwards, another catch-up follows and replaces this one.
    */
   readonly last?: {
     /** The strategy that fetched the data. With `autoSync`, it is the chosen one. */
@@ -37,8 +48,8 @@ export interface SyncStatus {
     readonly bytes: number;
   };
   /**
-   * The error of the strategy that was tried last, once all strategies have failed; otherwise null. It is cleared when the gap in the log is
-   * closed or a new gap opens.
+   * The error of the strategy that was tried last, once all strategies have failed; otherwise null. It is
+   * cleared when the gap in the log is closed or a new gap opens.
    */
   readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
   /** The totals since the group was joined. */
@@ -58,7 +69,10 @@ export interface SyncTotals {
   readonly bySource: Readonly<Record<PeerId, number>>;
   /** The number of entries buffered from the leader during sessions. */
   readonly buffered: number;
-  /** The number of peer messages dropped because of an unknown strategy or version, a decoding error or a full queue. */
+  /**
+   * The number of peer messages dropped because of an unknown strategy or version, a decoding error or a full
+   * queue.
+   */
   readonly dropped: number;
 }
 

@@ -6,7 +6,8 @@ import type { CallOptions } from './options.ts';
 const KNOWN_CALL_OPTIONS = { signal: true, timeoutMs: true } as const;
 
 /**
- * Rejects options of a wrong shape, and an infinite, negative or non-numeric timeout, before a call starts. Unknown options are ignored.
+ * Rejects options of a wrong shape, and an infinite, negative or non-numeric timeout, before a call starts.
+ * Unknown options are ignored.
  *
  * @param outcome the outcome to report for the call's command, if it has one.
  * @throws SmaltiError `BAD_OPTION`.
@@ -32,7 +33,10 @@ export function checkSignal(signal: AbortSignal | undefined, outcome: Outcome = 
 
 /** The errors with which a wait ends if no value arrives. */
 export interface WaitErrors {
-  /** The `outcome` to report in the error if the call is aborted. It describes the call's command, if the call sends one. */
+  /**
+   * The `outcome` to report in the error if the call is aborted. It describes the call's command, if the call
+   * sends one.
+   */
   readonly outcome: Outcome;
   /** Creates a more specific error for an abort. */
   abortError?(): SmaltiError;
@@ -41,9 +45,11 @@ export interface WaitErrors {
 }
 
 /**
- * Returns a promise that also rejects on abort or timeout. It never throws: invalid options reject the promise too.
+ * Returns a promise that also rejects on abort or timeout. It never throws: invalid options reject the
+ * promise too.
  *
- * @param begin starts the wait and returns a function that cancels it. If `begin` throws, the promise rejects.
+ * @param begin starts the wait and returns a function that cancels it. If `begin` throws, the promise
+ * rejects.
  */
 export function waitFor<T>(
   clock: Pick<Clock, 'setTimer' | 'continuous'>,

@@ -22,18 +22,23 @@ export interface ConnectedPeer {
 export type BootstrapDecision =
   /** This node must bootstrap a cluster with these members. */
   | { readonly type: 'bootstraps'; readonly members: readonly Member[] }
-  /** This node must wait, possibly forever: another node bootstraps, a peer is missing, or the options conflict. */
+  /**
+   * This node must wait, possibly forever: another node bootstraps, a peer is missing, or the options
+   * conflict.
+   */
   | { readonly type: 'waits'; readonly missing: readonly PeerId[]; readonly why: string }
   /** A cluster already exists, so this node does not bootstrap. */
   | { readonly type: 'exists'; readonly why: string };
 
 /**
- * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that the selected node lists must be
- * connected and uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several nodes
- * or none have that option, the nodes must list the same ids, and the lowest id is selected.
+ * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that the
+ * selected node lists must be connected and uninitialized. If exactly one node has `bootstrap`, that node is
+ * selected, whatever the others list. If several nodes or none have that option, the nodes must list the same
+ * ids, and the lowest id is selected.
  *
- * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to only one cluster. If changing
- * flags produce two genesis entries for the same nodes, at most one gets a quorum.
+ * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to
+ * only one cluster. If changing flags produce two genesis entries for the same nodes, at most one gets a
+ * quorum.
  */
 export function decideBootstrap(
   me: BootstrapCandidate,
@@ -72,7 +77,10 @@ export function decideBootstrap(
   return { type: 'waits', missing, why: `waiting for ${first.id}, which bootstraps the cluster` };
 }
 
-/** Describes connected peers that want to bootstrap but are not listed. They may be the missing peers under other ids. */
+/**
+ * Describes connected peers that want to bootstrap but are not listed. They may be the missing peers under
+ * other ids.
+ */
 function describeUnlistedPeers(
   { configuredPeers }: BootstrapCandidate,
   connected: readonly ConnectedPeer[],
@@ -107,7 +115,8 @@ function createInitialMembers(
   connected: readonly ConnectedPeer[],
 ): Member[] {
   return [...configuredPeers].map(([id, address]) => {
-    // The initial members all vote. A node configured as an observer asks for that role as soon as there is a leader.
+    // The initial members all vote. A node configured as an observer asks for that role as soon as there is a
+    // leader.
     if (id === self) {
       return { id, incarnation, address, preference: preference === 'observer' ? 'normal' : preference };
     }

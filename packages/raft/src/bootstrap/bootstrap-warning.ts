@@ -2,7 +2,10 @@ import type { ClusterId } from '@smalti/core';
 import { wrongResult } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 
-/** Obtains the program's warning against an empty cluster, the option `bootstrapWarning`, and logs it. Bootstrap never waits for it. */
+/**
+ * Obtains the program's warning against an empty cluster, the option `bootstrapWarning`, and logs it.
+ * Bootstrap never waits for it.
+ */
 export class BootstrapWarning {
   readonly #fetchWarning: (() => Promise<string | null>) | undefined;
   readonly #context: Pick<GroupContext, 'note'>;
@@ -15,7 +18,10 @@ export class BootstrapWarning {
     this.#context = context;
   }
 
-  /** Called whenever this node finds that only time or the operator's permission stands between it and a new cluster. */
+  /**
+   * Called whenever this node finds that only time or the operator's permission stands between it and a new
+   * cluster.
+   */
   onBootstrapImminent(): void {
     if (this.#stage !== 'idle') return;
     this.#stage = 'expected';

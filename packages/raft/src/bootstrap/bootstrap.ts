@@ -43,7 +43,10 @@ export interface GenesisEntry {
 /** The delay before writing the genesis entry is retried on a full disk, in milliseconds. */
 const RETRY_DELAY_MS = 1_000;
 
-/** How long a node waits for a restored node to add it, before it reports that the cluster does not name it, in milliseconds. */
+/**
+ * How long a node waits for a restored node to add it, before it reports that the cluster does not name it,
+ * in milliseconds.
+ */
 const INVITATION_MS = 5_000;
 
 /** The dependencies of {@link Bootstrap}, besides the group context. */
@@ -85,12 +88,13 @@ export function openGenesisEntry(bytes: Uint8Array, hasher: Hasher): GenesisEntr
 }
 
 /**
- * Bootstrap: the phase before a node belongs to a cluster. One of the initial members waits until all listed members are connected and
- * uninitialized, and then writes entry 1. The others copy that entry before they take part.
+ * Bootstrap: the phase before a node belongs to a cluster. One of the initial members waits until all listed
+ * members are connected and uninitialized, and then writes entry 1. The others copy that entry before they
+ * take part.
  *
- * A node cannot distinguish a new directory from a disk that failed to mount. If it belonged to a cluster, that cluster's members still
- * dial its address. Before it bootstraps, the node therefore listens long enough for those members to reach it. An existing cluster always
- * overrides the node's options.
+ * A node cannot distinguish a new directory from a disk that failed to mount. If it belonged to a cluster,
+ * that cluster's members still dial its address. Before it bootstraps, the node therefore listens long enough
+ * for those members to reach it. An existing cluster always overrides the node's options.
  */
 export class Bootstrap {
   readonly #options: RuntimeOptions;
@@ -183,7 +187,8 @@ export class Bootstrap {
   #createCluster(initialMembers: readonly Member[]): void {
     const { groups, platform, transport } = this.#options;
     const { hasher, random } = platform;
-    // A wildcard address is not recorded. The member updates the configuration once it learns its real address.
+    // A wildcard address is not recorded. The member updates the configuration once it learns its real
+    // address.
     const members = initialMembers.map((each) =>
       isListableAddress(transport, each.address) ? each : { ...each, address: '' },
     );
@@ -196,7 +201,8 @@ export class Bootstrap {
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
-    // The timestamp is 0, because group time starts with the first leader, which knows the clocks of a quorum.
+    // The timestamp is 0, because group time starts with the first leader, which knows the clocks of a
+    // quorum.
     const [entry] = framer.seal([draft], 1 as Index, 1 as Term, 0);
     if (entry !== undefined) this.#writeGenesisEntry({ genesis, entry, framer });
   }
@@ -226,7 +232,8 @@ export class Bootstrap {
       return;
     }
     if (this.#options.hasLogOfCluster(genesis.cluster)) {
-      // If this node rejoined with the same incarnation and an empty log, the group would count it as holding entries that it lacks.
+      // If this node rejoined with the same incarnation and an empty log, the group would count it as holding
+      // entries that it lacks.
       const text =
         `the directory of ${memberId(self)} already has the log of cluster ${genesis.cluster}, as group ` +
         `${genesis.group}. None of the given keys matches that group: add the group's original key, or ` +
@@ -238,7 +245,8 @@ export class Bootstrap {
     const members = membersOf(genesis.configuration);
     const named = isMember || members.some((member) => member.id === memberId(self));
     if (!named && !this.#options.mayJoin) {
-      // A cluster that began with one member may be a restored one, whose first node is about to add its peers.
+      // A cluster that began with one member may be a restored one, whose first node is about to add its
+      // peers.
       if (/* mark: may-be-invited */ members.length === 1 && this.#options.configuredPeers.size > 1) {
         this.#invitationTimer ??= this.#options.platform.clock.setTimer(INVITATION_MS, () => {
           this.#invitationTimer = null;

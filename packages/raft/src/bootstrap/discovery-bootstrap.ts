@@ -46,7 +46,10 @@ export interface DiscoveryDeps {
 
 /** A call of `init` in progress, which is the operator's permission to bootstrap. */
 interface InitPermission {
-  /** The set of discovered nodes that this permission applies to; null until the discovered nodes first agree on who they are. */
+  /**
+   * The set of discovered nodes that this permission applies to; null until the discovered nodes first agree
+   * on who they are.
+   */
   nodes: string | null;
   resolve(cluster: ClusterId): void;
   reject(error: SmaltiError): void;
@@ -61,16 +64,19 @@ interface GenesisOffer {
 /**
  * Finds an uninitialized node's cluster through discovery, or bootstraps one.
  *
- * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that receives `init` announces the
- * permission in its presence message, together with the nodes that it sees. Only the node that sorts lowest among them writes the genesis entry,
- * however many nodes receive `init`.
+ * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that
+ * receives `init` announces the permission in its presence message, together with the nodes that it sees.
+ * Only the node that sorts lowest among them writes the genesis entry, however many nodes receive `init`.
  */
 export class DiscoveryBootstrap {
   readonly #options: RuntimeOptions;
   readonly #context: Context;
   readonly #deps: DiscoveryDeps;
   readonly discovered: DiscoveredAddresses;
-  /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
+  /**
+   * Repeats the checks while this node is uninitialized, because a dial that reaches an already connected
+   * node causes no event.
+   */
   readonly #recheckTimer: Retry;
   readonly #initPermissions = new Set<InitPermission>();
   readonly #genesisOffers = new Map<Bond, GenesisOffer>();
@@ -87,7 +93,8 @@ export class DiscoveryBootstrap {
     this.#context = context;
     this.#deps = deps;
     this.#recheckTimer = new Retry(platform.clock, timing.heartbeatMs, () => deps.check());
-    // A node with a leader has the members' addresses in its log. A restored node goes on looking for the old cluster.
+    // A node with a leader has the members' addresses in its log. A restored node goes on looking for the old
+    // cluster.
     const isNeeded = (): boolean =>
       /* mark: restored-node-looks */ deps.isForming() ||
       !(context.consensus.leads || context.consensus.leader !== null);
@@ -129,7 +136,10 @@ export class DiscoveryBootstrap {
     }
   }
 
-  /** Joins the offered cluster once the discovered nodes have had time to answer, unless they belong to different clusters. */
+  /**
+   * Joins the offered cluster once the discovered nodes have had time to answer, unless they belong to
+   * different clusters.
+   */
   chooseCluster(): void {
     const { bonds, nodeAt } = this.#deps;
     this.#recheckTimer.schedule();
@@ -213,7 +223,10 @@ export class DiscoveryBootstrap {
     ].sort();
   }
 
-  /** Returns the discovered nodes with their addresses if all have answered and are uninitialized; otherwise the reason why not. */
+  /**
+   * Returns the discovered nodes with their addresses if all have answered and are uninitialized; otherwise
+   * the reason why not.
+   */
   #collectDiscoveredNodes(): Map<MemberKey, string> | string {
     const { addresses, problem } = this.discovered;
     const pinned = this.#options.cluster;
@@ -255,11 +268,12 @@ export class DiscoveryBootstrap {
   }
 
   /**
-   * Binds new bootstrap permissions (`init` calls) to the discovered nodes once those nodes agree. Ends the permissions that were bound
-   * to a different set of nodes.
+   * Binds new bootstrap permissions (`init` calls) to the discovered nodes once those nodes agree. Ends the
+   * permissions that were bound to a different set of nodes.
    */
   #isPermitted(nodes: string, agree: boolean): boolean {
-    // If a connected peer already belongs to a cluster, the `init` calls resolve when this node has joined that cluster.
+    // If a connected peer already belongs to a cluster, the `init` calls resolve when this node has joined
+    // that cluster.
     if (this.#peerClusterIds().length > 0) {
       for (const permission of this.#initPermissions) permission.nodes ??= '';
       return false;

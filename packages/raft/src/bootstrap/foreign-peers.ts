@@ -8,7 +8,10 @@ import type { DiscoveredAddresses } from './discovered-addresses.ts';
 type Options = Pick<RuntimeOptions, 'configuredPeers' | 'joinAddresses' | 'identity' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
 
-/** An empty node may join either cluster, so a node that is emptied while another old one runs can end up in the old cluster again. */
+/**
+ * An empty node may join either cluster, so a node that is emptied while another old one runs can end up in
+ * the old cluster again.
+ */
 const WIPE_OLD_NODES_ADVICE =
   'first stop all nodes of the old cluster, then move their data directories aside, and start them with empty ones';
 
@@ -24,14 +27,17 @@ export interface ForeignPeersDeps {
 }
 
 /**
- * Detects configured peers that belong to another cluster. Processes that each started out alone are separate single-node clusters, and would all
- * grant the same lock. A node that is a quorum by itself therefore probes its peers before it campaigns. Any other node only raises an
- * alarm, because the foreign peer may just be at a reused address.
+ * Detects configured peers that belong to another cluster. Processes that each started out alone are separate
+ * single-node clusters, and would all grant the same lock. A node that is a quorum by itself therefore probes
+ * its peers before it campaigns. Any other node only raises an alarm, because the foreign peer may just be at
+ * a reused address.
  *
- * A restored node also probes its `join` and discovered addresses until its cluster has formed, because the old cluster may have survived.
+ * A restored node also probes its `join` and discovered addresses until its cluster has formed, because the
+ * old cluster may have survived.
  *
- * `WRONG_CLUSTER` is not authenticated. So that refusal counts only in answer to this node's own dial, and stops the node only at startup. After
- * startup, the refusal suspends the node for as long as the refusals continue.
+ * `WRONG_CLUSTER` is not authenticated. So that refusal counts only in answer to this node's own dial, and
+ * stops the node only at startup. After startup, the refusal suspends the node for as long as the refusals
+ * continue.
  */
 export class ForeignPeers {
   readonly #options: Options;

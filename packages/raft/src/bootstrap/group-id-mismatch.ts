@@ -5,8 +5,8 @@ import { coversGroup, type GroupIdInputs } from '../rollback/generation-record.t
 const REPLAY_SIGNATURE = 'smalti/log-replay/1';
 const SNAPSHOT_SIGNATURE = 'smalti/snapshot-sync/1';
 /**
- * The usual combinations of sync strategies, tried for directories that earlier releases wrote. Those releases did not record how the
- * group id was derived.
+ * The usual combinations of sync strategies, tried for directories that earlier releases wrote. Those
+ * releases did not record how the group id was derived.
  */
 const USUAL_STRATEGIES = [
   [REPLAY_SIGNATURE],
@@ -25,12 +25,13 @@ export interface StoredGroups {
 }
 
 /**
- * Call this before a group starts with an empty log. A log is found by its group id, so a program that changes its sync strategies would
- * get a new id, and start an empty group beside its existing data. The stored log is never adopted, because the program may really want a
- * second group.
+ * Call this before a group starts with an empty log. A log is found by its group id, so a program that
+ * changes its sync strategies would get a new id, and start an empty group beside its existing data. The
+ * stored log is never adopted, because the program may really want a second group.
  *
  * @param slot the id under which the new log would be stored.
- * @returns a stored group that may be the same group with another machine signature or unknown strategies, or null.
+ * @returns a stored group that may be the same group with another machine signature or unknown strategies, or
+ * null.
  * @throws SmaltiError `STORAGE_FOREIGN` if a stored group differs only in its strategies.
  */
 export function refuseLogUnderOtherId(join: GroupNames, slot: GroupId, stored: StoredGroups): GroupId | null {

@@ -13,16 +13,20 @@ type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
 /** The dependencies of {@link Invitations}, besides the group context. */
 export interface InvitationsDeps {
   readonly bonds: Pick<Bonds, 'peers'>;
-  /** Asks the leader to add a learner, unless the membership of its id has changed since the configuration at `asOf`. */
+  /**
+   * Asks the leader to add a learner, unless the membership of its id has changed since the configuration at
+   * `asOf`.
+   */
   invite(member: Member, asOf: Index): Promise<unknown>;
 }
 
 /**
- * Forms a restored cluster from the `peers` of its first node. Those peers would bootstrap a cluster together, and never ask to join one,
- * so the first node adds them as an operator would. The policy then promotes them.
+ * Forms a restored cluster from the `peers` of its first node. Those peers would bootstrap a cluster
+ * together, and never ask to join one, so the first node adds them as an operator would. The policy then
+ * promotes them.
  *
- * Each id is invited only until it has been a member. From then on the usual rules apply to it, so a removed node stays out even with an
- * empty directory. See docs/internals/bootstrap.md.
+ * Each id is invited only until it has been a member. From then on the usual rules apply to it, so a removed
+ * node stays out even with an empty directory. See docs/internals/bootstrap.md.
  */
 export class Invitations {
   readonly #options: Options;
@@ -86,7 +90,10 @@ export class Invitations {
     this.#retry.close();
   }
 
-  /** A node without peers may get them at a later start, so its cluster has formed only when this node is no longer a quorum by itself. */
+  /**
+   * A node without peers may get them at a later start, so its cluster has formed only when this node is no
+   * longer a quorum by itself.
+   */
   #hasFormed(): boolean {
     const { self, consensus } = this.#context;
     const peers = [...this.#options.configuredPeers.keys()].filter((id) => id !== memberId(self));
@@ -94,7 +101,10 @@ export class Invitations {
     return !consensus.changing && !hasQuorum(consensus.configuration, (key) => key === self);
   }
 
-  /** The handshake refuses a node of another cluster, so no node with the old cluster's data is among the connected peers. */
+  /**
+   * The handshake refuses a node of another cluster, so no node with the old cluster's data is among the
+   * connected peers.
+   */
   #nextInvitee(): Bond['peer'] | undefined {
     return this.#deps.bonds.peers.findLast(({ id, cluster }) => cluster === null && this.awaits(id));
   }

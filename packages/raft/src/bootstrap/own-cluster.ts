@@ -37,7 +37,10 @@ export interface OwnClusterDeps extends InvitationsDeps {
   dial(addresses: readonly string[]): void;
   /** Stops this node from leading, or lets it lead again if `reason` is null. */
   suspend(reason: string | null): void;
-  /** The oldest state machine version that this node supports. A cluster that this node bootstraps starts at that version. */
+  /**
+   * The oldest state machine version that this node supports. A cluster that this node bootstraps starts at
+   * that version.
+   */
   readonly oldestVersion: number;
   /** Returns the initial members that the peer lists, or null if it does not report them. */
   initialMembersListedBy(bond: Bond): readonly string[] | null;
@@ -48,8 +51,8 @@ export interface OwnClusterDeps extends InvitationsDeps {
 }
 
 /**
- * Tracks which cluster this node belongs to. It runs bootstrap, provides the handshake identity, and sends the genesis entry to
- * uninitialized peers.
+ * Tracks which cluster this node belongs to. It runs bootstrap, provides the handshake identity, and sends
+ * the genesis entry to uninitialized peers.
  */
 export class OwnCluster {
   readonly foreignPeers: ForeignPeers;
@@ -94,14 +97,20 @@ export class OwnCluster {
           });
   }
 
-  /** A node with `cluster` or `join` never bootstraps. A node without other peers bootstraps only with `bootstrap`. */
+  /**
+   * A node with `cluster` or `join` never bootstraps. A node without other peers bootstraps only with
+   * `bootstrap`.
+   */
   get #mayBootstrap(): boolean {
     const { bootstrap, cluster, joinAddresses, configuredPeers, identity } = this.#options;
     if (cluster !== null || joinAddresses.length > 0 || !configuredPeers.has(identity.node)) return false;
     return bootstrap || configuredPeers.size > 1;
   }
 
-  /** Explains the wait of an uninitialized node whose options neither create nor name a cluster. It is null for any other node. */
+  /**
+   * Explains the wait of an uninitialized node whose options neither create nor name a cluster. It is null
+   * for any other node.
+   */
   get missingOptions(): string | null {
     const { mayJoin, cluster, identity } = this.#options;
     if (this.#genesisEntry !== null || this.#mayBootstrap || mayJoin || cluster !== null) return null;
@@ -120,8 +129,8 @@ export class OwnCluster {
   }
 
   /**
-   * True if this process bootstrapped the cluster as its only member. It is false after a restart, because the directory could be an old
-   * copy that lacks later members.
+   * True if this process bootstrapped the cluster as its only member. It is false after a restart, because
+   * the directory could be an old copy that lacks later members.
    */
   get isBootstrappedAlone(): boolean {
     return this.#isBootstrappedAlone;
@@ -131,7 +140,10 @@ export class OwnCluster {
     return this.#genesisEntry?.genesis.group ?? (this.#options.groups[0] as GroupId);
   }
 
-  /** The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it belongs to a cluster. */
+  /**
+   * The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it
+   * belongs to a cluster.
+   */
   get initialMembers(): readonly string[] {
     return this.#genesisEntry === null && this.#mayBootstrap
       ? [...this.#options.configuredPeers.keys()].sort()
@@ -147,7 +159,8 @@ export class OwnCluster {
    * Called once, before any peer connection exists.
    *
    * @param restored the genesis entry if it was found outside the log, or null.
-   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the log belongs to another cluster.
+   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the
+   * log belongs to another cluster.
    */
   start(restored: GenesisEntry | null): void {
     const { log, bootstrap } = this.#options;
@@ -216,7 +229,10 @@ export class OwnCluster {
     this.#bootstrap?.received(bond.peer.id, bond.group, entry, member);
   }
 
-  /** Sends the genesis entry to an uninitialized peer. The peer accepts the entry if the peer is a member or wants to join. */
+  /**
+   * Sends the genesis entry to an uninitialized peer. The peer accepts the entry if the peer is a member or
+   * wants to join.
+   */
   sendGenesisEntry(bond: Bond): void {
     const genesisEntry = this.#genesisEntry;
     if (genesisEntry === null || bond.peer.cluster !== null) return;
@@ -229,7 +245,10 @@ export class OwnCluster {
     });
   }
 
-  /** Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer may have become a member. */
+  /**
+   * Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer
+   * may have become a member.
+   */
   onConfiguration(): void {
     this.#invitations.check();
     for (const [, bond] of this.#deps.bonds.entries())
@@ -255,7 +274,8 @@ export class OwnCluster {
       network,
       keys: () => keys,
       groups: () => {
-        // This runs for every handshake of every group, so the list is rebuilt only when the group id changes.
+        // This runs for every handshake of every group, so the list is rebuilt only when the group id
+        // changes.
         if (known[0] !== this.group) known = [...new Set([this.group, ...groups])];
         return known;
       },

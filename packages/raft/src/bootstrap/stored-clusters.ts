@@ -3,9 +3,9 @@ import { Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 
 /**
- * Records the clusters whose logs a store holds. A log is found by a group id that is derived from the keys, so changing the keys hides
- * the log. The node must not then act as uninitialized: under its old incarnation, the group would count it as holding entries that it
- * lacks.
+ * Records the clusters whose logs a store holds. A log is found by a group id that is derived from the keys,
+ * so changing the keys hides the log. The node must not then act as uninitialized: under its old incarnation,
+ * the group would count it as holding entries that it lacks.
  */
 export class StoredClusters {
   readonly #store: LogStore;
@@ -13,8 +13,9 @@ export class StoredClusters {
   /** The values are functions because an open group may learn its cluster later. */
   readonly #openGroupClusters = new Map<GroupId, () => ClusterId | null>();
   /**
-   * One configuration entry from each log that is not open, or null for an empty log. A compacted log may lack the genesis entry, which
-   * names the cluster. But any entry identifies its cluster, because its checksum covers the cluster id.
+   * One configuration entry from each log that is not open, or null for an empty log. A compacted log may
+   * lack the genesis entry, which names the cluster. But any entry identifies its cluster, because its
+   * checksum covers the cluster id.
    */
   readonly #closedLogEntries = new Map<GroupId, Entry | null>();
 
@@ -33,7 +34,10 @@ export class StoredClusters {
     this.#openGroupClusters.set(slot, () => cluster);
   }
 
-  /** Reads the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
+  /**
+   * Reads the logs that are not open. Those for which `passed` is true are about to be opened, and are
+   * skipped.
+   */
   async scan(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
       if (this.#openGroupClusters.has(slot) || this.#closedLogEntries.has(slot) || passed(slot)) continue;

@@ -17,8 +17,8 @@ type LimitName = Extract<
 /** The share of a group's limit that is reserved for handles with no pending calls. */
 const RESERVED_SHARE = 1 / 8;
 /**
- * A rejected caller should retry once this share of the limit has been freed. A call that needs more capacity should wait until the
- * capacity that it needs has been freed.
+ * A rejected caller should retry once this share of the limit has been freed. A call that needs more capacity
+ * should wait until the capacity that it needs has been freed.
  */
 const RETRY_DRAIN_SHARE = 1 / 8;
 
@@ -33,8 +33,9 @@ interface ExceededLimit {
 }
 
 /**
- * The limits on the pending calls of a handle or a group. A call that exceeds the byte limit by itself is admitted if nothing else is
- * pending. A handle that already has pending calls is called `pressing`, and cannot use the reserved share of the group's limit.
+ * The limits on the pending calls of a handle or a group. A call that exceeds the byte limit by itself is
+ * admitted if nothing else is pending. A handle that already has pending calls is called `pressing`, and
+ * cannot use the reserved share of the group's limit.
  */
 class PendingLimits {
   readonly #limits: Readonly<Record<'all' | 'pressing', Readonly<Amount>>>;
@@ -48,8 +49,8 @@ class PendingLimits {
   }
 
   /**
-   * Returns true if a call of `bytes` fits within the limits, on top of the pending calls (`waiting`) and the calls that are about to be
-   * made (`others`).
+   * Returns true if a call of `bytes` fits within the limits, on top of the pending calls (`waiting`) and the
+   * calls that are about to be made (`others`).
    */
   hasCapacity(waiting: Readonly<Amount>, bytes: number, pressing: boolean, others = ZERO_AMOUNT): boolean {
     const limit = pressing ? this.#limits.pressing : this.#limits.all;
@@ -121,11 +122,13 @@ interface Waiter {
 }
 
 /**
- * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in, first out. A handle that floods
- * the queue fills only its own share, so other calls wait behind at most that share. Even many flooding handles cannot lock others out
- * either, because part of the group's limit is reserved for handles with no pending calls.
+ * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in,
+ * first out. A handle that floods the queue fills only its own share, so other calls wait behind at most that
+ * share. Even many flooding handles cannot lock others out either, because part of the group's limit is
+ * reserved for handles with no pending calls.
  *
- * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of commands does not block reads.
+ * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of
+ * commands does not block reads.
  */
 export class Admission {
   readonly #offlineReason: () => SmaltiError | null;
@@ -165,8 +168,8 @@ export class Admission {
   /**
    * Admits a command and counts it as pending.
    *
-   * @param share the handle's counters, or null for a request without a handle, such as a `Group.outcome` request. A rejection then has the outcome
-   * `unknown`.
+   * @param share the handle's counters, or null for a request without a handle, such as a `Group.outcome`
+   * request. A rejection then has the outcome `unknown`.
    * @param timeoutMs the time within which the command must be committed, or null to skip that check.
    * @throws Overloaded if the command does not fit. Nothing is counted then.
    */
@@ -282,8 +285,8 @@ export class Admission {
   }
 
   /**
-   * Creates the error for a handle that has reached its limit. The retry estimate assumes that the handle gets its share of the group's
-   * drain rate.
+   * Creates the error for a handle that has reached its limit. The retry estimate assumes that the handle
+   * gets its share of the group's drain rate.
    */
   #perHandleLimitError(share: Amount, bytes: number): Overloaded {
     const full = this.#handleLimits.findExceededLimit(share, bytes, false);
@@ -359,7 +362,10 @@ export class Admission {
     });
   }
 
-  /** Wakes only as many waiters as there is capacity for, since the calls of the other waiters would be rejected. */
+  /**
+   * Wakes only as many waiters as there is capacity for, since the calls of the other waiters would be
+   * rejected.
+   */
   #wakeWaiters(): void {
     const promised = new Map<Amount, Amount>();
     const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? ZERO_AMOUNT;

@@ -5,16 +5,25 @@ import { clampRetryAfterMs, Overloaded } from '../api/errors.ts';
 import { entryMemoryBytes } from '../engine/log/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
-/** A proposal should commit within this many milliseconds, because after that its callers may have timed out. */
+/**
+ * A proposal should commit within this many milliseconds, because after that its callers may have timed out.
+ */
 const MAX_COMMIT_DELAY_MS = DEFAULT_CALL_TIMEOUT_MS / 2;
 /** This many uncommitted entries are always allowed, because they can be written and sent as one batch. */
 const MIN_BACKLOG_ENTRIES = 256;
 
-/** The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a lot at once. */
+/**
+ * The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a
+ * lot at once.
+ */
 const RATE_WINDOW_MS = 2_000;
-/** A backlog that has lasted for less than this many milliseconds counts as a burst, and causes no rejections. */
+/**
+ * A backlog that has lasted for less than this many milliseconds counts as a burst, and causes no rejections.
+ */
 const BURST_MS = 1_000;
-/** Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop. */
+/**
+ * Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop.
+ */
 const QUEUEING_TIME_SHARE = 3 / 4;
 
 /** The capacity for new proposals. There is none if either value is 0 or less. */
@@ -24,10 +33,12 @@ export interface Capacity {
 }
 
 /**
- * Limits a leader's uncommitted entries. If a majority's disks or links are slower than the clients, the backlog would otherwise grow
- * without bound, and the group would commit commands whose callers timed out long ago.
+ * Limits a leader's uncommitted entries. If a majority's disks or links are slower than the clients, the
+ * backlog would otherwise grow without bound, and the group would commit commands whose callers timed out
+ * long ago.
  *
- * On both the leader and followers, the queue of commands that wait for log capacity determines whether new calls are admitted.
+ * On both the leader and followers, the queue of commands that wait for log capacity determines whether new
+ * calls are admitted.
  */
 export class Backlog {
   readonly #clock: Clock;
@@ -35,7 +46,10 @@ export class Backlog {
   /** The rate of commits, and the rate at which this node's calls are appended to a leader's log. */
   readonly #commitRate: DrainRate;
   readonly #appendRate: DrainRate;
-  /** The time since which this node's calls have been waiting for log capacity without a break; null if no call is waiting. */
+  /**
+   * The time since which this node's calls have been waiting for log capacity without a break; null if no
+   * call is waiting.
+   */
   #fullSince: number | null = null;
   #batches: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
@@ -90,7 +104,10 @@ export class Backlog {
     this.#lastIndex = last.index;
   }
 
-  /** Sets whether this node has commands that wait for log capacity, either locally or because the leader refused them. */
+  /**
+   * Sets whether this node has commands that wait for log capacity, either locally or because the leader
+   * refused them.
+   */
   setFull(isFull: boolean): void {
     if (!isFull) this.#fullSince = null;
     else if (this.#fullSince === null) {
@@ -104,7 +121,10 @@ export class Backlog {
     this.#appendRate.recordDrained(calls);
   }
 
-  /** True while this node's calls wait for log capacity, however briefly. The backlog rejects calls only while this is true. */
+  /**
+   * True while this node's calls wait for log capacity, however briefly. The backlog rejects calls only while
+   * this is true.
+   */
   get isFull(): boolean {
     return this.#fullSince !== null;
   }
@@ -117,7 +137,8 @@ export class Backlog {
   }
 
   /**
-   * Returns an error if the backlog has lasted longer than a burst and the pending calls cannot all be committed within `timeoutMs`; otherwise null.
+   * Returns an error if the backlog has lasted longer than a burst and the pending calls cannot all be
+   * committed within `timeoutMs`; otherwise null.
    *
    * @param waiting the number of pending calls.
    */
@@ -128,12 +149,18 @@ export class Backlog {
       : this.#overloadedError(waiting, timeoutMs);
   }
 
-  /** Returns the error for a call that timed out waiting for log capacity, or null if no call is waiting for log capacity. */
+  /**
+   * Returns the error for a call that timed out waiting for log capacity, or null if no call is waiting for
+   * log capacity.
+   */
   timeoutError(waiting: number): Overloaded | null {
     return this.isFull ? this.#overloadedError(waiting, DEFAULT_CALL_TIMEOUT_MS) : null;
   }
 
-  /** Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is unknown. */
+  /**
+   * Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is
+   * unknown.
+   */
   #estimateCommitsWithin(timeoutMs: number): number {
     return this.#appendRate.estimateDrainedWithin(timeoutMs * QUEUEING_TIME_SHARE);
   }
@@ -141,7 +168,8 @@ export class Backlog {
   #overloadedError(waiting: number, timeoutMs: number): Overloaded {
     const retryAfterMs = clampRetryAfterMs(this.#appendRate.estimateDrainMs(waiting / 2));
     if (this.#commitIndex === null) {
-      // A follower does not know the leader's backlog, only the rate at which its forwarded commands are accepted.
+      // A follower does not know the leader's backlog, only the rate at which its forwarded commands are
+      // accepted.
       const taken = this.#estimateCommitsWithin(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
       const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };

@@ -11,7 +11,8 @@ import { decodeEnvelope } from '@smalti/core/internal';
 export type BeforeAppend = (envelope: Uint8Array, from: MemberKey | null) => Uint8Array;
 
 /**
- * Rejects forwarded commands that cannot be decoded, since they would fail every replica. Local commands were checked when they were sent.
+ * Rejects forwarded commands that cannot be decoded, since they would fail every replica. Local commands were
+ * checked when they were sent.
  */
 export function rejectUndecodable({
   commands,

@@ -23,8 +23,8 @@ const READ_METRICS: MetricNames = {
 type Context = Pick<GroupContext, 'platform' | 'wake'>;
 
 /**
- * The metrics for one kind of call. Calls that start in the same event loop turn usually end together, so they are recorded with one
- * duration.
+ * The metrics for one kind of call. Calls that start in the same event loop turn usually end together, so
+ * they are recorded with one duration.
  */
 class CallKindMetrics {
   readonly #platform: Context['platform'];
@@ -80,7 +80,10 @@ class CallKindMetrics {
   }
 }
 
-/** Records the metrics of a group's calls. The meter is updated once per event loop turn, so a successful call costs only an addition. */
+/**
+ * Records the metrics of a group's calls. The meter is updated once per event loop turn, so a successful call
+ * costs only an addition.
+ */
 export class CallMetrics {
   readonly commands: CallKindMetrics;
   readonly reads: CallKindMetrics;

@@ -6,8 +6,9 @@ import type { CommandPreparer, MachineFork } from '../api/preparer.ts';
 export type LogPluginError = (method: string, error: unknown) => void;
 
 /**
- * Returns a preparer that calls `preparer` and checks its results. After a mistake, commands cannot be prepared, so the leader appends them
- * unchanged. Effects that were computed on a wrong fork never reach the log.
+ * Returns a preparer that calls `preparer` and checks its results. After a mistake, commands cannot be
+ * prepared, so the leader appends them unchanged. Effects that were computed on a wrong fork never reach the
+ * log.
  *
  * @throws PluginMismatch if a method is missing.
  */
@@ -90,7 +91,8 @@ function checkedFork<Command>(fork: MachineFork<Command>, report: LogPluginError
       if (typeof fork.prepareSlowly !== 'function') throw missingMethod(method);
       const run = synchronous(fork.prepareSlowly(command, context), method);
       if (typeof run?.next !== 'function') throw wrongResult(method, run, 'an iterator');
-      // The promises of an asynchronous generator are never `done`, so the command would hold the log forever.
+      // The promises of an asynchronous generator are never `done`, so the command would hold the log
+      // forever.
       return { next: () => synchronous(run.next(), `next of ${method}`) };
     },
     close() {

@@ -4,8 +4,8 @@ import { InFlightMap } from '@smalti/core/internal';
 import { sequenceUnassigned } from '../api/errors.ts';
 
 /**
- * If a caller got an unknown outcome, its command's result is kept until the caller requests the outcome, or until this many later
- * commands have been sent.
+ * If a caller got an unknown outcome, its command's result is kept until the caller requests the outcome, or
+ * until this many later commands have been sent.
  */
 export const KEEP_RESULT_COMMANDS = 1_024;
 
@@ -25,7 +25,10 @@ export class ClientSession {
     this.key = key;
   }
 
-  /** Adds a waiter. One sequence number can have several waiters if a client retries while its first request is in flight. */
+  /**
+   * Adds a waiter. One sequence number can have several waiters if a client retries while its first request
+   * is in flight.
+   */
   addWaiter(waiter: Waiter, sequence: number): void {
     waiter.nextWaiter = this.waiting.get(sequence) ?? null;
     this.waiting.set(sequence, waiter);
@@ -51,7 +54,10 @@ export class ClientSession {
 export class OwnSession extends ClientSession {
   /** True if the session table does not have this session. No more commands are sent in the session. */
   isEnded = false;
-  /** True if an installed checkpoint lacked this session. The session may have begun and expired before that checkpoint. */
+  /**
+   * True if an installed checkpoint lacked this session. The session may have begun and expired before that
+   * checkpoint.
+   */
   mayHaveExpired = false;
   /** True if the session's handle was closed. The session ends when nothing is pending. */
   released = false;
@@ -130,8 +136,8 @@ export class OwnSession extends ClientSession {
 }
 
 /**
- * Holds a handle's current session, which starts with its first command. The session is replaced if it has expired, or if it has nothing
- * pending and has been idle for so long that it may expire soon.
+ * Holds a handle's current session, which starts with its first command. The session is replaced if it has
+ * expired, or if it has nothing pending and has been idle for so long that it may expire soon.
  */
 export class HandleSession {
   #current: OwnSession | null = null;
@@ -152,7 +158,10 @@ export class HandleSession {
   }
 }
 
-/** The client sessions that this node tracks: those of its handles, and other sessions that have requests pending on this node. */
+/**
+ * The client sessions that this node tracks: those of its handles, and other sessions that have requests
+ * pending on this node.
+ */
 export class OpenSessions {
   readonly #sessions = new Map<SessionKey, ClientSession>();
 
@@ -176,8 +185,9 @@ export class OpenSessions {
   }
 
   /**
-   * Validates a `Group.outcome` request for a session of this node's handles. The request consumes its sequence number. If that number is
-   * not assigned yet, this would prevent a future command from being applied.
+   * Validates a `Group.outcome` request for a session of this node's handles. The request consumes its
+   * sequence number. If that number is not assigned yet, this would prevent a future command from being
+   * applied.
    *
    * @throws SmaltiError `OUT_OF_ORDER`.
    */
@@ -191,7 +201,8 @@ export class OpenSessions {
   }
 
   /**
-   * Stops tracking a session that has no waiters. A handle's own session stays until the handle is closed too.
+   * Stops tracking a session that has no waiters. A handle's own session stays until the handle is closed
+   * too.
    *
    * @returns true if the session was dropped.
    */

@@ -23,7 +23,8 @@ export function toRequestEnd(request: Request, result: CommandResult): RequestEn
     case 'unreadable':
       return { error: unreadableResult(result.cause, commandIdOf(request)), settlement: null };
     case 'filled':
-      // For a `Group.outcome` request, this result is not an error: it means that the command was not applied.
+      // For a `Group.outcome` request, this result is not an error: it means that the command was not
+      // applied.
       return {
         error:
           request.kind.type === 'fill' ? null : sequenceConsumed(commandIdOf(request), request.unprepared),
@@ -32,8 +33,8 @@ export function toRequestEnd(request: Request, result: CommandResult): RequestEn
     case 'gone':
       return { error: replyGoneError(commandIdOf(request)), settlement: null };
     case 'out-of-order': {
-      // The command may still be applied once its predecessors arrive, if another copy of it was sent or if this request only asks for
-      // its outcome.
+      // The command may still be applied once its predecessors arrive, if another copy of it was sent or if
+      // this request only asks for its outcome.
       const mayCome = request.mayHaveCopyInFlight || request.kind.type === 'fill';
       const outcome = mayCome ? 'unknown' : 'not-applied';
       return { error: outOfOrderError(result.next, outcome, commandIdOf(request)), settlement: null };

@@ -55,8 +55,8 @@ const SWEEP_THRESHOLD = 1024;
 export const ENVELOPE_BUFFER_BYTES = 16 * 1024;
 
 /**
- * A command that the leader must prepare (a script, or a call of a service) may itself crash leaders. It is no longer resent once this
- * many leaders were lost before it was applied.
+ * A command that the leader must prepare (a script, or a call of a service) may itself crash leaders. It is
+ * no longer resent once this many leaders were lost before it was applied.
  */
 export const MAX_LOST_LEADERS = 2;
 
@@ -71,12 +71,13 @@ interface Preparation extends Pick<CommandPreparer<unknown>, 'wants' | 'slowComm
 export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => SmaltiError;
 
 /**
- * Owns this node's pending requests from call to result; no other class modifies them. They are queued in call order, and are proposed or
- * forwarded in that order.
+ * Owns this node's pending requests from call to result; no other class modifies them. They are queued in
+ * call order, and are proposed or forwarded in that order.
  *
- * A session request is resent under the same sequence number after every change of leader, until this node applies any copy of the request. If its
- * caller gives up first, a no-op (a fill) replaces the request, so that later numbers can still be applied. A fed command (sent with
- * `feed`) has no session, and is never resent once it may have arrived.
+ * A session request is resent under the same sequence number after every change of leader, until this node
+ * applies any copy of the request. If its caller gives up first, a no-op (a fill) replaces the request, so
+ * that later numbers can still be applied. A fed command (sent with `feed`) has no session, and is never
+ * resent once it may have arrived.
  */
 export class Commands implements PendingCommands {
   /** Identifies this run of the process in envelopes that have no session. */
@@ -102,7 +103,9 @@ export class Commands implements PendingCommands {
   readonly #envelopeWriter = new ByteWriter(ENVELOPE_BUFFER_BYTES);
   /** True if a command was sent in this event loop turn. */
   #hasSentThisTurn = false;
-  /** The default deadline for commands that are sent in this event loop turn without a timeout of their own. */
+  /**
+   * The default deadline for commands that are sent in this event loop turn without a timeout of their own.
+   */
   #defaultDeadline = 0;
 
   constructor(
@@ -166,7 +169,8 @@ export class Commands implements PendingCommands {
 
   /**
    * @param calls the state of the sending handle, or null if there is none.
-   * @throws SmaltiError `NO_COMMANDS`, `COMMAND_TOO_LARGE`, `OVERLOADED`, `ABORTED` or `OUT_OF_ORDER`. Nothing was sent.
+   * @throws SmaltiError `NO_COMMANDS`, `COMMAND_TOO_LARGE`, `OVERLOADED`, `ABORTED` or `OUT_OF_ORDER`.
+   * Nothing was sent.
    */
   send(
     commands: readonly Uint8Array[],
@@ -259,11 +263,12 @@ export class Commands implements PendingCommands {
   // Proposing and forwarding
 
   /**
-   * Dequeues the next requests, up to the limits but at least one, and gives each its sequence number and envelopes. The caller must pass each to
-   * {@link recordSent}, {@link recordAppended} or {@link requeue}.
+   * Dequeues the next requests, up to the limits but at least one, and gives each its sequence number and
+   * envelopes. The caller must pass each to {@link recordSent}, {@link recordAppended} or {@link requeue}.
    *
-   * Commands sent with `feed` never share a batch with commands that must be prepared. The leader may append a batch with the latter in
-   * pieces, but the index of a `feed` command is computed from the first index of its batch.
+   * Commands sent with `feed` never share a batch with commands that must be prepared. The leader may append
+   * a batch with the latter in pieces, but the index of a `feed` command is computed from the first index of
+   * its batch.
    */
   dequeue(maxEntries: number, maxBytes: number): readonly Request[] {
     if (this.#queue.length === 0) return [];
@@ -333,8 +338,8 @@ export class Commands implements PendingCommands {
   }
 
   /**
-   * Rejects a dequeued request. If the request has a sequence number in a handle's own session, its envelope is replaced with a no-op,
-   * which the caller must still append to consume that number.
+   * Rejects a dequeued request. If the request has a sequence number in a handle's own session, its envelope
+   * is replaced with a no-op, which the caller must still append to consume that number.
    */
   refuse(request: Request, error: SmaltiError): void {
     request.envelopes = [];
@@ -342,7 +347,10 @@ export class Commands implements PendingCommands {
     request.entryCount = request.envelopes.length;
   }
 
-  /** Fails a requeued request that the leader cannot decode. Returns false if the request has ended, or has become a fill. */
+  /**
+   * Fails a requeued request that the leader cannot decode. Returns false if the request has ended, or has
+   * become a fill.
+   */
   rejectedByLeader(request: Request, reason: string): boolean {
     if (request.state === 'done' || request.commands.length === 0) return false;
     const outcome = /* mark: refused-outcome */ outcomeOf(request);
@@ -350,7 +358,10 @@ export class Commands implements PendingCommands {
     return true;
   }
 
-  /** Requeues, in order, the requests that were sent to a lost leader. Commands sent with `feed` are not resent. */
+  /**
+   * Requeues, in order, the requests that were sent to a lost leader. Commands sent with `feed` are not
+   * resent.
+   */
   requeueAfterLeaderLoss(): void {
     const lost: Request[] = [];
     const suspects: Request[] = [];
@@ -358,16 +369,17 @@ export class Commands implements PendingCommands {
       if (request.kind.type === 'feed' || request.state === 'queued') continue;
       request.mayHaveCopyInFlight = true;
       lost.push(request);
-      // A reconnect or a checkpoint install also requeues requests, so count at most one lost leader per term.
-      // A request that the leader has accepted counts too, because it may be a slow command that has yet to run.
+      // A reconnect or a checkpoint install also requeues requests, so count at most one lost leader per
+      // term. A request that the leader has accepted counts too, because it may be a slow command that has
+      // yet to run.
       if (!request.unprepared || request.lostTerm === request.term) continue;
       request.lostTerm = request.term;
       if (++request.lostLeaders === /* mark: lost-leaders-limit */ MAX_LOST_LEADERS) suspects.push(request);
     }
     this.requeue(lost);
-    // These commands may have crashed leaders, so each is replaced with a no-op (a fill). The caller keeps waiting. If an earlier copy
-    // of the command was logged, the caller gets that copy's result. Otherwise the no-op is applied, which shows that no copy was
-    // logged.
+    // These commands may have crashed leaders, so each is replaced with a no-op (a fill). The caller keeps
+    // waiting. If an earlier copy of the command was logged, the caller gets that copy's result. Otherwise
+    // the no-op is applied, which shows that no copy was logged.
     for (const request of suspects) {
       for (const command of request.commands) this.#preparer?.reportAbandoned?.(command);
       if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(commandIdOf(request), null));
@@ -425,7 +437,10 @@ export class Commands implements PendingCommands {
     return this.#sessions.get(key)?.waiting.get(sequence) as Request | undefined;
   }
 
-  /** Settles a `feed` request that this node applied before the leader's reply arrived. `at` is the request's last entry. */
+  /**
+   * Settles a `feed` request that this node applied before the leader's reply arrived. `at` is the request's
+   * last entry.
+   */
   onFeedApplied(request: Request, at: Cursor): void {
     const first = (at.index - request.entryCount + 1) as Index;
     this.#finish(request, null, { results: [], first, last: at.index, term: at.term });
@@ -435,8 +450,8 @@ export class Commands implements PendingCommands {
   settleSequence(key: SessionKey, sequence: number, result: CommandResult): void {
     const session = this.#sessions.get(key);
     if (session === undefined) return;
-    // A command from one of this node's handles is out of order only while its predecessors are being resent. It will be resent after
-    // them.
+    // A command from one of this node's handles is out of order only while its predecessors are being resent.
+    // It will be resent after them.
     if (result.type === 'out-of-order' && session instanceof OwnSession) return;
     if (session instanceof OwnSession) session.applied(sequence);
     for (const request of this.#takeWaiting(session, sequence)) {
@@ -447,9 +462,10 @@ export class Commands implements PendingCommands {
   }
 
   /**
-   * Handles an entry whose client session is not in the session table. If the session belongs to a handle on this node and can no longer
-   * begin, none of its pending commands was or will be applied. If the session has not begun yet, the handle's commands keep waiting.
-   * Only requests from other callers fail, because they came too early.
+   * Handles an entry whose client session is not in the session table. If the session belongs to a handle on
+   * this node and can no longer begin, none of its pending commands was or will be applied. If the session
+   * has not begun yet, the handle's commands keep waiting. Only requests from other callers fail, because
+   * they came too early.
    */
   onUnknownSession({ session: key, sequence, opening }: SessionPlace): void {
     const session = this.#sessions.get(key);
@@ -485,10 +501,12 @@ export class Commands implements PendingCommands {
   }
 
   /**
-   * Handles an installed checkpoint, which may cover the entries of pending requests. Requests settle from the checkpoint's session table where
-   * possible, and end as unknown if their result is gone. The rest must be resent.
+   * Handles an installed checkpoint, which may cover the entries of pending requests. Requests settle from
+   * the checkpoint's session table where possible, and end as unknown if their result is gone. The rest must
+   * be resent.
    *
-   * @param resultOf returns a sequence number's result: null if the number is unused, and undefined if the session is unknown.
+   * @param resultOf returns a sequence number's result: null if the number is unused, and undefined if the
+   * session is unknown.
    */
   onCheckpointInstalled(
     at: Cursor,
@@ -526,7 +544,10 @@ export class Commands implements PendingCommands {
     this.#sessions.delete(own.key);
   }
 
-  /** Called when the first entry of a term is applied. `feed` commands from earlier terms that are still pending will never be applied. */
+  /**
+   * Called when the first entry of a term is applied. `feed` commands from earlier terms that are still
+   * pending will never be applied.
+   */
   onTermApplied(at: Cursor): void {
     this.term = at.term;
     for (const request of [...this.#pending.values()]) {
@@ -558,7 +579,10 @@ export class Commands implements PendingCommands {
       this.fail(each, explain(outcomeOf(each), commandIdOf(each)));
   }
 
-  /** Fails all callers, but still consumes the sequence numbers of their commands, so that later commands can follow. */
+  /**
+   * Fails all callers, but still consumes the sequence numbers of their commands, so that later commands can
+   * follow.
+   */
   giveUpAll(explain: CreateCallerError): void {
     for (const each of [...this.#pending.values()])
       this.#giveUp(each, explain(outcomeOf(each), commandIdOf(each)));
@@ -577,7 +601,10 @@ export class Commands implements PendingCommands {
     this.#giveUp(request, why);
   }
 
-  /** Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a fill (a no-op). */
+  /**
+   * Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a
+   * fill (a no-op).
+   */
   #giveUp(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
     if (!this.#replaceWithFill(request)) {
@@ -589,8 +616,8 @@ export class Commands implements PendingCommands {
   }
 
   /**
-   * Replaces a request with a no-op that only consumes its sequence number. Returns false, and changes nothing, unless the request is
-   * pending and belongs to a handle's own session.
+   * Replaces a request with a no-op that only consumes its sequence number. Returns false, and changes
+   * nothing, unless the request is pending and belongs to a handle's own session.
    */
   #replaceWithFill(request: Request): boolean {
     const { session, sequence } = request;

@@ -9,8 +9,8 @@ export interface HasDeadline {
 }
 
 /**
- * Expires items with a single timer. Almost all items finish in time, so nothing is stored per item: when the earliest deadline passes,
- * all open items are scanned.
+ * Expires items with a single timer. Almost all items finish in time, so nothing is stored per item: when the
+ * earliest deadline passes, all open items are scanned.
  */
 export class Deadlines<T extends HasDeadline> {
   readonly #clock: Clock;

@@ -31,7 +31,8 @@ export class DrainRate {
   }
 
   /**
-   * Estimates the milliseconds until `amount` has drained at the recent rate. During a stall, the estimate is the stall's duration so far.
+   * Estimates the milliseconds until `amount` has drained at the recent rate. During a stall, the estimate is
+   * the stall's duration so far.
    */
   estimateDrainMs(amount: number): number {
     const drained = this.#recentAmount();
@@ -39,8 +40,8 @@ export class DrainRate {
   }
 
   /**
-   * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the stall has lasted for `ms`,
-   * and 0 after that.
+   * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the
+   * stall has lasted for `ms`, and 0 after that.
    */
   estimateDrainedWithin(ms: number): number {
     const drained = this.#recentAmount();

@@ -19,9 +19,15 @@ interface Reply extends RefusalCause {
 
 /** The replies that have not been sent to a follower yet. */
 interface UnsentReplies {
-  /** The reply to the last accepted batch of forwarded commands. It implies that earlier batches were accepted too. */
+  /**
+   * The reply to the last accepted batch of forwarded commands. It implies that earlier batches were accepted
+   * too.
+   */
   accepted: Reply | null;
-  /** The refusals, in the order of their batches. None can stand for the later ones, because the follower may have forgotten its batch. */
+  /**
+   * The refusals, in the order of their batches. None can stand for the later ones, because the follower may
+   * have forgotten its batch.
+   */
   readonly refused: Reply[];
 }
 
@@ -29,8 +35,9 @@ interface UnsentReplies {
 type Send = (to: MemberKey, body: GroupMessage) => boolean;
 
 /**
- * Sends a leader's replies to forwarded commands, and retries them while the send buffer is full. If a refusal were lost, the follower's
- * commands, and all later ones in their sessions, would wait for as long as this node leads.
+ * Sends a leader's replies to forwarded commands, and retries them while the send buffer is full. If a
+ * refusal were lost, the follower's commands, and all later ones in their sessions, would wait for as long as
+ * this node leads.
  */
 export class ForwardReplies {
   readonly #send: Send;
@@ -41,8 +48,8 @@ export class ForwardReplies {
   }
 
   /**
-   * Returns true if a refusal has not been sent to this follower yet. Until the refusal is sent, the leader must not accept more
-   * commands from that follower.
+   * Returns true if a refusal has not been sent to this follower yet. Until the refusal is sent, the leader
+   * must not accept more commands from that follower.
    */
   hasUnsentRefusal(to: MemberKey): boolean {
     return (this.#unsent.get(to)?.refused.length ?? 0) > 0;

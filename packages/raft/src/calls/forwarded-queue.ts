@@ -31,10 +31,11 @@ export type ForwardedQueueContext = Pick<GroupContext, 'consensus' | 'limits' | 
 const OVERHEAD_BYTES = 256;
 
 /**
- * Holds the batches of commands that followers have forwarded to this leader, in order of arrival, and replies to their senders.
+ * Holds the batches of commands that followers have forwarded to this leader, in order of arrival, and
+ * replies to their senders.
  *
- * After one batch of a sender is refused, all that follow are refused too, so that later commands cannot overtake the refused ones. The
- * sender ends the refusals by skipping a batch number.
+ * After one batch of a sender is refused, all that follow are refused too, so that later commands cannot
+ * overtake the refused ones. The sender ends the refusals by skipping a batch number.
  */
 export class ForwardedQueue {
   readonly #context: ForwardedQueueContext;
@@ -120,8 +121,8 @@ export class ForwardedQueue {
   }
 
   /**
-   * Resets a follower's state when its connection starts or ends. The follower then restarts the numbering of its batches, or no longer
-   * waits for earlier replies.
+   * Resets a follower's state when its connection starts or ends. The follower then restarts the numbering of
+   * its batches, or no longer waits for earlier replies.
    */
   forget(peer: MemberKey): void {
     this.#lastRefused.delete(peer);
@@ -135,18 +136,24 @@ export class ForwardedQueue {
     this.#bytes = 0;
     for (const batch of queued) this.abandon(batch);
     const { leads, term } = this.#context.consensus;
-    // The followers of a node that still leads rely on its replies, and on the refusal of their later batches.
+    // The followers of a node that still leads rely on its replies, and on the refusal of their later
+    // batches.
     if (leads && term === this.#lastAcceptedTerm) return;
     this.#lastRefused.clear();
     this.#replies.forgetAll();
   }
 
-  /** Retries the replies for which the send buffer had no space. Called at the end of each event loop turn. */
+  /**
+   * Retries the replies for which the send buffer had no space. Called at the end of each event loop turn.
+   */
   retryReplies(): void {
     this.#replies.retryUnsent();
   }
 
-  /** Removes the oldest batch. The caller must then requeue, refuse or abandon it, or record that it was appended. */
+  /**
+   * Removes the oldest batch. The caller must then requeue, refuse or abandon it, or record that it was
+   * appended.
+   */
   take(): ForwardedBatch | undefined {
     const batch = this.#batches.shift();
     this.#bytes -= batch?.bytes ?? 0;
@@ -160,8 +167,8 @@ export class ForwardedQueue {
   }
 
   /**
-   * Records that a batch's envelopes before `end` are in the log. The sender gets its reply once all are, and until then the batch
-   * returns to the queue.
+   * Records that a batch's envelopes before `end` are in the log. The sender gets its reply once all are, and
+   * until then the batch returns to the queue.
    *
    * @param index the log index of the first envelope that was appended now.
    */
@@ -174,8 +181,9 @@ export class ForwardedQueue {
   }
 
   /**
-   * Gives up a batch. A refusal promises that none of the batch is in the log, so a partly appended batch is never refused. If this node
-   * still leads, it appends the rest; otherwise the sender resends the batch to the next leader.
+   * Gives up a batch. A refusal promises that none of the batch is in the log, so a partly appended batch is
+   * never refused. If this node still leads, it appends the rest; otherwise the sender resends the batch to
+   * the next leader.
    */
   abandon(batch: ForwardedBatch): void {
     const { leads, term } = this.#context.consensus;
@@ -190,7 +198,10 @@ export class ForwardedQueue {
     this.#replies.sendOrQueue(from, { term, id, first: 0 as Index, ...cause });
   }
 
-  /** Refuses a batch that has an invalid envelope. The sender resends its later batches too, so none of them may stay in the queue. */
+  /**
+   * Refuses a batch that has an invalid envelope. The sender resends its later batches too, so none of them
+   * may stay in the queue.
+   */
   reject(batch: ForwardedBatch, cause: RefusalCause): void {
     this.refuse(batch, cause);
     const follows = ({ sender, from }: ForwardedBatch): boolean =>

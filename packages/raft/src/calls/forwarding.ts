@@ -15,21 +15,22 @@ interface ForwardedBatch {
 }
 
 /**
- * A short command takes more space in a message than its counted size. The counted size is at least this share of that space, so batches
- * are limited to this share of a message.
+ * A short command takes more space in a message than its counted size. The counted size is at least this
+ * share of that space, so batches are limited to this share of a message.
  */
 const MIN_COUNTED_SIZE_SHARE = 0.4;
 
 /**
- * Slow start. After a refusal, forwarded batches are limited to this size and only one is in flight, because a retry may be refused
- * again. Each accepted batch doubles the number allowed in flight. The limits are lifted when that number reaches `forwards`.
+ * Slow start. After a refusal, forwarded batches are limited to this size and only one is in flight, because
+ * a retry may be refused again. Each accepted batch doubles the number allowed in flight. The limits are
+ * lifted when that number reaches `forwards`.
  */
 const SLOW_START = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 });
 
 /**
- * Forwards a follower's commands to the leader, in numbered batches (forwards) that are sent at the end of each event loop turn. After
- * refusing one batch, the leader refuses all that follow, so that later commands cannot overtake the refused ones. The follower skips a
- * batch number to signal that it is starting over.
+ * Forwards a follower's commands to the leader, in numbered batches (forwards) that are sent at the end of
+ * each event loop turn. After refusing one batch, the leader refuses all that follow, so that later commands
+ * cannot overtake the refused ones. The follower skips a batch number to signal that it is starting over.
  */
 export class Forwarding {
   readonly #context: Pick<GroupContext, 'consensus' | 'send'>;
@@ -79,7 +80,8 @@ export class Forwarding {
         ? this.#commands.dequeue(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
         : this.#commands.dequeue(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
-        // The backlog is no longer full if the refused commands have since been accepted or abandoned, or if slow start has ended.
+        // The backlog is no longer full if the refused commands have since been accepted or abandoned, or if
+        // slow start has ended.
         if (this.#sentBatches.size === 0 || !Number.isFinite(this.#maxInFlight)) this.#backlog.setFull(false);
         return;
       }
@@ -106,7 +108,8 @@ export class Forwarding {
       this.#dropRejected(forward, cause);
       return;
     }
-    // Nothing is resent while a batch from before the refusal is unanswered. The leader may yet refuse that batch, and accept the new one.
+    // Nothing is resent while a batch from before the refusal is unanswered. The leader may yet refuse that
+    // batch, and accept the new one.
     if (id > this.#skippedBatchId)
       this.#maxInFlight =
         2 * this.#maxInFlight < SLOW_START.forwards ? 2 * this.#maxInFlight : Number.POSITIVE_INFINITY;
@@ -147,7 +150,9 @@ export class Forwarding {
     }
   }
 
-  /** Requeues session commands for the next leader, since the previous one may or may not have received them. */
+  /**
+   * Requeues session commands for the next leader, since the previous one may or may not have received them.
+   */
   leaderLost(): void {
     this.#sentBatches.clear();
     this.#commands.requeueAfterLeaderLoss();

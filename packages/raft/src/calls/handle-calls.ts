@@ -4,7 +4,10 @@ import { HandleSession } from './client-sessions.ts';
 
 /** A pending strong read, with the fields that order it among its handle's calls. */
 export interface OrderedRead {
-  /** The read's position among the handle's reads, and the number of commands sent before it. {@link HandleCalls} sets both. */
+  /**
+   * The read's position among the handle's reads, and the number of commands sent before it.
+   * {@link HandleCalls} sets both.
+   */
   number: number;
   writesBefore: number;
   /** True once this node has applied everything that was committed when the read was requested. */
@@ -22,13 +25,15 @@ export interface Amount {
 }
 
 /**
- * The state of one handle: its client session, its share of the pending calls, and their order. Commands need no extra ordering, because
- * they are queued, forwarded and appended in call order. This class orders the strong reads among them:
+ * The state of one handle: its client session, its share of the pending calls, and their order. Commands need
+ * no extra ordering, because they are queued, forwarded and appended in call order. This class orders the
+ * strong reads among them:
  *
  * - A read is answered after the handle's earlier commands have settled.
- * - A read is answered before a later command of the handle is applied on this node. Such an answer needs no confirmation from the leader, because
- *   every write acknowledged before the read precedes that command in the log. This does not hold for a command with a caller-assigned id (`as`):
- *   another node may have sent it long before.
+ * - A read is answered before a later command of the handle is applied on this node. Such an answer needs no
+ *   confirmation from the leader, because every write acknowledged before the read precedes that command in
+ *   the log. This does not hold for a command with a caller-assigned id (`as`): another node may have sent it
+ *   long before.
  */
 export class HandleCalls {
   readonly session = new HandleSession();
@@ -95,7 +100,10 @@ export class HandleCalls {
     }
   }
 
-  /** Called just before a command of this handle is applied. Answers the reads that were requested before that command. */
+  /**
+   * Called just before a command of this handle is applied. Answers the reads that were requested before that
+   * command.
+   */
   answerReadsBefore(readsBefore: number): void {
     for (
       let read = this.#firstPendingRead();
@@ -107,8 +115,8 @@ export class HandleCalls {
   }
 
   /**
-   * Fails the reads that were requested before a command of this handle, because a checkpoint install skipped the state that they
-   * needed.
+   * Fails the reads that were requested before a command of this handle, because a checkpoint install skipped
+   * the state that they needed.
    */
   failOvertakenReads(readsBefore: number): void {
     for (

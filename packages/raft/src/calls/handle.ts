@@ -214,8 +214,8 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   /**
-   * Calls a user's callback. If the callback throws, the error is rethrown in a later event loop turn, so that the error cannot disrupt
-   * consensus.
+   * Calls a user's callback. If the callback throws, the error is rethrown in a later event loop turn, so
+   * that the error cannot disrupt consensus.
    */
   #invokeCallback<T>(done: Done<T>, error: SmaltiError | null, value: T | null): void {
     try {
@@ -342,7 +342,10 @@ function chooseRequestKind({ as, through = 0, first = false }: CommandOptions): 
   return as === undefined ? SESSION_KIND : { type: 'given', id: checkedId(as, through), through, first };
 }
 
-/** Encodes a command on the caller's node and checks that it decodes, because every committed command must be decodable. */
+/**
+ * Encodes a command on the caller's node and checks that it decodes, because every committed command must be
+ * decodable.
+ */
 function encodeCommand<Command>(
   codec: Codec<Command>,
   command: Command,
@@ -350,8 +353,8 @@ function encodeCommand<Command>(
 ): Uint8Array {
   try {
     const bytes = codec.encode(service === undefined ? command : (service.outgoing(command) as Command));
-    // Replicas decode a copy of the bytes, so check a copy here too if they are empty. `jsonCodec` accepts an empty array only if it is
-    // the very instance that `jsonCodec` returned.
+    // Replicas decode a copy of the bytes, so check a copy here too if they are empty. `jsonCodec` accepts an
+    // empty array only if it is the very instance that `jsonCodec` returned.
     codec.decode(bytes.length === 0 ? new Uint8Array(0) : bytes);
     return bytes;
   } catch (error) {

@@ -10,8 +10,8 @@ import type { Request } from './request.ts';
 import type { QueuedCommands, Round, Rounds } from './rounds/rounds.ts';
 
 /**
- * The part of a forwarded batch that one proposal holds. `at` is where the part starts among the proposal's draft entries. `end` is
- * where it ends, exclusive, among the batch's envelopes.
+ * The part of a forwarded batch that one proposal holds. `at` is where the part starts among the proposal's
+ * draft entries. `end` is where it ends, exclusive, among the batch's envelopes.
  */
 interface BatchSlice {
   readonly batch: ForwardedBatch;
@@ -19,7 +19,10 @@ interface BatchSlice {
   readonly end: number;
 }
 
-/** The drafts of one round, and the commands that they stand for. The drafts of the `own` requests start at `ownAt`. */
+/**
+ * The drafts of one round, and the commands that they stand for. The drafts of the `own` requests start at
+ * `ownAt`.
+ */
 interface Proposal {
   readonly drafts: readonly EntryDraft[];
   readonly own: readonly Request[];
@@ -33,16 +36,20 @@ interface Rejection {
   readonly position: number;
 }
 
-/** A round that may leave envelopes is offered at most this many of the node's own, because most of them may have to be requeued. */
+/**
+ * A round that may leave envelopes is offered at most this many of the node's own, because most of them may
+ * have to be requeued.
+ */
 const MAX_ROUND_ENTRIES = 1_024;
 /** A codec's error message is cut to this length, because it may quote a command of any size. */
 const MAX_REASON_LENGTH = 500;
 
 /**
- * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of an event loop turn, once the previous
- * batch is on this node's disk, so batches grow while a write is in flight.
+ * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of an event
+ * loop turn, once the previous batch is on this node's disk, so batches grow while a write is in flight.
  *
- * A {@link Round} turns the commands of each proposal into entries. The commands that it leaves return to their queues.
+ * A {@link Round} turns the commands of each proposal into entries. The commands that it leaves return to
+ * their queues.
  */
 export class Proposals {
   readonly forwarded: ForwardedQueue;
@@ -52,8 +59,8 @@ export class Proposals {
   readonly #beforeAppend: BeforeAppend;
   readonly #rounds: Rounds;
   /**
-   * Rounds that may leave envelopes start alternately with forwarded and own commands, so that neither kind can use up every round. A
-   * kind keeps the first place until a round has taken one of its commands.
+   * Rounds that may leave envelopes start alternately with forwarded and own commands, so that neither kind
+   * can use up every round. A kind keeps the first place until a round has taken one of its commands.
    */
   #isForwardedFirst = false;
 
@@ -72,7 +79,10 @@ export class Proposals {
     this.forwarded = new ForwardedQueue(context, backlog, rounds);
   }
 
-  /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
+  /**
+   * Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is
+   * being written.
+   */
   endTurn(busy: boolean): void {
     this.forwarded.retryReplies();
     this.#rounds.endTurn(busy, this.#queued);
@@ -122,7 +132,10 @@ export class Proposals {
     return { drafts: finished, own, ownAt, slices };
   }
 
-  /** Appends the drafts and reports their indexes to the senders, or requeues the commands if the engine refuses. */
+  /**
+   * Appends the drafts and reports their indexes to the senders, or requeues the commands if the engine
+   * refuses.
+   */
   #append(round: Round, { drafts, own, ownAt, slices }: Proposal): void {
     const batches = slices.map(({ batch }) => batch);
     const writers = batches.flatMap(({ from }) => (from === null ? [] : [from]));
@@ -131,7 +144,8 @@ export class Proposals {
     round.end(head === undefined ? 'refused' : 'appended');
     if (head === undefined) {
       this.#commands.requeue(own);
-      // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the transfer has ended.
+      // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the
+      // transfer has ended.
       if (this.#context.consensus.leads) this.forwarded.requeue(batches);
       else for (const batch of batches) this.forwarded.abandon(batch);
       return;
@@ -156,8 +170,8 @@ export class Proposals {
   }
 
   /**
-   * Shortens the slices to the first `entries` drafts of the proposal, and requeues the batches that have no draft left. A shortened batch
-   * is requeued after the proposal, and so ends up in front of them.
+   * Shortens the slices to the first `entries` drafts of the proposal, and requeues the batches that have no
+   * draft left. A shortened batch is requeued after the proposal, and so ends up in front of them.
    */
   #keepForwarded(slices: readonly BatchSlice[], entries: number): BatchSlice[] {
     this.forwarded.requeue(slices.filter(({ at }) => at >= entries).map(({ batch }) => batch));
@@ -196,8 +210,8 @@ export class Proposals {
   }
 
   /**
-   * Takes queued forwarded batches up to `capacity`, but at least one, because a single batch may exceed the whole capacity. Only the last
-   * batch can be taken in part.
+   * Takes queued forwarded batches up to `capacity`, but at least one, because a single batch may exceed the
+   * whole capacity. Only the last batch can be taken in part.
    */
   #takeForwarded(drafts: EntryDraft[], capacity: number, round: Round): BatchSlice[] {
     const taken: BatchSlice[] = [];
@@ -235,7 +249,10 @@ export class Proposals {
   }
 }
 
-/** Offers the envelopes from `start` on to the round. Returns the position of the first one that it has not taken. */
+/**
+ * Offers the envelopes from `start` on to the round. Returns the position of the first one that it has not
+ * taken.
+ */
 function addDrafts(
   round: Round,
   drafts: EntryDraft[],

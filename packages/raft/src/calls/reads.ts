@@ -24,8 +24,9 @@ function isPending(read: Read): boolean {
 }
 
 /**
- * This node's strong reads. All reads of one event loop turn share one ReadIndex request. A request that fails, for example without a
- * leader, is retried until each read's deadline, which is safe because reads change nothing.
+ * This node's strong reads. All reads of one event loop turn share one ReadIndex request. A request that
+ * fails, for example without a leader, is retried until each read's deadline, which is safe because reads
+ * change nothing.
  */
 export class Reads {
   readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>;

@@ -14,7 +14,10 @@ export interface Settlement {
   readonly term: Term;
 }
 
-/** Called exactly once. Both arguments are null for a sequence number that was consumed without effect, or that only opened a session. */
+/**
+ * Called exactly once. Both arguments are null for a sequence number that was consumed without effect, or
+ * that only opened a session.
+ */
 export type Settle = (error: SmaltiError | null, settlement: Settlement | null) => void;
 
 export type RequestKind =
@@ -45,10 +48,16 @@ export class Request implements Waiter {
   /** The request's approximate size, including envelopes. */
   bytes: number;
   readonly settle: Settle;
-  /** The request's number among the handle's commands, and how many of the handle's reads must be answered before the request is applied. */
+  /**
+   * The request's number among the handle's commands, and how many of the handle's reads must be answered
+   * before the request is applied.
+   */
   readonly writeNumber: number;
   readonly readsBefore: number;
-  /** `queued`: waiting on this node. `sent`: may have reached a leader. `placed`: has an index in a leader's log. */
+  /**
+   * `queued`: waiting on this node. `sent`: may have reached a leader. `placed`: has an index in a leader's
+   * log.
+   */
   state: 'queued' | 'sent' | 'placed' | 'done' = 'queued';
   /** The encoded payloads; empty until the request is first dequeued. */
   envelopes = NO_ENVELOPES;
@@ -57,7 +66,10 @@ export class Request implements Waiter {
   /** Null until the request has a sequence number. */
   session: ClientSession | null = null;
   sequence = 0;
-  /** True unless the request is still, or again, in the queue. Handlers run before `state` changes, and may abort a call of their round. */
+  /**
+   * True unless the request is still, or again, in the queue. Handlers run before `state` changes, and may
+   * abort a call of their round.
+   */
   isDequeued = false;
   /** True if an earlier copy may be in flight even though the request is queued. */
   mayHaveCopyInFlight = false;
@@ -91,7 +103,8 @@ export class Request implements Waiter {
     this.bytes = bytes;
     this.settle = settle;
     this.writeNumber = calls?.registerWrite() ?? 0;
-    // A command with a caller-assigned id (`as`) may already be in the log, ahead of the handle's earlier reads.
+    // A command with a caller-assigned id (`as`) may already be in the log, ahead of the handle's earlier
+    // reads.
     this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readCount ?? 0);
   }
 }
@@ -103,8 +116,8 @@ export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
 }
 
 /**
- * Returns the outcome of a request whose client session is not in the session table. A handle knows that its own commands were not
- * applied, unless a checkpoint install may have hidden the session's end.
+ * Returns the outcome of a request whose client session is not in the session table. A handle knows that its
+ * own commands were not applied, unless a checkpoint install may have hidden the session's end.
  */
 export function outcomeWithoutSession({ kind, session }: Request): 'not-applied' | 'unknown' {
   const isOwn = kind.type === 'session' && session instanceof OwnSession;

@@ -12,8 +12,9 @@ interface Barrier {
 }
 
 /**
- * Keeps the commands of a handle in order across client sessions. While a slow command waits on the leader, other sessions overtake it and
- * the rest of its session. So a handle's command in another session, or in none, is held until those have settled.
+ * Keeps the commands of a handle in order across client sessions. While a slow command waits on the leader,
+ * other sessions overtake it and the rest of its session. So a handle's command in another session, or in
+ * none, is held until those have settled.
  */
 export class SessionBarriers {
   readonly #barriers = new Map<HandleCalls, Barrier>();

@@ -1,25 +1,36 @@
-/** The resource limits of a sync strategy. The code that enforces a limit documents what happens when it is reached. */
+/**
+ * The resource limits of a sync strategy. The code that enforces a limit documents what happens when it is
+ * reached.
+ */
 
-/** The milliseconds that one sync provider or session may run per event loop turn. The limit is checked between calls. */
+/**
+ * The milliseconds that one sync provider or session may run per event loop turn. The limit is checked
+ * between calls.
+ */
 export const TURN_MS = 4;
 /** The maximum polls of one sync provider or session per event loop turn. */
 export const MAX_POLLS_PER_TURN = 16;
 /**
- * The maximum number of promises per sync provider or session, counting those that are pending and those whose result has not been
- * delivered.
+ * The maximum number of promises per sync provider or session, counting those that are pending and those
+ * whose result has not been delivered.
  */
 export const MAX_PENDING_PROMISES = 64;
 /** The maximum pending log reads per sync provider or session. */
 export const MAX_READS = 64;
 /** The maximum bytes of one log read. */
 export const MAX_READ_BYTES = 32 * 1024 * 1024;
-/** The maximum bytes of queued messages per sync provider or session, and the overhead counted per message. */
+/**
+ * The maximum bytes of queued messages per sync provider or session, and the overhead counted per message.
+ */
 export const MAX_INBOX_BYTES = 64 * 1024 * 1024;
 export const MESSAGE_OVERHEAD_BYTES = 256;
 /** The maximum pending appends per session, and the maximum bytes being written. */
 export const MAX_APPENDS = 1024;
 export const MAX_APPEND_BYTES = 64 * 1024 * 1024;
-/** The maximum number of pending chunk reads per sync provider or session. It exceeds the number of chunks in one reply to a peer. */
+/**
+ * The maximum number of pending chunk reads per sync provider or session. It exceeds the number of chunks in
+ * one reply to a peer.
+ */
 export const MAX_CHUNK_READS = 256;
 /** The maximum number of pending chunk writes per session. */
 export const MAX_PUTS = 64;
@@ -39,10 +50,13 @@ export const MAX_VERSIONS = 64;
 export const MAX_REPORTED_PEERS = 1024;
 /** The longest backoff after all strategies have failed, in milliseconds. */
 export const MAX_PAUSE_MS = 30_000;
-/** The longest backoff after a strategy has met a full disk. Only a retry finds that space is free, and the quorum may need this node. */
+/**
+ * The longest backoff after a strategy has met a full disk. Only a retry finds that space is free, and the
+ * quorum may need this node.
+ */
 export const MAX_DISK_FULL_PAUSE_MS = 5_000;
 /**
- * A sync session that reports progress without storing any missing data may run for this multiple of the stall timeout. A checkpoint
- * install may go as long without reading a chunk.
+ * A sync session that reports progress without storing any missing data may run for this multiple of the
+ * stall timeout. A checkpoint install may go as long without reading a chunk.
  */
 export const UNSTORED_PROGRESS_FACTOR = 20;

@@ -26,15 +26,19 @@ export interface StrategyWithCodecs {
 /** One period during which this node lacks entries that the leader does not have in memory. */
 interface Episode {
   readonly engineSession: EngineSession;
-  /** The log position at which the leader started this catch-up episode. `entries` start right after that position. */
+  /**
+   * The log position at which the leader started this catch-up episode. `entries` start right after that
+   * position.
+   */
   readonly position: Cursor;
   readonly leaderCommit: Index;
   entries: readonly Entry[];
 }
 
 /**
- * Runs catch-up on this node: one episode (a period of lagging) at a time. Within an episode the strategies are tried in order, one sync
- * session at a time. If all fail, they are retried after a backoff that doubles until there is verified progress.
+ * Runs catch-up on this node: one episode (a period of lagging) at a time. Within an episode the strategies
+ * are tried in order, one sync session at a time. If all fail, they are retried after a backoff that doubles
+ * until there is verified progress.
  */
 export class CatchUp {
   readonly #host: HostContext;
@@ -158,14 +162,17 @@ export class CatchUp {
   }
 
   /**
-   * The state sync contract guarantees that a session knows a leader, but the repair of a diverged or damaged state may start before any
-   * leader is known.
+   * The state sync contract guarantees that a session knows a leader, but the repair of a diverged or damaged
+   * state may start before any leader is known.
    */
   get #mayBegin(): boolean {
     return this.#isAttemptDue && this.#lastKnownLeader() !== null;
   }
 
-  /** A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need no peer. */
+  /**
+   * A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need
+   * no peer.
+   */
   #beginRound(waitedMs = 0): void {
     const { peers, port } = this.#host;
     const { heartbeatMs, electionMs } = port.timing;
@@ -196,7 +203,8 @@ export class CatchUp {
     if (position.index !== episode.position.index) episode.entries = [];
     const session: HostedSession = new HostedSession(candidate.codecs, engineSession, this.#host, {
       stallMs: this.#stallMs,
-      // The timeout doubles, so that a slow strategy gets its time if all the others fail, even after some progress.
+      // The timeout doubles, so that a slow strategy gets its time if all the others fail, even after some
+      // progress.
       fallbackMs: 2 * this.#backoffMs(this.#fallbacks),
       tryFallback: () => this.#tryFallback(candidate),
       counters: this.#counters,
@@ -228,8 +236,9 @@ export class CatchUp {
   }
 
   /**
-   * Only the leader is certain to have the missing data. The other peers that serve a strategy may lag as well, may have been removed
-   * from the group, or may restart without the strategy. A strategy that has already failed counts too, because its fault may be over.
+   * Only the leader is certain to have the missing data. The other peers that serve a strategy may lag as
+   * well, may have been removed from the group, or may restart without the strategy. A strategy that has
+   * already failed counts too, because its fault may be over.
    */
   #tryFallback(current: StrategyWithCodecs): boolean {
     const leader = this.#lastKnownLeader();

@@ -9,8 +9,8 @@ import type { StrategyInstance } from './strategy-instance.ts';
 /**
  * Builds the context of a sync provider or session from the properties that both share, plus those in `own`.
  *
- * It exposes the group's own objects, not copies. A strategy is trusted code, like the state machine, and changes the group only through
- * validated requests.
+ * It exposes the group's own objects, not copies. A strategy is trusted code, like the state machine, and
+ * changes the group only through validated requests.
  */
 export function createContext<Own extends { readonly snapshots: SnapshotView | null }>(
   instance: StrategyInstance,
@@ -53,8 +53,8 @@ export function createContext<Own extends { readonly snapshots: SnapshotView | n
 }
 
 /**
- * Returns a read-only view of the log. More than 64 pending reads are refused with `SYNC_REFUSED`. One read returns at most 32 MiB, unless
- * a single entry is larger.
+ * Returns a read-only view of the log. More than 64 pending reads are refused with `SYNC_REFUSED`. One read
+ * returns at most 32 MiB, unless a single entry is larger.
  */
 function createLogView(instance: StrategyInstance, log: LogView): LogView {
   const { strategy } = instance;

@@ -11,8 +11,8 @@ type SessionDriver = Pick<
 >;
 
 /**
- * Connects one sync session, identified by its number, to the Raft driver. This object remains safe to use after the engine has ended
- * that session.
+ * Connects one sync session, identified by its number, to the Raft driver. This object remains safe to use
+ * after the engine has ended that session.
  */
 export class DrivenSession implements EngineSession {
   readonly sessionNumber: number;
@@ -74,7 +74,10 @@ export class DrivenSession implements EngineSession {
     this.#postponeCampaign();
   }
 
-  /** A paged sole voter fetches from its learners between two of its own terms, and the next election would end the session. */
+  /**
+   * A paged sole voter fetches from its learners between two of its own terms, and the next election would
+   * end the session.
+   */
   #postponeCampaign(): void {
     if (!this.#isPaged || votersOf(this.#driver.configuration).length !== 1) return;
     this.#driver.step({
@@ -100,7 +103,8 @@ export class DrivenSession implements EngineSession {
       progressed();
       this.progressed();
     });
-    // An install shows no progress while a state machine rebuilds its database, or while the store checks its chunks.
+    // An install shows no progress while a state machine rebuilds its database, or while the store checks its
+    // chunks.
     if (refusal === null && !hasEnded) this.#setInstalling(true);
     return refusal;
   }

@@ -35,8 +35,8 @@ const OPTIONAL_METHODS = ['poll', 'completed', 'committed', 'marker', 'safeToPru
 type OptionalMethod = (typeof OPTIONAL_METHODS)[number];
 
 /**
- * Wraps one strategy's sync provider and all calls to it. An error from the provider is logged with the method's name, and has no other
- * effect.
+ * Wraps one strategy's sync provider and all calls to it. An error from the provider is logged with the
+ * method's name, and has no other effect.
  */
 export class HostedProvider {
   readonly instance: StrategyInstance;
@@ -45,7 +45,10 @@ export class HostedProvider {
   readonly #owner: ProviderHost;
   readonly #context: SyncProviderContext<AnyStateMachine, unknown>;
   readonly #provider: SyncProvider<never, unknown>;
-  /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
+  /**
+   * The optional methods that the provider has. They are looked up once, because a getter would run strategy
+   * code.
+   */
   readonly #implementedMethods: ReadonlySet<OptionalMethod>;
   #pendingCheckpoints = 0;
   #undeliveredCommit: Cursor | null = null;
@@ -153,7 +156,10 @@ export class HostedProvider {
     });
   }
 
-  /** Called right after this node applies an entry that this strategy added with `feed`. The sync provider may keep the bytes. */
+  /**
+   * Called right after this node applies an entry that this strategy added with `feed`. The sync provider may
+   * keep the bytes.
+   */
   marker(bytes: Uint8Array, at: Cursor): void {
     if (!this.#implementedMethods.has('marker') || this.instance.over) return;
     const snapshot = this.#captureSnapshot();

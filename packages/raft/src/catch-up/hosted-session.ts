@@ -43,7 +43,10 @@ export interface SessionHost {
   /** True if all strategies have already failed in this episode. */
   readonly lastResort: boolean;
   leader(): PeerId;
-  /** Returns true if the leader does not serve this session's strategy, but serves another. The session must then end. */
+  /**
+   * Returns true if the leader does not serve this session's strategy, but serves another. The session must
+   * then end.
+   */
   tryFallback(): boolean;
   /** Called when missing data is being written to disk. */
   progressed(): void;
@@ -52,8 +55,8 @@ export interface SessionHost {
 }
 
 /**
- * Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an error that names the
- * strategy.
+ * Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an
+ * error that names the strategy.
  */
 export class HostedSession {
   readonly #host: HostContext;
@@ -161,7 +164,10 @@ export class HostedSession {
     });
   }
 
-  /** Checks once per event loop turn whether the verified end of the log has advanced, through appends or an install. */
+  /**
+   * Checks once per event loop turn whether the verified end of the log has advanced, through appends or an
+   * install.
+   */
   #checkProgress(): void {
     const { index } = this.#engineSession.view.end;
     // Appending entries that are already present is not progress, and could go on forever.
@@ -170,7 +176,10 @@ export class HostedSession {
     this.#onDataStored();
   }
 
-  /** Counts local work as progress. Each chunk counts once, so that a loop still ends. Sampling the reads keeps that record small. */
+  /**
+   * Counts local work as progress. Each chunk counts once, so that a loop still ends. Sampling the reads
+   * keeps that record small.
+   */
   #onLocalChunkRead(name: ChunkName): void {
     const now = this.#host.port.platform.clock.now();
     this.#engineSession.progressed();
@@ -190,9 +199,10 @@ export class HostedSession {
   }
 
   /**
-   * Returns null if an install would replace a durable log with a volatile checkpoint. The exception is a last-resort session, because
-   * the log is useless if no peer has the missing entries. The exception does not cover a session that must install a checkpoint to
-   * repair a wrong state, because that node can replay its log after a restart instead.
+   * Returns null if an install would replace a durable log with a volatile checkpoint. The exception is a
+   * last-resort session, because the log is useless if no peer has the missing entries. The exception does
+   * not cover a session that must install a checkpoint to repair a wrong state, because that node can replay
+   * its log after a restart instead.
    */
   #openSnapshots(): SnapshotWriter | null {
     const { port } = this.#host;
@@ -272,7 +282,10 @@ export class HostedSession {
     }, bytes);
   }
 
-  /** Decides on compression as soon as a message arrives, so that the decision applies to the requests that the message causes. */
+  /**
+   * Decides on compression as soon as a message arrives, so that the decision applies to the requests that
+   * the message causes.
+   */
   recordMessage(plainBytes: number, wireBytes: number): void {
     if (this.#isEnded || this.#compressionDemand === null) return;
     this.#compressionDemand.recordMessage(plainBytes, wireBytes);
@@ -403,7 +416,10 @@ export class HostedSession {
   }
 }
 
-/** Validates the result of `createSession`. A promise is passed through, for `StrategyInstance.call` to reject. */
+/**
+ * Validates the result of `createSession`. A promise is passed through, for `StrategyInstance.call` to
+ * reject.
+ */
 function checkedSession(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
   if (silenceIfPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;

@@ -2,7 +2,10 @@ import type { Clock, LogFields, Logger } from '@smalti/core';
 
 /** The minimum interval between warnings with the same key, in milliseconds. */
 const MIN_WARNING_INTERVAL_MS = 10_000;
-/** The maximum number of tracked keys. Beyond this limit the oldest key is dropped, and its warning may repeat sooner. */
+/**
+ * The maximum number of tracked keys. Beyond this limit the oldest key is dropped, and its warning may repeat
+ * sooner.
+ */
 const MAX_KEYS = 256;
 
 /** Rate-limits warnings, so that an error in every message cannot flood the log. */
@@ -16,7 +19,10 @@ export class LimitedWarnings {
     this.#logger = logger;
   }
 
-  /** Returns a logger that limits each text of its warnings for each `peer` field, and passes all lines to `logger`. */
+  /**
+   * Returns a logger that limits each text of its warnings for each `peer` field, and passes all lines to
+   * `logger`.
+   */
   limit(owner: string, logger: Logger, peer?: unknown): Logger {
     return {
       debug: (text, fields) => logger.debug(text, fields),

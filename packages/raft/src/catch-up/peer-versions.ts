@@ -6,7 +6,9 @@ import { isStrategyName, isVersionRange, type StrategyCodecs } from './strategy-
 
 /** The version information about one connected peer. */
 interface PeerOffers {
-  /** The peer's offers (the wire versions that it supports) by strategy; null until the peer has sent them. */
+  /**
+   * The peer's offers (the wire versions that it supports) by strategy; null until the peer has sent them.
+   */
   offers: ReadonlyMap<string, SyncOffer> | null;
   /** When the peer's offers were last requested, in monotonic milliseconds. */
   askedAt: number;
@@ -17,15 +19,19 @@ interface PeerOffers {
 /** The strategies of this node. */
 export interface OwnStrategies {
   readonly offers: readonly SyncOffer[];
-  /** The names of the strategies that the group id is derived from. A peer that runs release 0.2.0 or older has exactly these strategies. */
+  /**
+   * The names of the strategies that the group id is derived from. A peer that runs release 0.2.0 or older
+   * has exactly these strategies.
+   */
   readonly inGroupId: ReadonlySet<string>;
   /** The names of the strategies that declare `installs`. */
   readonly installing: ReadonlySet<string>;
 }
 
 /**
- * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send their offers (supported
- * strategies and versions) when they connect. If a node has a message to send but still lacks the peer's offers, it requests them.
+ * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send
+ * their offers (supported strategies and versions) when they connect. If a node has a message to send but
+ * still lacks the peer's offers, it requests them.
  */
 export class PeerVersions {
   readonly #port: SyncPort;
@@ -33,8 +39,8 @@ export class PeerVersions {
   readonly #ownStrategies: OwnStrategies;
   readonly #peerOffers = new Map<PeerId, PeerOffers>();
   /**
-   * The peers that can catch up only from log entries: their last offers included none of this node's checkpoint-installing strategies.
-   * A member stays in the set while it is disconnected.
+   * The peers that can catch up only from log entries: their last offers included none of this node's
+   * checkpoint-installing strategies. A member stays in the set while it is disconnected.
    */
   readonly #peersNeedingEntries = new Set<PeerId>();
   #wantsCompression = true;
@@ -84,8 +90,8 @@ export class PeerVersions {
   }
 
   /**
-   * Returns a member that could not catch up if this node compacted its log. A member that never sent its offers (supported strategies)
-   * does not count.
+   * Returns a member that could not catch up if this node compacted its log. A member that never sent its
+   * offers (supported strategies) does not count.
    */
   memberNeedingEntries(): PeerId | undefined {
     return [...this.#peersNeedingEntries].find((peer) => this.#port.isMember(peer));
@@ -100,8 +106,8 @@ export class PeerVersions {
   }
 
   /**
-   * Returns true while any peer's offers (supported strategies) are missing, and requests the missing offers. Returns false if this node
-   * has only strategies that every node has.
+   * Returns true while any peer's offers (supported strategies) are missing, and requests the missing offers.
+   * Returns false if this node has only strategies that every node has.
    */
   awaitsOffers(): boolean {
     if (this.#ownStrategies.offers.every(({ strategy }) => this.#ownStrategies.inGroupId.has(strategy)))
@@ -112,8 +118,8 @@ export class PeerVersions {
   }
 
   /**
-   * Returns true if the peer's strategy of this name has the same signature. Earlier releases send messages without comparing
-   * signatures.
+   * Returns true if the peer's strategy of this name has the same signature. Earlier releases send messages
+   * without comparing signatures.
    */
   sharesSignature(peer: PeerId, own: SyncOffer): boolean {
     return this.#matchesSignature(own, this.#peerOffers.get(peer)?.offers?.get(own.strategy)?.signature);
@@ -138,7 +144,8 @@ export class PeerVersions {
   }
 
   /**
-   * Sends a strategy's message. Returns false if there is no common version, the peer is not connected, or the send buffer is full.
+   * Sends a strategy's message. Returns false if there is no common version, the peer is not connected, or
+   * the send buffer is full.
    *
    * @throws RangeError if the message is too long, or any error from the strategy's codec.
    */
@@ -146,7 +153,9 @@ export class PeerVersions {
     return this.#send(codecs, peer, message, role, new Map());
   }
 
-  /** Sends a message to all connected peers, and returns those to which it was sent. Throws like {@link send}. */
+  /**
+   * Sends a message to all connected peers, and returns those to which it was sent. Throws like {@link send}.
+   */
   broadcast(codecs: StrategyCodecs, message: unknown, role: SyncRole): readonly PeerId[] {
     const encoded = new Map<number, Uint8Array>();
     const peers = this.#port.bonds().map(({ id }) => id);

@@ -19,8 +19,8 @@ import type { GroupContext } from '../context/context.ts';
 import type { SessionView } from '../engine/view.ts';
 
 /**
- * The Raft engine's interface to one sync session, which is identified by its number. A refused request returns a reason and changes
- * nothing. After the session has ended, every request is refused.
+ * The Raft engine's interface to one sync session, which is identified by its number. A refused request
+ * returns a reason and changes nothing. After the session has ended, every request is refused.
  */
 export interface EngineSession {
   /** Identifies the session. It counts the sessions since this node joined the group. */
@@ -33,22 +33,26 @@ export interface EngineSession {
   append(entries: readonly Entry[]): string | null;
   /** Commits and applies the entries up to `at`. Returns the reason for a refusal, or null. */
   setCommitted(at: Cursor): string | null;
-  /** Signals that the strategy has read a local chunk, has stored missing data (`hasFetched`), or has reported more bytes as done. */
+  /**
+   * Signals that the strategy has read a local chunk, has stored missing data (`hasFetched`), or has reported
+   * more bytes as done.
+   */
   progressed(hasFetched?: boolean): void;
   /**
-   * Starts loading a checkpoint while its chunks are fetched, or returns null if that is not possible now. The caller reports chunks as
-   * it stores them. Calling this is optional, and only makes the install faster.
+   * Starts loading a checkpoint while its chunks are fetched, or returns null if that is not possible now.
+   * The caller reports chunks as it stores them. Calling this is optional, and only makes the install faster.
    */
   beginEarlyLoad(anchor: Anchor): ExpectedCheckpoint | null;
   /**
-   * Replaces the state with a checkpoint whose chunks are all in the store. Returns the reason for a refusal, or null. If it returns null,
-   * `done` is called once when the install is durable or has failed, unless the session ends first. A missing or damaged chunk gives
-   * `SYNC_REFUSED` with `details.part`. `progressed` is called for each chunk that the install reads.
+   * Replaces the state with a checkpoint whose chunks are all in the store. Returns the reason for a refusal,
+   * or null. If it returns null, `done` is called once when the install is durable or has failed, unless the
+   * session ends first. A missing or damaged chunk gives `SYNC_REFUSED` with `details.part`. `progressed` is
+   * called for each chunk that the install reads.
    */
   install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null;
   /**
-   * Finishes the session if the durable log ends at `at`. That position must be at or beyond the session's target position. Returns the
-   * reason for a refusal, or null.
+   * Finishes the session if the durable log ends at `at`. That position must be at or beyond the session's
+   * target position. Returns the reason for a refusal, or null.
    */
   finish(at: Cursor): string | null;
 }
@@ -87,8 +91,9 @@ export interface SyncOffer {
 }
 
 /**
- * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally, regardless of how the strategy
- * reacts: no session can work without the store, and only a restart may repair it.
+ * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally,
+ * regardless of how the strategy reacts: no session can work without the store, and only a restart may repair
+ * it.
  */
 export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'wake' | 'fail'> {
   readonly machine: AnyStateMachine;
@@ -97,7 +102,9 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'w
   readonly log: LogView;
   /** The group's checkpoints on this node, or null if it keeps none. */
   readonly snapshots: SnapshotStore | null;
-  /** Resolves with an agreed checkpoint of the applied state. It is null if this node keeps no checkpoints. */
+  /**
+   * Resolves with an agreed checkpoint of the applied state. It is null if this node keeps no checkpoints.
+   */
   readonly requestCheckpoint: ((signal?: AbortSignal) => Promise<Anchor>) | null;
   /** False if the log is durable, but a checkpoint that replaced it might not survive a restart. */
   readonly compactsLog: boolean;
@@ -123,13 +130,14 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'applied' | 'w
   /** Returns true if the newest configuration includes this node id. */
   isMember(peer: PeerId): boolean;
   /**
-   * Sends on the bulk lane. Returns false if the peer is not connected, or if the send buffer is full. Only a provider's message may be
-   * compressed, because a session waits for the replies to its own.
+   * Sends on the bulk lane. Returns false if the peer is not connected, or if the send buffer is full. Only a
+   * provider's message may be compressed, because a session waits for the replies to its own.
    */
   send(to: PeerId, envelope: SyncEnvelope, role: SyncRole): boolean;
   /**
-   * Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. The peer
-   * may compress its messages only if the last offers were sent with `wantsCompression`.
+   * Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer
+   * replies with its own. The peer may compress its messages only if the last offers were sent with
+   * `wantsCompression`.
    */
   offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean, wantsCompression: boolean): void;
   /** Returns true while a slow command keeps this leader from appending. The group is woken afterwards. */

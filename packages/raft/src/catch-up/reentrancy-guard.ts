@@ -1,6 +1,6 @@
 /**
- * Prevents re-entrant calls into strategies. While strategy code is running, or is calling its context, further calls into strategies
- * wait.
+ * Prevents re-entrant calls into strategies. While strategy code is running, or is calling its context,
+ * further calls into strategies wait.
  */
 export class ReentrancyGuard {
   readonly #defer: (work: () => void) => void;
@@ -27,7 +27,10 @@ export class ReentrancyGuard {
     }
   }
 
-  /** Runs a strategy's call on its context. The call may come from a promise, so strategy code can still be on the stack afterwards. */
+  /**
+   * Runs a strategy's call on its context. The call may come from a promise, so strategy code can still be on
+   * the stack afterwards.
+   */
   runContextCall<T>(work: () => T): T {
     this.#depth += 1;
     try {

@@ -7,7 +7,8 @@ const MAX_PHASE_LENGTH = 64;
 /**
  * Validates and copies a session's progress report.
  *
- * @throws SmaltiError `SYNC_REFUSED` if it is invalid, for example with negative or infinite numbers or too many peers.
+ * @throws SmaltiError `SYNC_REFUSED` if it is invalid, for example with negative or infinite numbers or too
+ * many peers.
  */
 export function checkedReport(strategy: string, progress: SyncProgress): SyncProgress {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, remainingMs, mostHeldBytes } =

@@ -27,7 +27,9 @@ interface PendingAppend {
   readonly answers: ResultCallback[];
 }
 
-/** Tracks a session's pending writes and delivers their results: appends in order, and one install at a time. */
+/**
+ * Tracks a session's pending writes and delivers their results: appends in order, and one install at a time.
+ */
 export class SessionRequests {
   readonly #instance: StrategyInstance;
   readonly #engineSession: EngineSession;
@@ -97,7 +99,10 @@ export class SessionRequests {
     this.#pendingAppends.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
   }
 
-  /** Answers the appends that have become durable. Called at the end of an event loop turn, never during an engine step. */
+  /**
+   * Answers the appends that have become durable. Called at the end of an event loop turn, never during an
+   * engine step.
+   */
   notifyDurableAppends(): void {
     while (
       this.#pendingAppends[0] !== undefined &&

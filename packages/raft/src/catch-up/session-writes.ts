@@ -15,8 +15,8 @@ import { errorMessage, refusedError } from './errors.ts';
 import type { EngineSession } from './port.ts';
 
 /**
- * Validates a session's writes, and reports precisely what is wrong with the entries. The engine repeats the checks that concern its own
- * state.
+ * Validates a session's writes, and reports precisely what is wrong with the entries. The engine repeats the
+ * checks that concern its own state.
  */
 export class SessionWrites {
   readonly #strategyName: string;
@@ -49,7 +49,8 @@ export class SessionWrites {
   }
 
   /**
-   * Validates a run of consecutive entries, and returns those after the `verified` position. The result may be empty.
+   * Validates a run of consecutive entries, and returns those after the `verified` position. The result may
+   * be empty.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */
@@ -113,8 +114,8 @@ export class SessionWrites {
   }
 
   /**
-   * Copies the entries, because the strategy owns their bytes and could modify them during the write. Entries that the host did not create
-   * are verified from their frames alone, ignoring their other fields.
+   * Copies the entries, because the strategy owns their bytes and could modify them during the write. Entries
+   * that the host did not create are verified from their frames alone, ignoring their other fields.
    */
   #copyAndVerify(given: readonly Entry[]): readonly Entry[] {
     if (!Array.isArray(given)) throw this.#refusalError('entries must be an array');
@@ -175,7 +176,9 @@ export class SessionWrites {
     if (term !== undefined && term !== entry.term) throw this.#wrongTermError(entry.index, entry.term, term);
   }
 
-  /** The leaders' term table starts at this node's earlier commit index. Terms before that come from the log. */
+  /**
+   * The leaders' term table starts at this node's earlier commit index. Terms before that come from the log.
+   */
   #termAt(index: Index): Term | undefined {
     const term = this.#engineSession.view.termAt(index);
     return term === undefined && index <= this.#engineSession.view.end.index ? this.#log.termAt(index) : term;
@@ -213,9 +216,9 @@ function isCount(value: unknown): value is number {
 }
 
 /**
- * An entry that the host has verified. Only code that holds the cluster's framer can create such an entry, and the entry's fields are
- * frozen. A strategy may therefore keep the entry, put it in another batch and append it under any later leader. The strategy still owns
- * the entry's bytes.
+ * An entry that the host has verified. Only code that holds the cluster's framer can create such an entry,
+ * and the entry's fields are frozen. A strategy may therefore keep the entry, put it in another batch and
+ * append it under any later leader. The strategy still owns the entry's bytes.
  */
 class VerifiedEntry implements Entry {
   readonly index: Index;
@@ -223,7 +226,9 @@ class VerifiedEntry implements Entry {
   readonly kind: EntryKind;
   readonly stamp: number;
   readonly frame: Uint8Array;
-  /** Ties the entry to one cluster, so that another group in the same process does not accept it as verified. */
+  /**
+   * Ties the entry to one cluster, so that another group in the same process does not accept it as verified.
+   */
   readonly #framer: Framer;
 
   constructor({ index, term, kind, stamp, frame }: Entry, framer: Framer) {

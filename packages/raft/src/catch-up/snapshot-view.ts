@@ -18,8 +18,8 @@ import type { StrategyInstance } from './strategy-instance.ts';
 type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
 
 /**
- * Returns a sync provider's read-only view of the checkpoints. A node whose state has diverged serves no checkpoints until it is
- * repaired, because the extent of its fault is unknown.
+ * Returns a sync provider's read-only view of the checkpoints. A node whose state has diverged serves no
+ * checkpoints until it is repaired, because the extent of its fault is unknown.
  */
 export function createProviderView(
   store: SnapshotStore,
@@ -32,7 +32,10 @@ export function createProviderView(
 
 /** Notifications about the chunks that a session reads and stores. */
 export interface PutHooks {
-  /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
+  /**
+   * Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that
+   * checkpoint's chunks.
+   */
   onLeased(root: ChunkName): void;
   /** Called when the session has read a chunk from this node's store. */
   read(name: ChunkName): void;
@@ -75,8 +78,8 @@ export function createSessionWriter(
 /**
  * Wraps the store so that its callbacks are queued and run like the strategy instance's other callbacks.
  *
- * Checkpoint leases are short and must be renewed. When the instance ends its leases are left to expire, so that fetched chunks survive for the next
- * session, which may start after a backoff.
+ * Checkpoint leases are short and must be renewed. When the instance ends its leases are left to expire, so
+ * that fetched chunks survive for the next session, which may start after a backoff.
  */
 function createStoreView(
   store: SnapshotStore,
@@ -212,7 +215,9 @@ function parseChunkName(name: unknown): ChunkName {
   return toChunkName(String(name));
 }
 
-/** Reports a fatal store error directly to the group, because the strategy instance may already have ended. */
+/**
+ * Reports a fatal store error directly to the group, because the strategy instance may already have ended.
+ */
 function reportStoreFailure(error: SmaltiError | null, port: ViewPort): void {
   if (error?.code === 'STORAGE_FAILED') port.fail(error);
 }

@@ -59,8 +59,8 @@ export class StallTimer {
   }
 
   #deadline(): number {
-    // Compute the deadline by addition instead of the elapsed time by subtraction: floating-point rounding could otherwise keep the
-    // timer from ever expiring.
+    // Compute the deadline by addition instead of the elapsed time by subtraction: floating-point rounding
+    // could otherwise keep the timer from ever expiring.
     return this.#lastProgressAt + this.#timeoutMs + (this.#suspension?.maxMs ?? 0);
   }
 }

@@ -31,8 +31,8 @@ function throwBadOption(text: string, details: Readonly<Record<string, unknown>>
 /**
  * Validates a group's strategies before they are used. Both `join` and the host call this.
  *
- * @throws SmaltiError `PLUGIN_MISMATCH` for an incompatible plugin, or `BAD_OPTION` for an invalid name, version range or signature, a
- * duplicate name, or more than 16 strategies.
+ * @throws SmaltiError `PLUGIN_MISMATCH` for an incompatible plugin, or `BAD_OPTION` for an invalid name,
+ * version range or signature, a duplicate name, or more than 16 strategies.
  */
 export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   if (strategies.length > MAX_STRATEGIES) {
@@ -87,7 +87,10 @@ export class StrategyCodecs {
   readonly offer: SyncOffer;
   readonly #codecs = new Map<number, Codec<unknown>>();
 
-  /** @throws SmaltiError `PLUGIN_MISMATCH` if a version has no codec, or any error from the strategy's `messages`. */
+  /**
+   * @throws SmaltiError `PLUGIN_MISMATCH` if a version has no codec, or any error from the strategy's
+   * `messages`.
+   */
   constructor(strategy: AnyStateSync) {
     const { min, max } = strategy.wireVersions;
     this.name = strategy.name;

@@ -27,8 +27,9 @@ export interface InstanceHooks {
 export const THREW: unique symbol = Symbol('threw');
 
 /**
- * Manages the lifetime of one strategy instance, which is a sync provider or a session. The instance's queued callbacks, the promises
- * that it started and its poll timer all end with it. Callbacks are delivered from the sync host's `turn` method, in arrival order.
+ * Manages the lifetime of one strategy instance, which is a sync provider or a session. The instance's queued
+ * callbacks, the promises that it started and its poll timer all end with it. Callbacks are delivered from
+ * the sync host's `turn` method, in arrival order.
  */
 export class StrategyInstance {
   readonly strategy: string;
@@ -61,7 +62,8 @@ export class StrategyInstance {
   }
 
   /**
-   * Wraps `members` in a revocable object. After the instance has ended, every use throws `CONTEXT_REVOKED` with the member's name.
+   * Wraps `members` in a revocable object. After the instance has ended, every use throws `CONTEXT_REVOKED`
+   * with the member's name.
    *
    * @param name the name to report for all members, if they belong to a nested object.
    */
@@ -162,7 +164,10 @@ export class StrategyInstance {
     });
   }
 
-  /** Runs queued callbacks and polls, within the limits of one event loop turn. The rest waits for the next turn. */
+  /**
+   * Runs queued callbacks and polls, within the limits of one event loop turn. The rest waits for the next
+   * turn.
+   */
   run(): void {
     const { clock, scheduler } = this.#host.port.platform;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: Number.POSITIVE_INFINITY });
@@ -190,7 +195,8 @@ export class StrategyInstance {
     this.#timer = null;
     this.#inbox = [];
     this.#inboxBytes = 0;
-    // The signal's listeners are strategy code, so they must go through the gate that prevents re-entrant calls.
+    // The signal's listeners are strategy code, so they must go through the gate that prevents re-entrant
+    // calls.
     this.#host.guard.whenFree(() => {
       this.#host.guard.call(() => this.#signal.abort(revokedError(this.strategy, this.role, 'signal')));
     });
@@ -206,7 +212,9 @@ export class StrategyInstance {
 
 const noop = (): void => {};
 
-/** Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process. */
+/**
+ * Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process.
+ */
 export function silenceIfPromise(value: unknown): boolean {
   if (!isThenable(value)) return false;
   Promise.resolve(value).then(noop, noop);

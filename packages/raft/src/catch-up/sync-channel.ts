@@ -8,7 +8,10 @@ import { CompressionPolicy } from './compression/compression-policy.ts';
 import type { SyncEnvelope } from './port.ts';
 import type { SyncHost } from './sync-host.ts';
 
-/** The maximum bytes of messages that wait to be compressed or sent. An empty outbox accepts one message of any size. */
+/**
+ * The maximum bytes of messages that wait to be compressed or sent. An empty outbox accepts one message of
+ * any size.
+ */
 const MAX_OUTBOX_BYTES = 4 * 1024 * 1024;
 
 type SyncMessage = Extract<GroupMessage, { type: 'sync' }>;
@@ -32,8 +35,9 @@ interface Outgoing {
 }
 
 /**
- * Carries the messages of all sync strategies over one bond (peer connection), and compresses the providers' messages if the peer has
- * offered a codec. Each direction handles one message at a time, so messages keep their order whether or not they are compressed.
+ * Carries the messages of all sync strategies over one bond (peer connection), and compresses the providers'
+ * messages if the peer has offered a codec. Each direction handles one message at a time, so messages keep
+ * their order whether or not they are compressed.
  */
 export class SyncChannel {
   readonly #bond: Bond;
@@ -56,14 +60,20 @@ export class SyncChannel {
     this.#deps = deps;
   }
 
-  /** Receives the codecs that the peer accepts. It offers none while it wants no compression, or if it runs a release up to 0.3.0. */
+  /**
+   * Receives the codecs that the peer accepts. It offers none while it wants no compression, or if it runs a
+   * release up to 0.3.0.
+   */
   setPeerCodecs(codecs = ''): void {
     if (codecs === '') this.#compressionPolicy.recordDeclined();
     const offered = codecs.split(' ');
     this.#compressionCodec = this.#deps.platform.compressor?.codecs.find((codec) => offered.includes(codec));
   }
 
-  /** Returns false, without sending, if the send buffer is full. The host's `writable` is then called when it has space again. */
+  /**
+   * Returns false, without sending, if the send buffer is full. The host's `writable` is then called when it
+   * has space again.
+   */
   send(envelope: SyncEnvelope, isFromProvider: boolean): boolean {
     const { strategy, version, bytes } = envelope;
     const message: SyncMessage = { type: 'sync', strategy, version, bytes };
@@ -101,7 +111,9 @@ export class SyncChannel {
     this.#compressionPolicy.recordReceipt(id, this.#deps.platform.clock.now());
   }
 
-  /** Passes a message to the host, after all earlier ones. It is dropped if too many wait to be decompressed. */
+  /**
+   * Passes a message to the host, after all earlier ones. It is dropped if too many wait to be decompressed.
+   */
   received(message: SyncMessage): void {
     const { receipt: id } = message;
     if (id !== undefined) this.#deps.wire.sendControl(this.#bond, { type: 'sync-receipt', id });

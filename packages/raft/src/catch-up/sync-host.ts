@@ -20,8 +20,8 @@ const ALL_ABSTAIN =
 
 export interface SyncHostOptions {
   /**
-   * A session is ended after this many milliseconds without progress. Progress means that its reported `bytesDone` grows, or that it
-   * stores missing data. Default 30,000.
+   * A session is ended after this many milliseconds without progress. Progress means that its reported
+   * `bytesDone` grows, or that it stores missing data. Default 30,000.
    */
   readonly stallMs?: number;
   /** The signatures that the group id is derived from. Default: those of all strategies. */
@@ -32,11 +32,12 @@ export interface SyncHostOptions {
 export const DEFAULT_STALL_MS = 30_000;
 
 /**
- * Hosts a group's sync strategies on one node. Each strategy has a provider for the group's lifetime. Sessions run one at a time while this
- * node lacks committed entries that the leader does not have in memory.
+ * Hosts a group's sync strategies on one node. Each strategy has a provider for the group's lifetime.
+ * Sessions run one at a time while this node lacks committed entries that the leader does not have in memory.
  *
- * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in `onSyncEntryApplied`), `safeToPrunePrefix` (in
- * `safeToPrune`) and `close`. Errors from strategies are caught, except those from `createProvider` and `messages`.
+ * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in
+ * `onSyncEntryApplied`), `safeToPrunePrefix` (in `safeToPrune`) and `close`. Errors from strategies are
+ * caught, except those from `createProvider` and `messages`.
  */
 export class SyncHost {
   readonly #port: SyncPort;
@@ -48,9 +49,15 @@ export class SyncHost {
   readonly #catchUp: CatchUp;
   readonly #needsWholeLog: boolean;
   #compactionLimit = ALL_ABSTAIN;
-  /** The names of strategies that this node lacks. The node ignores their entries, and has already logged that for each name in this set. */
+  /**
+   * The names of strategies that this node lacks. The node ignores their entries, and has already logged that
+   * for each name in this set.
+   */
   readonly #unknownStrategies = new Set<string>();
-  /** Engine events that wait for the end of the event loop turn, because a strategy must never run during an engine step. */
+  /**
+   * Engine events that wait for the end of the event loop turn, because a strategy must never run during an
+   * engine step.
+   */
   #queuedEvents: SyncSessionEvent[] = [];
   /** The entries that strategies have submitted with `feed` in this event loop turn. */
   #pendingDrafts: EntryDraft[] = [];
@@ -61,8 +68,8 @@ export class SyncHost {
 
   /**
    * @param strategies in the order in which this node tries them.
-   * @throws SmaltiError `BAD_OPTION`, or any error from `checkStrategies`, `messages` or `createProvider`. Providers that were already
-   * created are closed.
+   * @throws SmaltiError `BAD_OPTION`, or any error from `checkStrategies`, `messages` or `createProvider`.
+   * Providers that were already created are closed.
    */
   constructor(strategies: readonly AnyStateSync[], port: SyncPort, options: SyncHostOptions = {}) {
     checkStrategies(strategies);
@@ -218,7 +225,10 @@ export class SyncHost {
     if (!this.#closed) this.#catchUp.open(engineSession, leaderCommit, entries);
   }
 
-  /** Called when the session's target position, or its ceiling (the highest index that it may append), has risen. */
+  /**
+   * Called when the session's target position, or its ceiling (the highest index that it may append), has
+   * risen.
+   */
   sessionMoved(): void {
     if (!this.#closed) this.#catchUp.requestPoll();
   }
@@ -257,12 +267,18 @@ export class SyncHost {
     return Math.min(lowest.through, this.#port.committed().index) as Index;
   }
 
-  /** Describes what has determined the last result of {@link safeToPrune}. It is null if no strategy installs checkpoints. */
+  /**
+   * Describes what has determined the last result of {@link safeToPrune}. It is null if no strategy installs
+   * checkpoints.
+   */
   get compactionLimit(): string | null {
     return this.#needsWholeLog ? null : this.#compactionLimit;
   }
 
-  /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
+  /**
+   * Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after
+   * `port.wake()`.
+   */
   turn(): void {
     if (this.#closed || this.#isInTurn) return;
     if (this.#queuedEvents.length > 0)
@@ -324,7 +340,9 @@ export class SyncHost {
     for (const provider of this.#providers.values()) provider.close();
   }
 
-  /** Work that becomes due during `turn` waits for the next event loop turn, so that I/O can run in between. */
+  /**
+   * Work that becomes due during `turn` waits for the next event loop turn, so that I/O can run in between.
+   */
   #wake(): void {
     if (!this.#closed && !this.#isInTurn) this.#port.wake();
   }

@@ -1,6 +1,6 @@
 /**
- * The abort signal for a strategy's promises. A runtime ends the process if an abort listener throws, and a listener that uses a revoked
- * context does throw. Listeners are therefore wrapped to catch errors.
+ * The abort signal for a strategy's promises. A runtime ends the process if an abort listener throws, and a
+ * listener that uses a revoked context does throw. Listeners are therefore wrapped to catch errors.
  */
 export class WorkSignal {
   readonly #controller = new AbortController();

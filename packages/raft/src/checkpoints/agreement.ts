@@ -25,13 +25,16 @@ type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
 
 /** The delay before a refused proposal is retried. */
 const RETRY_DELAY_MS = 100;
-/** The first pause after a checkpoint that failed on too many voters. It doubles with each further failure, up to `abandonMs`. */
+/**
+ * The first pause after a checkpoint that failed on too many voters. It doubles with each further failure, up
+ * to `abandonMs`.
+ */
 const FIRST_BACKOFF_MS = 1_000;
 
 /**
- * The leader's side of checkpoint agreement: it writes checkpoint marker entries when they are due, counts the members' reports and
- * writes the outcome. It learns of an open marker (one without an outcome) from the applied entries, so a change of leader loses
- * nothing.
+ * The leader's side of checkpoint agreement: it writes checkpoint marker entries when they are due, counts
+ * the members' reports and writes the outcome. It learns of an open marker (one without an outcome) from the
+ * applied entries, so a change of leader loses nothing.
  */
 export class Agreement {
   readonly #rules: AgreementRules;
@@ -48,8 +51,8 @@ export class Agreement {
   /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
   #pendingEntry: { readonly index: Index; readonly term: Term } | null = null;
   /**
-   * When this leader last saw progress on the checkpoint that awaits agreement, and the highest progress that each voter has reported
-   * for it.
+   * When this leader last saw progress on the checkpoint that awaits agreement, and the highest progress that
+   * each voter has reported for it.
    */
   #lastProgress: {
     readonly index: Index;
@@ -58,7 +61,10 @@ export class Agreement {
     readonly progress: Map<MemberKey, number>;
   } | null = null;
   #markerWrittenAt: number | null = null;
-  /** The pause before the next checkpoint marker entry. It keeps a snapshot that always fails from being read without a break. */
+  /**
+   * The pause before the next checkpoint marker entry. It keeps a snapshot that always fails from being read
+   * without a break.
+   */
   #backoff: { readonly failures: number; readonly until: number } | null = null;
 
   constructor(
@@ -85,7 +91,8 @@ export class Agreement {
   poll(now: number): number {
     const term = this.#context.consensus.term;
     const applied = this.#context.applied();
-    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
+    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders
+    // wrote.
     if (!this.#context.consensus.leads || applied.term !== term) return Number.POSITIVE_INFINITY;
     const written = this.#pendingEntry;
     if (written !== null && written.term === term && written.index > applied.index) {
@@ -98,9 +105,9 @@ export class Agreement {
 
   #decideOutcome(open: OpenMarker, term: Term, now: number): number {
     const marker = open.at.index;
-    // A skip entry after the checkpoint marker entry cancels a command before it. A replica that applied the marker before it knew of
-    // the skip entry took a snapshot that includes the skipped command. Even if a majority took such a snapshot, the other replicas must
-    // not be repaired to that state.
+    // A skip entry after the checkpoint marker entry cancels a command before it. A replica that applied the
+    // marker before it knew of the skip entry took a snapshot that includes the skipped command. Even if a
+    // majority took such a snapshot, the other replicas must not be repaired to that state.
     if (this.#skipsAcross(marker)) return this.#proposeOutcome({ verdict: 'abandoned', marker });
     const verdict = tallyReports(open.configuration, this.#reports.rootsAt(marker));
     if (verdict.type !== 'pending') this.#backoff = null;
@@ -117,8 +124,8 @@ export class Agreement {
     if (this.#lastProgress?.index !== marker || this.#lastProgress.term !== term) {
       this.#lastProgress = { index: marker, term, since: now, progress: new Map() };
     }
-    // Only a new maximum counts as progress. Otherwise a voter that restarts its work again and again would keep the checkpoint open
-    // forever.
+    // Only a new maximum counts as progress. Otherwise a voter that restarts its work again and again would
+    // keep the checkpoint open forever.
     for (const voter of votersOf(open.configuration)) {
       const progress = this.#reports.get(voter)?.progress ?? 0;
       if (progress <= (this.#lastProgress.progress.get(voter) ?? 0)) continue;
@@ -129,7 +136,10 @@ export class Agreement {
     return leftMs > 0 ? leftMs : this.#proposeOutcome({ verdict: 'abandoned', marker });
   }
 
-  /** Returns true if the voter will report no root hash for the marker. A voter that has disconnected may restart and succeed. */
+  /**
+   * Returns true if the voter will report no root hash for the marker. A voter that has disconnected may
+   * restart and succeed.
+   */
   #reportsNoRoot(voter: MemberKey, marker: Index): boolean {
     const report = this.#reports.getCurrent(voter);
     return report !== null && (report.gaveUp === marker || report.format === 0);
@@ -186,9 +196,9 @@ export type Verdict =
   | { readonly type: 'pending' };
 
 /**
- * Counts reports. A root hash is agreed once it is reported by a majority of the voters at the checkpoint marker (of both sets in a
- * joint configuration). The leader has no special weight: if its root hash differs, the leader itself has diverged. Learners do not
- * count.
+ * Counts reports. A root hash is agreed once it is reported by a majority of the voters at the checkpoint
+ * marker (of both sets in a joint configuration). The leader has no special weight: if its root hash differs,
+ * the leader itself has diverged. Learners do not count.
  */
 export function tallyReports(
   configuration: Configuration,

@@ -25,7 +25,10 @@ export interface CapturedState {
   readonly at: Cursor;
   /** The input from which the checkpoint is split into chunks. */
   readonly checkpoint: CheckpointCutterOptions;
-  /** True if the checkpoint only frees the memory of a paged state machine. It has no other sections, no manifest and no vote. */
+  /**
+   * True if the checkpoint only frees the memory of a paged state machine. It has no other sections, no
+   * manifest and no vote.
+   */
   readonly isPrivate?: boolean;
   /** The state machine's snapshot. */
   readonly machine?: Pick<Snapshot, 'length' | 'spans' | 'stored' | 'isPaged'>;
@@ -46,8 +49,9 @@ export interface StateComponents {
 }
 
 /**
- * Takes a snapshot of the state right after a checkpoint marker entry was applied. The cost does not grow with the size of the state. Every
- * replica captures the same state, because the state is determined by the log up to the marker.
+ * Takes a snapshot of the state right after a checkpoint marker entry was applied. The cost does not grow
+ * with the size of the state. Every replica captures the same state, because the state is determined by the
+ * log up to the marker.
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */

@@ -40,8 +40,9 @@ export interface CheckpointReaderDeps {
 }
 
 /**
- * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to the event loop regularly.
- * Damage is thrown as {@link DamagedChunk} or `DecodeError`, which {@link toCallerError} converts into errors for callers.
+ * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to
+ * the event loop regularly. Damage is thrown as {@link DamagedChunk} or `DecodeError`, which
+ * {@link toCallerError} converts into errors for callers.
  */
 export class CheckpointReader {
   readonly #deps: CheckpointReaderDeps;
@@ -105,7 +106,10 @@ export class CheckpointReader {
     throw this.#invalidContentError('its configuration is invalid');
   }
 
-  /** Passes a section's items to `take`, in order. Those that can be read in place go to `takeFrom` instead, if it is given. */
+  /**
+   * Passes a section's items to `take`, in order. Those that can be read in place go to `takeFrom` instead,
+   * if it is given.
+   */
   *items(
     root: CheckpointRoot,
     name: string,
@@ -160,7 +164,10 @@ export class CheckpointReader {
     if (this.#timeSlice.did(1)) yield* this.#timeSlice.rest();
   }
 
-  /** The content matches the agreed root hash, so the invalid content comes from a bug, and fetching the chunk again would not help. */
+  /**
+   * The content matches the agreed root hash, so the invalid content comes from a bug, and fetching the chunk
+   * again would not help.
+   */
   #invalidContentError(what: string): SmaltiError {
     const text = `${this.title} is invalid: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });

@@ -71,9 +71,14 @@ export interface CheckpointerDeps {
    * @throws if no snapshot can be taken in the form that the marker requires.
    */
   capture(marker: Marker, entry: Entry): CapturedState;
-  /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
+  /**
+   * Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion.
+   */
   safeToPrune(): Index | null;
-  /** Describes the last result of `safeToPrune`. Returns null if the strategies are meant to keep the whole log. */
+  /**
+   * Describes the last result of `safeToPrune`. Returns null if the strategies are meant to keep the whole
+   * log.
+   */
   describeSyncLimit(): string | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: QuarantineReason | null): void;
@@ -106,7 +111,10 @@ const NO_AGREEMENT_REASONS = {
     'this node did not complete it, or a command before it was skipped. Read its earlier warnings',
 };
 
-/** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
+/**
+ * Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of
+ * the event loop turn.
+ */
 export class Checkpointer {
   /** Null without paging. */
   readonly pager: Pager | null;
@@ -175,7 +183,8 @@ export class Checkpointer {
       onStored: (manifest) => {
         this.#lastOwnCheckpoint = { at: manifest.anchor, root: manifest.root };
         this.#lastOwnManifest = manifest;
-        // A store keeps its copy of a chunk that is put again, so this checkpoint inherits any damage that no read has found yet.
+        // A store keeps its copy of a chunk that is put again, so this checkpoint inherits any damage that no
+        // read has found yet.
         if (this.pager !== null && /* mark: mended-is-verified */ this.#keptCheckpoints.hasDamaged)
           this.#verifyRepair(this.#lastOwnCheckpoint);
         this.#keptCheckpoints.computed(manifest);
@@ -202,7 +211,8 @@ export class Checkpointer {
         this.#pruner.onCheckpoint();
       },
       (manifest) => this.#unsavedStates.has(manifest),
-      // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
+      // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an
+      // earlier one again.
       ({ root }, chunk) => root === this.#lastOwnManifest?.root && this.pager?.onChunkLost(chunk),
     );
     this.#keptCheckpoints.loadedAt(start?.anchor.at.index ?? 0);
@@ -294,8 +304,9 @@ export class Checkpointer {
     }
     this.#checkpointsInLog.marker(marker, at);
     this.formatChoice.onCaptured(captured);
-    // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
-    // process may have built it from a wrong state that has since been repaired.
+    // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is
+    // recomputed, because an earlier process may have built it from a wrong state that has since been
+    // repaired.
     const root = this.#keptCheckpoints.agreedAt(at);
     if (root !== null) this.#lastOwnCheckpoint = { at, root };
     if (root !== null && this.pager !== null && this.#quarantine.reason === null) {
@@ -307,7 +318,10 @@ export class Checkpointer {
     else this.#writer.enqueue(captured, toCheck);
   }
 
-  /** Returns true if this snapshot's checkpoint will be written, and must be compared with all items of a paged machine's own data. */
+  /**
+   * Returns true if this snapshot's checkpoint will be written, and must be compared with all items of a
+   * paged machine's own data.
+   */
   #needsCheck({ at, machine }: CapturedState): boolean {
     if (this.pager === null || machine?.isPaged === true || !this.#writer.isCheckDue) return false;
     return this.#keptCheckpoints.agreedAt(at) === null && !this.isQuarantined && !this.#closed;
@@ -351,8 +365,8 @@ export class Checkpointer {
   }
 
   /**
-   * Saves a stored checkpoint that differs from the agreed one. An earlier process may have computed it, from a state that the replay
-   * does not reproduce. Returns false if there is none.
+   * Saves a stored checkpoint that differs from the agreed one. An earlier process may have computed it, from
+   * a state that the replay does not reproduce. Returns false if there is none.
    */
   #saveDiffering(agreed: Anchor): boolean {
     const stored = this.#keptCheckpoints.manifests.find(({ anchor }) => sameCursor(anchor, agreed.at));
@@ -361,9 +375,13 @@ export class Checkpointer {
     return true;
   }
 
-  /** Returns why the agreed checkpoint may not be installed yet, or null. Every install asks before each of its steps. */
+  /**
+   * Returns why the agreed checkpoint may not be installed yet, or null. Every install asks before each of
+   * its steps.
+   */
   refuseInstall(agreed: Anchor): string | null {
-    // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove the agreed one instead.
+    // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove
+    // the agreed one instead.
     this.#saveDiffering(agreed);
     if (!this.#unsavedStates.isEmpty) {
       this.#deps.context.wake();
@@ -402,7 +420,10 @@ export class Checkpointer {
     this.pager?.checkAll(root);
   }
 
-  /** Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to an earlier one. */
+  /**
+   * Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to
+   * an earlier one.
+   */
   #countToKeep(): number {
     if (this.#damageWatch.isUnverified && !this.#writer.waitsForSpace) return MAX_KEPT_CHECKPOINTS;
     const repaired = this.#lastRepair;
@@ -434,8 +455,8 @@ export class Checkpointer {
   }
 
   /**
-   * Records that this node has no state, because the checkpoint `anchor` could not be loaded. The node requests a repair until that
-   * checkpoint or a newer one is installed.
+   * Records that this node has no state, because the checkpoint `anchor` could not be loaded. The node
+   * requests a repair until that checkpoint or a newer one is installed.
    */
   onStateMissing(anchor: Anchor, damage: SmaltiError): void {
     this.#keptCheckpoints.loadedAt(anchor.at.index);
@@ -444,8 +465,9 @@ export class Checkpointer {
   }
 
   /**
-   * Releases the state snapshots held for checkpoints, because memory is short. A later checkpoint, or one fetched from a peer, makes up
-   * for them. With paging nothing is released, because only a finished checkpoint frees memory.
+   * Releases the state snapshots held for checkpoints, because memory is short. A later checkpoint, or one
+   * fetched from a peer, makes up for them. With paging nothing is released, because only a finished
+   * checkpoint frees memory.
    */
   freeMemory(): void {
     if (this.pager !== null) return;
@@ -489,7 +511,10 @@ export class Checkpointer {
     return this.#quarantine.isRepairFailing;
   }
 
-  /** Describes a dispute that no later checkpoint has settled, and the saved states that diverged; null if there are neither. */
+  /**
+   * Describes a dispute that no later checkpoint has settled, and the saved states that diverged; null if
+   * there are neither.
+   */
   get divergenceAlarm(): string | null {
     const saved = this.#deps.options.saver?.alarm ?? null;
     const { disputed } = this.#checkpointsInLog;
@@ -500,7 +525,10 @@ export class Checkpointer {
 
   // Public API
 
-  /** Requests a checkpoint for a user. The status reports it as `requested`, so that an archive uploads it at once. */
+  /**
+   * Requests a checkpoint for a user. The status reports it as `requested`, so that an archive uploads it at
+   * once.
+   */
   take(signal?: AbortSignal): Promise<Anchor> {
     return this.request(signal, (anchor) => this.#waiters.noteTaken(anchor));
   }
@@ -514,7 +542,8 @@ export class Checkpointer {
     const { markerIndex } = this.#checkpointsInLog;
     const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteFromIndex);
     if (newest !== null && newest.at.index >= lastChangeIndex) return Promise.resolve(deliver(newest));
-    // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
+    // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even
+    // though nothing has changed.
     const wanted =
       markerIndex < lastChangeIndex || this.#isCheckpointExpected() ? lastChangeIndex : markerIndex + 1;
     const taken = this.#waiters.waitForCheckpoint(wanted as Index, signal, deliver);
@@ -627,7 +656,10 @@ export class Checkpointer {
     });
   }
 
-  /** The next checkpoint writes a missing chunk again. If a paged state still needs the chunk, that checkpoint starts a repair instead. */
+  /**
+   * The next checkpoint writes a missing chunk again. If a paged state still needs the chunk, that checkpoint
+   * starts a repair instead.
+   */
   #replaceDamaged({ at }: Anchor, chunk: ChunkName): void {
     const loss = `the checkpoint at ${at.index} has lost chunk ${chunk}`;
     // A repair without peers may fail, and the node would then refuse to read its intact data.
@@ -660,7 +692,10 @@ export class Checkpointer {
     if (this.#quarantine.reason !== null) this.#waiters.failAll(this.#quarantine.reason);
   }
 
-  /** A node that applies nothing must follow the log, because its peers delete the last checkpoint that it has applied. */
+  /**
+   * A node that applies nothing must follow the log, because its peers delete the last checkpoint that it has
+   * applied.
+   */
   #newestAgreed(): Anchor | null {
     const known = [
       this.#deps.skipsInLog.newestAgreed,
@@ -673,7 +708,9 @@ export class Checkpointer {
     );
   }
 
-  /** Detects divergence by comparing this node's root hash with the agreed root hash of the same checkpoint. */
+  /**
+   * Detects divergence by comparing this node's root hash with the agreed root hash of the same checkpoint.
+   */
   #detectDivergence(): void {
     const own = this.#lastOwnCheckpoint;
     if (own === null) return;
@@ -714,7 +751,10 @@ export class Checkpointer {
     };
   }
 
-  /** Returns true if the last checkpoint still awaits agreement, or if it is agreed and is (or will be) stored on this node. */
+  /**
+   * Returns true if the last checkpoint still awaits agreement, or if it is agreed and is (or will be) stored
+   * on this node.
+   */
   #isCheckpointExpected(): boolean {
     const { openMarker, agreed, markerIndex } = this.#checkpointsInLog;
     return openMarker !== null || (agreed?.at.index === markerIndex && this.#isStoredOrWriting(agreed.at));

@@ -30,7 +30,10 @@ export interface CheckpointStart {
   readonly configuration: Entry;
 }
 
-/** The number of agreed root hashes to remember, besides those of the checkpoints that this replica is still computing. */
+/**
+ * The number of agreed root hashes to remember, besides those of the checkpoints that this replica is still
+ * computing.
+ */
 const MAX_AGREED_ROOTS = 16;
 
 /** Entry kinds that do not justify a new checkpoint by themselves. */
@@ -42,8 +45,9 @@ const HOUSEKEEPING_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * Tracks the checkpoint markers and outcomes in the log. This state is derived from the applied entries alone, so replicas at the same
- * index agree on it, and a new leader continues where the previous one stopped.
+ * Tracks the checkpoint markers and outcomes in the log. This state is derived from the applied entries
+ * alone, so replicas at the same index agree on it, and a new leader continues where the previous one
+ * stopped.
  */
 export class CheckpointsInLog {
   #configuration: Configuration | null;
@@ -69,7 +73,8 @@ export class CheckpointsInLog {
     this.#lastMarker = { index: at.index, time: this.#groupTime };
     this.#agreedAnchors = from === null ? [] : [from.anchor];
     this.#configuration = from === null ? null : decodeEntryConfiguration(from.configuration);
-    // The checkpoint holds the state at its marker entry, so the outcome entry, which comes later in the log, has yet to be applied.
+    // The checkpoint holds the state at its marker entry, so the outcome entry, which comes later in the log,
+    // has yet to be applied.
     const configuration = this.#configuration;
     if (configuration !== null) this.#openMarker = { at, marker: null, configuration };
   }
@@ -80,8 +85,8 @@ export class CheckpointsInLog {
   }
 
   /**
-   * The index of the newest checkpoint marker entry. If there is none, the index at which applying started, which is 0 for the start of
-   * the log.
+   * The index of the newest checkpoint marker entry. If there is none, the index at which applying started,
+   * which is 0 for the start of the log.
    */
   get markerIndex(): Index {
     return this.#lastMarker.index;
@@ -92,7 +97,10 @@ export class CheckpointsInLog {
     return this.#lastMarker.time;
   }
 
-  /** The format of the newest marker that this node could decode, or else of the checkpoint at which applying started, or null. */
+  /**
+   * The format of the newest marker that this node could decode, or else of the checkpoint at which applying
+   * started, or null.
+   */
   get format(): CheckpointFormat | null {
     return this.#format;
   }
@@ -151,8 +159,8 @@ export class CheckpointsInLog {
   }
 
   /**
-   * Records an applied checkpoint marker entry. It replaces any open marker (one without an outcome), because the leader that wrote the
-   * new marker cannot have known of the open one.
+   * Records an applied checkpoint marker entry. It replaces any open marker (one without an outcome), because
+   * the leader that wrote the new marker cannot have known of the open one.
    */
   marker(marker: Marker | null, at: Cursor): void {
     this.#lastMarker = { index: at.index, time: this.#groupTime };
@@ -165,8 +173,9 @@ export class CheckpointsInLog {
 
   /**
    * Records an applied checkpoint outcome entry.
-   * @param isNeeded returns true for the markers whose agreed root hashes must be remembered however old they are. While this node reads
-   * its whole state, the majority can finish any number of incremental checkpoints, and this node's root hash must still be compared.
+   * @param isNeeded returns true for the markers whose agreed root hashes must be remembered however old they
+   * are. While this node reads its whole state, the majority can finish any number of incremental
+   * checkpoints, and this node's root hash must still be compared.
    * @returns the marker that the outcome closes, or null if that marker is not open.
    */
   recordOutcome(

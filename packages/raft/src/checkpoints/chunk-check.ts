@@ -13,14 +13,18 @@ export interface ChunkCheckDeps {
 
 /** Selects what a check reads, and when it ends early. */
 export interface ChunkCheckScope {
-  /** Returns true for a chunk that must be read and verified. The others only have to be in the store, unless they have children. */
+  /**
+   * Returns true for a chunk that must be read and verified. The others only have to be in the store, unless
+   * they have children.
+   */
   mustRead(name: ChunkName): boolean;
   isCancelled(): boolean;
 }
 
 /**
- * Returns the chunks of a checkpoint that are missing, damaged or unreadable. The check is background work. It goes on past damage, so
- * that the store forgets every damaged chunk, and one repair fetches them all. The caller must keep the checkpoint from being deleted.
+ * Returns the chunks of a checkpoint that are missing, damaged or unreadable. The check is background work.
+ * It goes on past damage, so that the store forgets every damaged chunk, and one repair fetches them all. The
+ * caller must keep the checkpoint from being deleted.
  *
  * @throws the store's errors.
  */
@@ -73,8 +77,8 @@ export function* excludeIntactChunks(
 }
 
 /**
- * Reads all chunks of a checkpoint, and returns those that are lost. The findings are read again at the end, because a repair may
- * have replaced them, or an I/O error may have passed.
+ * Reads all chunks of a checkpoint, and returns those that are lost. The findings are read again at the end,
+ * because a repair may have replaced them, or an I/O error may have passed.
  */
 export function* verifyChunks(
   deps: ChunkCheckDeps,

@@ -3,7 +3,9 @@ import type { SyncStatus } from '../api/sync.ts';
 
 /** The installer and the sync sessions, as the repair of a damaged state sees them. */
 export interface RepairPort {
-  /** Tries a repair from this node's disk. `done` receives true if the disk has no usable state at the moment. */
+  /**
+   * Tries a repair from this node's disk. `done` receives true if the disk has no usable state at the moment.
+   */
   repairLocally(done: (isImpossible: boolean) => void): void;
   /** Returns true while the state, the checkpoints or the start of the log are being changed. */
   isBusy(): boolean;
@@ -18,8 +20,8 @@ const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 30_000;
 
 /**
- * Schedules the attempts to replace one unreadable state. The peers come first, because a local repair may have to replay much of the
- * log. Local attempts never end, because an I/O error may pass.
+ * Schedules the attempts to replace one unreadable state. The peers come first, because a local repair may
+ * have to replay much of the log. Local attempts never end, because an I/O error may pass.
  */
 export class DamageRepair {
   readonly #port: RepairPort;
@@ -50,7 +52,10 @@ export class DamageRepair {
     return this.#localRepairState === 'running' && this.#localAttempts === 0;
   }
 
-  /** True once a local attempt has failed, except during the first sync session, or one that fetches more than all before it. */
+  /**
+   * True once a local attempt has failed, except during the first sync session, or one that fetches more than
+   * all before it.
+   */
   get isFailing(): boolean {
     return this.#localAttempts > 0 && (this.#hasSessionFailed || this.#port.sync()?.session == null);
   }
@@ -88,8 +93,8 @@ export class DamageRepair {
   }
 
   /**
-   * Returns the checkpoint to fetch, and whether it replaces one that has failed. A chunk of the newest may be lost on all members, so this
-   * node's earlier checkpoints take turns with it.
+   * Returns the checkpoint to fetch, and whether it replaces one that has failed. A chunk of the newest may
+   * be lost on all members, so this node's earlier checkpoints take turns with it.
    */
   chooseCheckpoint(
     newest: Anchor,

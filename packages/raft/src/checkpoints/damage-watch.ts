@@ -3,7 +3,10 @@ import { run } from '@smalti/core/steps';
 import type { GroupContext } from '../context/context.ts';
 import { findLostChunks } from './chunk-check.ts';
 
-/** The first and the longest pause between two checks, in milliseconds. They bound the work that a failing disk causes. */
+/**
+ * The first and the longest pause between two checks, in milliseconds. They bound the work that a failing
+ * disk causes.
+ */
 const FIRST_PAUSE_MS = 5_000;
 const MAX_PAUSE_MS = 300_000;
 
@@ -12,8 +15,8 @@ export interface DamageWatchDeps {
   readonly context: Pick<GroupContext, 'platform' | 'wake'>;
   readonly store: SnapshotStore;
   /**
-   * True if every check reads the leaves too. A store replaces only the chunks that it knows to be damaged. The replacement of a damaged
-   * checkpoint is always read in full.
+   * True if every check reads the leaves too. A store replaces only the chunks that it knows to be damaged.
+   * The replacement of a damaged checkpoint is always read in full.
    */
   readonly readsLeaves: boolean;
   newest(): Anchor | null;
@@ -21,7 +24,10 @@ export interface DamageWatchDeps {
   onIncomplete(checkpoint: Anchor, chunk: ChunkName): void;
 }
 
-/** Checks the newest agreed checkpoint after any reader has found damage in the store, and again until that checkpoint is whole. */
+/**
+ * Checks the newest agreed checkpoint after any reader has found damage in the store, and again until that
+ * checkpoint is whole.
+ */
 export class DamageWatch {
   readonly #deps: DamageWatchDeps;
   #isCheckDue = false;
@@ -39,7 +45,10 @@ export class DamageWatch {
     });
   }
 
-  /** True from the loss of a chunk until a replacement is verified, which may have reused other damaged chunks unread. */
+  /**
+   * True from the loss of a chunk until a replacement is verified, which may have reused other damaged chunks
+   * unread.
+   */
   get isUnverified(): boolean {
     return this.#damagedRoot !== null;
   }

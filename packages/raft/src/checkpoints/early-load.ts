@@ -4,7 +4,10 @@ import { CheckpointReader } from './checkpoint-reader.ts';
 import { IncomingChunks } from './incoming-chunks.ts';
 import { type LoadDeps, type LoadedCheckpoint, loadSteps } from './load.ts';
 
-/** The reader's time slices are this many times their usual length, so that it keeps pace with the arriving chunks. */
+/**
+ * The reader's time slices are this many times their usual length, so that it keeps pace with the arriving
+ * chunks.
+ */
 const SLICE_FACTOR = 4;
 
 /** The dependencies of {@link EarlyLoad}. */
@@ -13,9 +16,10 @@ export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
 }
 
 /**
- * Loads a checkpoint while its chunks are being fetched, so that they are read from memory and little work remains after the last one
- * arrives. Every chunk is verified against its hash, so the result equals a load from the store. A failure is harmless: the installer
- * then loads from the store, and reports any error from that load.
+ * Loads a checkpoint while its chunks are being fetched, so that they are read from memory and little work
+ * remains after the last one arrives. Every chunk is verified against its hash, so the result equals a load
+ * from the store. A failure is harmless: the installer then loads from the store, and reports any error from
+ * that load.
  */
 export class EarlyLoad {
   readonly anchor: Anchor;
@@ -57,8 +61,8 @@ export class EarlyLoad {
   }
 
   /**
-   * Returns the result after all chunks have arrived, or null if the checkpoint must be loaded from the store. This must be the last
-   * call. `onRead` is called for each chunk that remains to be read.
+   * Returns the result after all chunks have arrived, or null if the checkpoint must be loaded from the
+   * store. This must be the last call. `onRead` is called for each chunk that remains to be read.
    */
   *takeResult(onRead: () => void): Steps<LoadedCheckpoint | null> {
     this.#onRead = onRead;

@@ -16,13 +16,19 @@ import type { CapturedState } from './capture.ts';
 import type { CheckpointsInLog } from './checkpoints-in-log.ts';
 import { ConversionSpace } from './writer/conversion-space.ts';
 
-/** A conversion reduces larger nodes to these sizes, because a paged state reads or rewrites a whole leaf for one item. */
+/**
+ * A conversion reduces larger nodes to these sizes, because a paged state reads or rewrites a whole leaf for
+ * one item.
+ */
 const FORMAT_2_SIZES = { minBytes: 2048, targetBytes: 4096 };
 
 /** One checkpoint converts this multiple of `paging.overlayBytes`. */
 const STEP_FACTOR = 2;
 
-/** The delay before a failed step is repeated, in milliseconds. It doubles with each failure, up to `fullEveryMs`. */
+/**
+ * The delay before a failed step is repeated, in milliseconds. It doubles with each failure, up to
+ * `fullEveryMs`.
+ */
 const FIRST_RETRY_MS = 5_000;
 
 /** The values of a report's `convertTo` that are not keys. */
@@ -36,16 +42,19 @@ type FormatReport = Pick<CheckpointReport, 'format' | 'convertTo'>;
 /** The format of the next checkpoint marker entry. */
 export interface ChosenFormat {
   readonly format: CheckpointFormat;
-  /** True if the format starts or advances the conversion of an earlier checkpoint. Such a marker is due even in an idle group. */
+  /**
+   * True if the format starts or advances the conversion of an earlier checkpoint. Such a marker is due even
+   * in an idle group.
+   */
   readonly isStep?: boolean;
   /** Names the member for which the conversion waits, and the reason. */
   readonly waitsFor?: string;
 }
 
 /**
- * Chooses the format of the next checkpoint. A group converts to format 2 in steps: each marker carries a frontier key, below which
- * the tree has format 2. The frontier moves only while all members take part, and only as far as the slowest paged member asks, so that
- * no member has to convert more than one step at once.
+ * Chooses the format of the next checkpoint. A group converts to format 2 in steps: each marker carries a
+ * frontier key, below which the tree has format 2. The frontier moves only while all members take part, and
+ * only as far as the slowest paged member asks, so that no member has to convert more than one step at once.
  *
  * @param last the format of the newest marker, or null.
  * @param reports the current report of each member, learners included, or null for a member without one.
@@ -137,7 +146,10 @@ export interface FormatChoiceDeps {
   isWriterIdle(): boolean;
 }
 
-/** Negotiates the checkpoint format: every member reports how far it can convert, and the leader calls {@link chooseFormat}. */
+/**
+ * Negotiates the checkpoint format: every member reports how far it can convert, and the leader calls
+ * {@link chooseFormat}.
+ */
 export class FormatChoice {
   readonly #deps: FormatChoiceDeps;
   readonly #loggedWaits = new Set<string>();
@@ -156,7 +168,9 @@ export class FormatChoice {
     });
   }
 
-  /** The format of a private checkpoint. With the view's format, the checkpoint can reuse the view's chunks. */
+  /**
+   * The format of a private checkpoint. With the view's format, the checkpoint can reuse the view's chunks.
+   */
   get privateFormat(): CheckpointFormat {
     const { options } = this.#deps;
     const format = options.paging?.views.format ?? this.#deps.checkpointsInLog().format;
@@ -169,7 +183,10 @@ export class FormatChoice {
     this.#hasSpans = machine?.spans !== undefined;
   }
 
-  /** Keeps the measurement of free space current for {@link report}. Returns the milliseconds until the next call is needed. */
+  /**
+   * Keeps the measurement of free space current for {@link report}. Returns the milliseconds until the next
+   * call is needed.
+   */
   pollSpace(now: number, newestCheckpoint: Anchor | null): number {
     if (!this.#mayConvert()) return Number.POSITIVE_INFINITY;
     return this.#space.poll(
@@ -208,8 +225,9 @@ export class FormatChoice {
   }
 
   /**
-   * Returns the milliseconds until this node should request a marker that repeats a failed step, or 0 if it should now. The frontier
-   * cannot move before that checkpoint, and an idle group has no other reason to take one.
+   * Returns the milliseconds until this node should request a marker that repeats a failed step, or 0 if it
+   * should now. The frontier cannot move before that checkpoint, and an idle group has no other reason to
+   * take one.
    */
   msUntilRetry(now: number): number {
     const deps = this.#deps;
@@ -229,7 +247,10 @@ export class FormatChoice {
     return Math.max(0, this.#retry.at - now);
   }
 
-  /** Returns true if the group or this node's view has not reached the format of the newest marker, or if the view yields no next frontier. */
+  /**
+   * Returns true if the group or this node's view has not reached the format of the newest marker, or if the
+   * view yields no next frontier.
+   */
   #hasStepFailed(last: CheckpointFormat): boolean {
     return (
       hasOtherFrontier(this.#deps.checkpointsInLog().agreedFormat ?? last, last) ||

@@ -5,16 +5,16 @@ import { TimeSlice } from '@smalti/core/steps';
 /** The maximum bytes of chunks held in memory for the reader. Further chunks are read from the store. */
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /**
- * Limits reading per event loop turn, in milliseconds and in deliveries of chunks. Receiving takes about as long in each turn, so with a
- * shorter time the chunks would pile up in memory.
+ * Limits reading per event loop turn, in milliseconds and in deliveries of chunks. Receiving takes about as
+ * long in each turn, so with a shorter time the chunks would pile up in memory.
  */
 const TURN_LIMITS = { ms: 20, most: 8 };
 
 type ChunkCallback = StoreCallback<Uint8Array | null>;
 
 /**
- * Serves a checkpoint's chunks to a reader while they are being fetched. Newly arrived chunks come from memory, and the others from the
- * store. A read of a missing chunk waits until the chunk arrives.
+ * Serves a checkpoint's chunks to a reader while they are being fetched. Newly arrived chunks come from
+ * memory, and the others from the store. A read of a missing chunk waits until the chunk arrives.
  */
 export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   readonly #store: Pick<SnapshotStore, 'has' | 'get'>;
@@ -52,7 +52,8 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   addChunks(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
     if (this.#hasAllArrived) return;
     for (const [name, bytes] of chunks) {
-      // Do not hold an unverified chunk in memory: its buffer may be overwritten once the chunk has been stored.
+      // Do not hold an unverified chunk in memory: its buffer may be overwritten once the chunk has been
+      // stored.
       if (!isCachedAsVerified(name, bytes)) continue;
       const awaited = this.#waitersByChunk.get(name);
       if (awaited !== undefined) {

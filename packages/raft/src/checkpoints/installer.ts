@@ -39,11 +39,13 @@ export interface InstallerDeps extends LocalRepairDeps {
 /**
  * Replaces the state with a checkpoint. A crash between any two steps is safe:
  *
- * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet. With paging, the state
- *    machine only opens a view, and the store checks in the next step that all chunks are present.
+ * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet. With
+ *    paging, the state machine only opens a view, and the store checks in the next step that all chunks are
+ *    present.
  * 2. Mark it as agreed in the store. From here on, a restart loads it and finishes the install.
- * 3. Reset the log to the checkpoint's position, in one durable write. A paged repair keeps a log that continues the checkpoint, because
- *    the leaves are not verified yet, and the next repair may need an earlier state.
+ * 3. Reset the log to the checkpoint's position, in one durable write. A paged repair keeps a log that
+ *    continues the checkpoint, because the leaves are not verified yet, and the next repair may need an
+ *    earlier state.
  * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
@@ -68,10 +70,11 @@ export class Installer {
   }
 
   /**
-   * Starts an install for the sync session with this number. That session's leader announced the checkpoint. Returns the reason for a
-   * refusal, or null. If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives
-   * `SYNC_REFUSED` with `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is
-   * called for each chunk that is read, and while the store checks the checkpoint.
+   * Starts an install for the sync session with this number. That session's leader announced the checkpoint.
+   * Returns the reason for a refusal, or null. If it returns null, `done` is called once unless the session
+   * ends first. A missing or damaged chunk gives `SYNC_REFUSED` with `details.part`; other errors are passed
+   * on. A refused install leaves the state unchanged. `progressed` is called for each chunk that is read, and
+   * while the store checks the checkpoint.
    */
   install(
     sessionNumber: number,
@@ -107,8 +110,9 @@ export class Installer {
   }
 
   /**
-   * Replaces a state that cannot be read with one from this node's disk, and leaves the log as it is. An install may overtake the
-   * search. `done` is called once, with true if this node has no such state at the moment.
+   * Replaces a state that cannot be read with one from this node's disk, and leaves the log as it is. An
+   * install may overtake the search. `done` is called once, with true if this node has no such state at the
+   * moment.
    */
   repairLocally(done: (isImpossible: boolean) => void): void {
     const replacements = this.#replacementCount;
@@ -155,7 +159,8 @@ export class Installer {
     const { store, applier, views, driver } = this.#deps;
     const wasPaused = applier.paused;
     let loaded: LoadedCheckpoint | null = null;
-    // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from then on.
+    // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from
+    // then on.
     let isPaused = views !== undefined;
     if (isPaused) applier.pause();
     try {
@@ -181,7 +186,10 @@ export class Installer {
     this.#replaceState(loaded);
   }
 
-  /** Refuses a checkpoint that needs a chunk which still cannot be read. A store's commit need only check that chunks are present. */
+  /**
+   * Refuses a checkpoint that needs a chunk which still cannot be read. A store's commit need only check that
+   * chunks are present.
+   */
   *#checkDamagedChunks({ at, root }: Anchor, isCancelled: () => boolean): Steps<void> {
     const deps = this.#deps;
     if (deps.views === undefined) return;
@@ -258,7 +266,10 @@ function createManifest({ anchor, root, bytes }: LoadedCheckpoint): Manifest {
   return { anchor: anchor.at, root: anchor.root, format: root.format.version, bytes, agreed: true };
 }
 
-/** Converts the error for a missing or damaged chunk into a refusal that names the chunk, so that the session can fetch it again. */
+/**
+ * Converts the error for a missing or damaged chunk into a refusal that names the chunk, so that the session
+ * can fetch it again.
+ */
 function toChunkRefusal(error: SmaltiError): SmaltiError {
   const isAboutChunks = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
   if (!isAboutChunks) return error;

@@ -17,11 +17,14 @@ const RETRY_DELAY_MS = 5_000;
 export const KEPT_CHECKPOINTS = 2;
 
 /**
- * Manages the checkpoints on this node's disk: it flags checkpoints as agreed and deletes old ones. Two are kept, so that if the newest
- * is damaged, the state can be rebuilt from the older one and the log.
+ * Manages the checkpoints on this node's disk: it flags checkpoints as agreed and deletes old ones. Two are
+ * kept, so that if the newest is damaged, the state can be rebuilt from the older one and the log.
  */
 export class KeptCheckpoints {
-  /** A counter that grows while the store checks a checkpoint that is flagged as agreed. The first check after a start is long. */
+  /**
+   * A counter that grows while the store checks a checkpoint that is flagged as agreed. The first check after
+   * a start is long.
+   */
   steps = 0;
   readonly #store: SnapshotStore;
   readonly #context: Pick<GroupContext, 'note' | 'fail' | 'wake'>;
@@ -33,7 +36,10 @@ export class KeptCheckpoints {
   readonly #onIncomplete: (manifest: Manifest, chunk: unknown) => void;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
-  /** The agreed checkpoints that a start or a repair has passed over. Peers may need their chunks, but nothing here relies on them. */
+  /**
+   * The agreed checkpoints that a start or a repair has passed over. Peers may need their chunks, but nothing
+   * here relies on them.
+   */
   #damagedRoots = new Set<ChunkName>();
   #announced: Cursor | null = null;
   /** A checkpoint that is agreed, but not yet marked as such in the store. */
@@ -76,7 +82,10 @@ export class KeptCheckpoints {
     return this.manifests.some(({ root }) => this.#damagedRoots.has(root));
   }
 
-  /** Records that the state was loaded at `index`. Later checkpoints count as damaged until the replay has computed them again. */
+  /**
+   * Records that the state was loaded at `index`. Later checkpoints count as damaged until the replay has
+   * computed them again.
+   */
   loadedAt(index: number): void {
     const later = this.manifests.filter(({ agreed, anchor }) => agreed && anchor.index > index);
     this.#damagedRoots = new Set(later.map(({ root }) => root));
@@ -97,8 +106,8 @@ export class KeptCheckpoints {
   }
 
   /**
-   * The oldest agreed checkpoint to keep, or null while there are fewer. The log after it is kept, so that a restart can use this checkpoint if the newest is
-   * damaged.
+   * The oldest agreed checkpoint to keep, or null while there are fewer. The log after it is kept, so that a
+   * restart can use this checkpoint if the newest is damaged.
    */
   get oldestRetained(): Anchor | null {
     const before = this.#intactAgreed.at(-this.#retainCount);
@@ -116,7 +125,10 @@ export class KeptCheckpoints {
     this.changed();
   }
 
-  /** Records a checkpoint that this node has computed. If the store lacks its manifest, that is committed once it is agreed. */
+  /**
+   * Records a checkpoint that this node has computed. If the store lacks its manifest, that is committed once
+   * it is agreed.
+   */
   computed(manifest: Manifest): void {
     this.#damagedRoots.delete(manifest.root);
     this.#dropDisplaced();
@@ -125,7 +137,10 @@ export class KeptCheckpoints {
     this.changed();
   }
 
-  /** Schedules the checkpoints at log position `at` for deletion, except an agreed one and the one with the root hash `spared`. */
+  /**
+   * Schedules the checkpoints at log position `at` for deletion, except an agreed one and the one with the
+   * root hash `spared`.
+   */
   scheduleDeletion(at: Cursor, spared: ChunkName | null = null): void {
     const isUseless = ({ anchor, agreed, root }: Manifest) =>
       !agreed && root !== spared && sameCursor(anchor, at);

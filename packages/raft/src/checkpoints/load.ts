@@ -18,12 +18,18 @@ import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader
 
 const KNOWN_SECTIONS: readonly string[] = Object.values(StateSection);
 
-/** The state before the first entry. With paging it is installed like a checkpoint, because the machine may hold an earlier process's data. */
+/**
+ * The state before the first entry. With paging it is installed like a checkpoint, because the machine may
+ * hold an earlier process's data.
+ */
 export interface InitialState extends InstallableState {
   readonly root: null;
 }
 
-/** A checkpoint that was read from the store and verified. With paging, the state machine's chunks are verified when they are read. */
+/**
+ * A checkpoint that was read from the store and verified. With paging, the state machine's chunks are
+ * verified when they are read.
+ */
 export interface LoadedCheckpoint extends InstallableState {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
@@ -49,8 +55,8 @@ export interface LoadDeps extends CheckpointReaderDeps {
 type PagedLoadDeps = Pick<LoadDeps, 'views' | 'isRepair'>;
 
 /**
- * Reads a checkpoint into an installable snapshot, a session table and the group's metadata. The result is exactly the agreed content, and
- * nothing on disk changes.
+ * Reads a checkpoint into an installable snapshot, a session table and the group's metadata. The result is
+ * exactly the agreed content, and nothing on disk changes.
  *
  * Throws the store's errors, and:
  *
@@ -159,8 +165,8 @@ export function* readGenesisEntry(reader: CheckpointReader): Steps<GenesisEntry>
 }
 
 /**
- * Rejects a checkpoint with unknown sections, whose data would otherwise be lost. Also rejects a checkpoint from another state machine
- * or with an unsupported version.
+ * Rejects a checkpoint with unknown sections, whose data would otherwise be lost. Also rejects a checkpoint
+ * from another state machine or with an unsupported version.
  */
 function checkSupported(root: CheckpointRoot, machine: LoadDeps['machine'], reader: CheckpointReader): void {
   const { title } = reader;

@@ -30,16 +30,17 @@ export interface LocalAttempt {
 }
 
 /**
- * Returns true if the committed log continues a checkpoint. The engine's log counts, because the store's compaction can lag. A refused
- * install can leave a checkpoint that is ahead of the log.
+ * Returns true if the committed log continues a checkpoint. The engine's log counts, because the store's
+ * compaction can lag. A refused install can leave a checkpoint that is ahead of the log.
  */
 export function isContinuedByLog(log: LocalRepairDeps['driver'], { index, term }: Cursor): boolean {
   return index <= log.commit && /* mark: repair-joins-log */ log.termAt(index) === term;
 }
 
 /**
- * Loads a state on this node from which its log can be replayed: the newest agreed checkpoint that has all its chunks, or the initial
- * state if the log was never compacted. Returns null if there is none that the state machine supports. It changes nothing on disk.
+ * Loads a state on this node from which its log can be replayed: the newest agreed checkpoint that has all
+ * its chunks, or the initial state if the log was never compacted. Returns null if there is none that the
+ * state machine supports. It changes nothing on disk.
  *
  * Nothing may compact the log or delete a checkpoint until the attempt is over.
  *

@@ -1,10 +1,19 @@
-/** The overlay may grow to this multiple of its limit while no checkpoint runs. The rest is kept for the time of a private checkpoint. */
+/**
+ * The overlay may grow to this multiple of its limit while no checkpoint runs. The rest is kept for the time
+ * of a private checkpoint.
+ */
 const IDLE_FACTOR = 1.5;
 /** The overlay may reach this multiple of its limit at the end of a checkpoint. */
 const END_FACTOR = 2;
-/** A checkpoint leaves at most this multiple of the limit in memory, so that the next one can admit writes too. */
+/**
+ * A checkpoint leaves at most this multiple of the limit in memory, so that the next one can admit writes
+ * too.
+ */
 const LEFTOVER_FACTOR = 1.25;
-/** The limit counts this many times in a catch-up. Otherwise the node's own checkpoints would hold it to the speed of its leader. */
+/**
+ * The limit counts this many times in a catch-up. Otherwise the node's own checkpoints would hold it to the
+ * speed of its leader.
+ */
 const CATCH_UP_FACTOR = 2;
 /** No entry is applied above this multiple of the limit. */
 export const MAX_OVERLAY_FACTOR = CATCH_UP_FACTOR * END_FACTOR;
@@ -12,14 +21,15 @@ export const MAX_OVERLAY_FACTOR = CATCH_UP_FACTOR * END_FACTOR;
 const RAMP_STEPS = 256;
 
 /**
- * A node in a catch-up is `offline` until it serves calls. It is then `settling` until it has applied all committed
- * entries with an overlay within the limit.
+ * A node in a catch-up is `offline` until it serves calls. It is then `settling` until it has applied all
+ * committed entries with an overlay within the limit.
  */
 export type CatchUpPhase = 'offline' | 'settling' | 'done';
 
 /**
- * Computes the backpressure of a paged node: the overlay may grow in proportion to the progress of the running checkpoint. Entries are not
- * split, so the one after an entry that has used up the whole allowance waits until the checkpoint is stored.
+ * Computes the backpressure of a paged node: the overlay may grow in proportion to the progress of the
+ * running checkpoint. Entries are not split, so the one after an entry that has used up the whole allowance
+ * waits until the checkpoint is stored.
  */
 export class OverlayPace {
   readonly #limitBytes: number;

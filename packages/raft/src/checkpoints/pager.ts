@@ -18,7 +18,10 @@ import { verifyChunks } from './chunk-check.ts';
 import { isCheckpointCheap, type MarkerView } from './marker-policy.ts';
 import { MAX_OVERLAY_FACTOR, OverlayPace } from './overlay-pace.ts';
 
-/** The interval at which a waiting applier is checked while a checkpoint's progress grows with time, in milliseconds. */
+/**
+ * The interval at which a waiting applier is checked while a checkpoint's progress grows with time, in
+ * milliseconds.
+ */
 const PACE_POLL_MS = 50;
 /** The delay before a failed private checkpoint is retried, in milliseconds. */
 const RETRY_MS = 5_000;
@@ -50,9 +53,10 @@ interface PagerWriter {
 }
 
 /**
- * Bounds the overlay of a paged state machine: the changes that it holds in memory because no checkpoint on disk has them yet. If the
- * group's checkpoints do not come in time, the pager writes a private one, which has no manifest and gets no vote. While a checkpoint
- * runs, the pager slows applying to its pace. Appends and proposals never wait, so a node slows only its own callers.
+ * Bounds the overlay of a paged state machine: the changes that it holds in memory because no checkpoint on
+ * disk has them yet. If the group's checkpoints do not come in time, the pager writes a private one, which
+ * has no manifest and gets no vote. While a checkpoint runs, the pager slows applying to its pace. Appends
+ * and proposals never wait, so a node slows only its own callers.
  */
 export class Pager {
   readonly #deps: PagerDeps;
@@ -60,13 +64,19 @@ export class Pager {
   readonly #pace: OverlayPace;
   /** An estimate of the part of the overlay that the newest snapshot has, in bytes. */
   #capturedBytes = 0;
-  /** True if a private checkpoint has begun since the last marker. It does not shorten the replay after a restart. */
+  /**
+   * True if a private checkpoint has begun since the last marker. It does not shorten the replay after a
+   * restart.
+   */
   #hasPrivateCheckpoint = false;
   #isApplyPaused = false;
   #isFailing = false;
   /** No private checkpoint starts before this time. */
   #retryAt = 0;
-  /** True from a marker until a checkpoint has made the overlay shrink. Another marker would not help meanwhile. */
+  /**
+   * True from a marker until a checkpoint has made the overlay shrink. Another marker would not help
+   * meanwhile.
+   */
   #isMarkerUnused = false;
   /** The marker at which the machine's items last differed from its spans. */
   #mismatchIndex: Index | null = null;
@@ -98,7 +108,10 @@ export class Pager {
     return this.#isFailing;
   }
 
-  /** Returns true if this node needs a checkpoint marker, to free its overlay or to bound the log that a restart replays. */
+  /**
+   * Returns true if this node needs a checkpoint marker, to free its overlay or to bound the log that a
+   * restart replays.
+   */
   wantsMarker(log: Pick<MarkerView, 'bytes' | 'entries' | 'markerIndex' | 'lastChangeIndex'>): boolean {
     const { isIdle, viewlessBytes } = this.#getWriter();
     if (isIdle && !this.#isMarkerUnused && this.#isOverLimit()) return true;
@@ -130,8 +143,9 @@ export class Pager {
   }
 
   /**
-   * Handles a full pass whose root differs from that of the spans. The machine's own data is then not what its views and its overlay say,
-   * so it is rebuilt. If that gives the same difference again, the machine has a bug.
+   * Handles a full pass whose root differs from that of the spans. The machine's own data is then not what
+   * its views and its overlay say, so it is rebuilt. If that gives the same difference again, the machine has
+   * a bug.
    */
   onRootMismatch(at: Index, cause?: Error): void {
     const { applier, paging, machine } = this.#deps;
@@ -144,7 +158,10 @@ export class Pager {
     this.#mismatchIndex = at;
   }
 
-  /** Handles a snapshot whose items cannot be chunked. Returns true if they come from the machine's own database, which is then rebuilt. */
+  /**
+   * Handles a snapshot whose items cannot be chunked. Returns true if they come from the machine's own
+   * database, which is then rebuilt.
+   */
   rebuildsAfter(at: Index, error: SmaltiError): boolean {
     if (!this.#deps.machine.needsPaging || error.code !== 'MACHINE_FAILED' || this.damage !== null)
       return false;
@@ -166,7 +183,8 @@ export class Pager {
     const { applier, paging, machine } = this.#deps;
     // During an install, the machine has already been told what it will change.
     if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
-    // A replay can pass a stored checkpoint while an earlier one is still being written. A database that went back to the earlier one would lack writes.
+    // A replay can pass a stored checkpoint while an earlier one is still being written. A database that went
+    // back to the earlier one would lack writes.
     if (captured.at.index < this.#storedIndex) return;
     this.#storedIndex = captured.at.index;
     this.#isFailing = false;
@@ -239,7 +257,10 @@ export class Pager {
     return this.#runningCheck !== null;
   }
 
-  /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
+  /**
+   * Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it
+   * finds all damage at once.
+   */
   reset(root: ChunkName | null = null): void {
     this.cancelOtherCheck(root);
     this.beginCatchUp();

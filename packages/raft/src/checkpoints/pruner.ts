@@ -9,25 +9,33 @@ export interface PrunerDeps {
   readonly driver: Pick<Driver, 'prune'>;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
   readonly kept: Pick<KeptCheckpoints, 'newest' | 'oldestRetained'>;
-  /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
+  /**
+   * Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion.
+   */
   safeToPrune(): Index | null;
-  /** Returns the size of the newest checkpoint. If present, a tail of the log is kept in proportion to that size. */
+  /**
+   * Returns the size of the newest checkpoint. If present, a tail of the log is kept in proportion to that
+   * size.
+   */
   readonly stateBytes?: () => number;
 }
 
-/** The interval at which the sync strategies are asked again how far the log may be compacted, in milliseconds. */
+/**
+ * The interval at which the sync strategies are asked again how far the log may be compacted, in
+ * milliseconds.
+ */
 const POLL_INTERVAL_MS = 5_000;
 /**
- * A paged node may take a checkpoint every second, so the log of two checkpoints is too short for an archive or a follower that pauses. It
- * also keeps a tail of this share of the state's size, up to the maximum.
+ * A paged node may take a checkpoint every second, so the log of two checkpoints is too short for an archive
+ * or a follower that pauses. It also keeps a tail of this share of the state's size, up to the maximum.
  */
 const TAIL_SHARE = 1 / 2;
 const MAX_TAIL_BYTES = 256 * 1024 * 1024;
 
 /**
- * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the
- * newest is damaged), and a tail for slightly lagging followers. If no strategy gives a compaction index, nothing is compacted, because
- * the log is then the only way to catch up.
+ * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed
+ * checkpoint (in case the newest is damaged), and a tail for slightly lagging followers. If no strategy gives
+ * a compaction index, nothing is compacted, because the log is then the only way to catch up.
  */
 export class Pruner {
   readonly #keepBytes: number;
@@ -37,7 +45,10 @@ export class Pruner {
   #busy = false;
   #hasFailed = false;
   #nextPollAt = 0;
-  /** The checkpoints that have allowed more compaction while the log has started after `base`, and what the last one has allowed. */
+  /**
+   * The checkpoints that have allowed more compaction while the log has started after `base`, and what the
+   * last one has allowed.
+   */
   #missed = { count: 0, base: 0, bound: 0 };
 
   constructor(keepBytes: number, deps: PrunerDeps) {
@@ -118,7 +129,10 @@ export class Pruner {
     );
   }
 
-  /** Returns the highest index up to `bound` that leaves the tail. It counts entries of earlier processes too, so restarts do not add up. */
+  /**
+   * Returns the highest index up to `bound` that leaves the tail. It counts entries of earlier processes too,
+   * so restarts do not add up.
+   */
   #limitToTail(bound: Index): Index {
     const { stateBytes, log } = this.#deps;
     if (stateBytes === undefined) return bound;
@@ -147,7 +161,10 @@ export class Pruner {
   }
 }
 
-/** The initial bytes between samples, and the maximum number of samples. Beyond that maximum, every second sample is dropped. */
+/**
+ * The initial bytes between samples, and the maximum number of samples. Beyond that maximum, every second
+ * sample is dropped.
+ */
 const SAMPLE_GAP_BYTES = 64 * 1024;
 const MAX_SAMPLES = 1024;
 
@@ -171,15 +188,17 @@ export class LogSizeEstimator {
   /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
   indexBytesBefore(index: Index, bytes: number): Index {
     if (bytes === 0) return index;
-    // Measure from the last sample at or before `index`. The entries between that sample and `index` are kept as well.
+    // Measure from the last sample at or before `index`. The entries between that sample and `index` are kept
+    // as well.
     const end = this.#samples.findLast((sample) => sample.index <= index);
     if (end === undefined) return 0 as Index;
     return this.#samples.findLast((sample) => sample.total <= end.total - bytes)?.index ?? (0 as Index);
   }
 
   /**
-   * Returns the bytes after `index`, or null if there are no samples or the log starts after `index`. Entries from before this process
-   * started have no samples, so the rest of the log's size is divided evenly among them.
+   * Returns the bytes after `index`, or null if there are no samples or the log starts after `index`. Entries
+   * from before this process started have no samples, so the rest of the log's size is divided evenly among
+   * them.
    */
   bytesAfter(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
     if (this.#lastIndex === 0 || index < log.base.index) return null;

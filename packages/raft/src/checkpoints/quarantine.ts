@@ -15,7 +15,10 @@ export interface QuarantineDeps {
   readonly repair: RepairPort;
   /** Returns this node's agreed checkpoints that its log continues, oldest first. */
   ownAnchors(): readonly Anchor[];
-  /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
+  /**
+   * Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes
+   * them.
+   */
   enter(why: QuarantineReason | null): void;
 }
 
@@ -25,11 +28,12 @@ const REPAIR_RETRY_MS = 5_000;
 const MAX_TRANSFERS = 6;
 
 /**
- * Handles a state that is unreadable, or differs from the majority's: the node stops answering calls from it, waits until a diverged
- * state is saved, and requests a repair.
+ * Handles a state that is unreadable, or differs from the majority's: the node stops answering calls from it,
+ * waits until a diverged state is saved, and requests a repair.
  *
- * The quarantine need not survive a restart. A restart replays the log from an agreed checkpoint or from the first entry, which should give
- * the agreed state. If the state still differs, the same checkpoint marker entry reveals the divergence again.
+ * The quarantine need not survive a restart. A restart replays the log from an agreed checkpoint or from the
+ * first entry, which should give the agreed state. If the state still differs, the same checkpoint marker
+ * entry reveals the divergence again.
  */
 export class Quarantine {
   readonly #divergenceSpan: number;
@@ -45,14 +49,20 @@ export class Quarantine {
   #awaitsSave = false;
   #lastRefusal = '';
   #isUnreadable = false;
-  /** The repair of an unreadable state. It is null if the state had diverged before, because only the peers can repair that. */
+  /**
+   * The repair of an unreadable state. It is null if the state had diverged before, because only the peers
+   * can repair that.
+   */
   #repair: DamageRepair | null = null;
   #transferAttempts = 0;
   /** How many reads in a row have failed without the node getting further. */
   #readFailures = 0;
   /** The highest index that was applied when a read failed, or -1. */
   #failedAtIndex = -1;
-  /** After a paged state was repaired, calls are refused until this index is applied again, so that reads do not go back in time. */
+  /**
+   * After a paged state was repaired, calls are refused until this index is applied again, so that reads do
+   * not go back in time.
+   */
   #servesFromIndex: Index | null = null;
 
   constructor(span: number, deps: QuarantineDeps) {
@@ -65,7 +75,10 @@ export class Quarantine {
     return this.#reason;
   }
 
-  /** Counts an agreed checkpoint. Checkpoint outcome entries that are applied again after a checkpoint install are ignored. */
+  /**
+   * Counts an agreed checkpoint. Checkpoint outcome entries that are applied again after a checkpoint install
+   * are ignored.
+   */
   countAgreed({ index }: Cursor): void {
     if (index <= this.#lastCountedIndex) return;
     this.#lastCountedIndex = index;
@@ -90,14 +103,17 @@ export class Quarantine {
   }
 
   /**
-   * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a newer one, must then be
-   * installed.
+   * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a
+   * newer one, must then be installed.
    */
   onStateMissing({ at }: Anchor, damage: SmaltiError, now: number): void {
     this.#beginRepair(at, damage, now);
   }
 
-  /** Called when a view has failed to read a chunk, with `applied` as the last applied index. Further calls before the repair do nothing. */
+  /**
+   * Called when a view has failed to read a chunk, with `applied` as the last applied index. Further calls
+   * before the repair do nothing.
+   */
   unreadable(at: Cursor, damage: SmaltiError, applied: Index, now: number): void {
     if (this.#isUnreadable) return;
     const hasAdvanced = applied > this.#failedAtIndex;
@@ -142,8 +158,9 @@ export class Quarantine {
   }
 
   /**
-   * A leader cannot fetch. It has no successor if it is the sole voter, or if the other voters are in quarantine too. After its step-down
-   * it may be elected again, and then brings the other members up to date.
+   * A leader cannot fetch. It has no successor if it is the sole voter, or if the other voters are in
+   * quarantine too. After its step-down it may be elected again, and then brings the other members up to
+   * date.
    */
   #mustStepDown(): boolean {
     const { consensus } = this.#deps.context;
@@ -156,7 +173,9 @@ export class Quarantine {
     );
   }
 
-  /** A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it. */
+  /**
+   * A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it.
+   */
   #stopIfDue(): boolean {
     const { unsaved, context } = this.#deps;
     if (this.#fatalError === null || !(unsaved.isEmpty || unsaved.isFailing)) return false;

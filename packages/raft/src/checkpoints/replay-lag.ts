@@ -6,12 +6,18 @@ import type { Applier } from '../machine/applier.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 import type { Pager } from './pager.ts';
 
-/** The minimum time between two samples of the lag, in milliseconds. An online node waits longer, because an install disturbs its clients. */
+/**
+ * The minimum time between two samples of the lag, in milliseconds. An online node waits longer, because an
+ * install disturbs its clients.
+ */
 const OFFLINE_SAMPLE_GAP_MS = 2_000;
 const ONLINE_SAMPLE_GAP_MS = 10_000;
 /** A node gains on its leader if its lag falls to this share between two samples. */
 const GAINING_SHARE = 3 / 4;
-/** Applying resumes after this many checks without progress of the fetch, which is before the node would count as stalled. */
+/**
+ * Applying resumes after this many checks without progress of the fetch, which is before the node would count
+ * as stalled.
+ */
 const MAX_IDLE_CHECKS = 5;
 /** The pause after a failed fetch doubles between these limits, in milliseconds. */
 const FIRST_BACKOFF_MS = 10_000;
@@ -26,7 +32,10 @@ export interface ReplayLagDeps {
   readonly pager: Pick<Pager, 'beginCatchUp'>;
   /** The interval at which the progress of a fetch is checked, in milliseconds. */
   readonly checkMs: number;
-  /** True if an install may rebuild the machine's own database, which takes too long for a node that serves calls. */
+  /**
+   * True if an install may rebuild the machine's own database, which takes too long for a node that serves
+   * calls.
+   */
   readonly hasOwnDatabase: boolean;
   isOnline(): boolean;
   isQuarantined(): boolean;
@@ -55,13 +64,17 @@ interface Fetch {
 }
 
 /**
- * Fetches a newer checkpoint for a paged follower that has the whole log, but does not gain on its leader by applying it. Under saturating
- * writes, checkpoints set the speed of both. Replication and voting go on during the fetch, and the install keeps the log.
+ * Fetches a newer checkpoint for a paged follower that has the whole log, but does not gain on its leader by
+ * applying it. Under saturating writes, checkpoints set the speed of both. Replication and voting go on
+ * during the fetch, and the install keeps the log.
  */
 export class ReplayLag {
   readonly #deps: ReplayLagDeps;
   readonly #checkTimer: Retry;
-  /** The term and the newest agreed checkpoint at the previous poll, and the last sample in that term. Null while the node does not lag. */
+  /**
+   * The term and the newest agreed checkpoint at the previous poll, and the last sample in that term. Null
+   * while the node does not lag.
+   */
   #watch: { readonly term: number; anchorIndex: number; sample: LagSample | null } | null = null;
   #fetch: Fetch | null = null;
   #failures = 0;
@@ -72,7 +85,10 @@ export class ReplayLag {
     this.#checkTimer = new Retry(deps.context.platform.clock, deps.checkMs, () => this.#checkProgress());
   }
 
-  /** True while an offline node applies nothing, because its replay would pass the checkpoint before that is fetched. */
+  /**
+   * True while an offline node applies nothing, because its replay would pass the checkpoint before that is
+   * fetched.
+   */
   get holdsApplying(): boolean {
     return this.#fetch?.hold != null;
   }
@@ -102,7 +118,10 @@ export class ReplayLag {
     return !leads && leader !== null && !this.#deps.isQuarantined() && !this.#deps.isStuck();
   }
 
-  /** Samples only when a checkpoint has just been agreed, because the fewest entries then remain after its install. */
+  /**
+   * Samples only when a checkpoint has just been agreed, because the fewest entries then remain after its
+   * install.
+   */
   #sampleLag(now: number): void {
     const { applier, driver, context, skipsInLog, hasOwnDatabase } = this.#deps;
     const anchor = skipsInLog.newestAgreed;

@@ -36,8 +36,9 @@ export type Restored =
   /** A checkpoint, and the log after it. */
   | { readonly type: 'checkpoint'; readonly loaded: LoadedCheckpoint }
   /**
-   * The log was compacted or begins with a dropped machine version, and no later checkpoint is readable. The node replicates and votes, but applies
-   * nothing until it has fetched the checkpoint `anchor` from its peers.
+   * The log was compacted or begins with a dropped machine version, and no later checkpoint is readable. The
+   * node replicates and votes, but applies nothing until it has fetched the checkpoint `anchor` from its
+   * peers.
    */
   | {
       readonly type: 'needs-state';
@@ -52,7 +53,10 @@ export function genesisEntryOf(restored: Restored): GenesisEntry | null {
   return restored.type === 'needs-state' ? restored.genesisEntry : null;
 }
 
-/** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker entry. */
+/**
+ * Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker
+ * entry.
+ */
 export function readLastStamp(
   log: GroupLog,
   restored: Restored,
@@ -79,12 +83,12 @@ export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
 }
 
 /**
- * Loads a replica's initial state: the newest agreed checkpoint at or after the log's base. An interrupted install is completed. Called
- * once, after the log is opened and before the node takes part.
+ * Loads a replica's initial state: the newest agreed checkpoint at or after the log's base. An interrupted
+ * install is completed. Called once, after the log is opened and before the node takes part.
  *
- * Fails with the stores' errors; with `STORAGE_CORRUPT` if the log was compacted and no checkpoint covers the gap; or with
- * `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact but cannot be loaded. Nothing has been
- * changed then.
+ * Fails with the stores' errors; with `STORAGE_CORRUPT` if the log was compacted and no checkpoint covers the
+ * gap; or with `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact
+ * but cannot be loaded. Nothing has been changed then.
  */
 export function restore(deps: RestoreDeps, done: StoreCallback<Restored>): void {
   run(restoreSteps(deps), (error, restored) =>
@@ -134,8 +138,9 @@ function* restoreWithoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null
 }
 
 /**
- * Handles a state at `index` whose machine version is dropped. A store hides a checkpoint whose manifest is damaged, so only the log
- * shows whether the peers have a later one. Returns null if they have none, or if this node could not install it.
+ * Handles a state at `index` whose machine version is dropped. A store hides a checkpoint whose manifest is
+ * damaged, so only the log shows whether the peers have a later one. Returns null if they have none, or if
+ * this node could not install it.
  */
 function* handleDroppedVersion(deps: RestoreDeps, index: Index): Steps<Restored | null> {
   if (deps.store.durable === false || isOnlyMember(deps.self, deps.log)) return null;
@@ -147,9 +152,9 @@ function* handleDroppedVersion(deps: RestoreDeps, index: Index): Steps<Restored 
 }
 
 /**
- * Loads a checkpoint, and rebuilds the chunk that holds the genesis entry if that chunk is damaged. All checkpoints share this chunk,
- * and a sole voter has no peer to fetch it from. The chunk is rebuilt from entry 1, taken from the log or from the node's stored genesis
- * entries.
+ * Loads a checkpoint, and rebuilds the chunk that holds the genesis entry if that chunk is damaged. All
+ * checkpoints share this chunk, and a sole voter has no peer to fetch it from. The chunk is rebuilt from
+ * entry 1, taken from the log or from the node's stored genesis entries.
  */
 function* loadOrRepair(deps: RestoreDeps, anchor: Anchor): Steps<LoadedCheckpoint> {
   const load = (): Steps<LoadedCheckpoint> =>
@@ -158,7 +163,8 @@ function* loadOrRepair(deps: RestoreDeps, anchor: Anchor): Steps<LoadedCheckpoin
   try {
     return yield* load();
   } catch (error) {
-    // `changesSince` may have met a damaged chunk of another checkpoint. From now on it returns null, so this one alone is read.
+    // `changesSince` may have met a damaged chunk of another checkpoint. From now on it returns null, so this
+    // one alone is read.
     if (isDamage(error) && deps.views?.damage !== earlierDamage) return yield* load();
     if (!isDamage(error) || !(yield* repairGenesisChunk(deps, anchor, error.details.part))) throw error;
     deps.note(`${error.message}; restoring the missing chunks from other sources`);
@@ -166,7 +172,10 @@ function* loadOrRepair(deps: RestoreDeps, anchor: Anchor): Steps<LoadedCheckpoin
   return yield* load();
 }
 
-/** @returns false if nothing was repaired: another chunk is damaged, entry 1 is unavailable, or the disk is full. */
+/**
+ * @returns false if nothing was repaired: another chunk is damaged, entry 1 is unavailable, or the disk is
+ * full.
+ */
 function* repairGenesisChunk(deps: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
   const genesisEntry = storedGenesisEntry(deps);
   if (genesisEntry === null) return false;
@@ -187,7 +196,10 @@ function* repairGenesisChunk(deps: RestoreDeps, anchor: Anchor, damaged: unknown
   }
 }
 
-/** Returns an error if the checkpoint belongs to another cluster, since it would replace this cluster's log. Otherwise returns null. */
+/**
+ * Returns an error if the checkpoint belongs to another cluster, since it would replace this cluster's log.
+ * Otherwise returns null.
+ */
 function foreignClusterError(
   { configurations }: GroupLog,
   { at }: Anchor,
@@ -199,7 +211,9 @@ function foreignClusterError(
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 
-/** Handles a log that cannot be replayed from its first entry, and for which no agreed checkpoint is readable. */
+/**
+ * Handles a log that cannot be replayed from its first entry, and for which no agreed checkpoint is readable.
+ */
 function* restoreWithoutState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const manifests = [...deps.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
@@ -236,8 +250,8 @@ function isOnlyMember(self: PeerId, { configurations, hardState }: GroupLog): bo
 }
 
 /**
- * Finds entry 1 in any readable source. Checkpoints are tried first, because only a checkpoint's own copy of entry 1 can reveal that the
- * checkpoint belongs to another cluster.
+ * Finds entry 1 in any readable source. Checkpoints are tried first, because only a checkpoint's own copy of
+ * entry 1 can reveal that the checkpoint belongs to another cluster.
  */
 function* findGenesisEntry(deps: RestoreDeps, manifests: readonly Manifest[]): Steps<GenesisEntry | null> {
   for (const manifest of manifests) {
@@ -262,7 +276,8 @@ function storedGenesisEntry({
   for (const frame of genesisFrames) {
     try {
       const genesisEntry = openGenesisEntry(frame, hasher);
-      // Each group on this node is a separate cluster, so this log's checksums match only the genesis entry of its own cluster.
+      // Each group on this node is a separate cluster, so this log's checksums match only the genesis entry
+      // of its own cluster.
       if (configurations.every((entry) => genesisEntry.framer.verify(entry))) return genesisEntry;
     } catch (error) {
       // This genesis entry belongs to another group, and was written by a later release.
@@ -273,8 +288,8 @@ function storedGenesisEntry({
 }
 
 /**
- * Resets the log to the checkpoint's position unless the log already holds the entry at that position. Then records that the entry is
- * committed.
+ * Resets the log to the checkpoint's position unless the log already holds the entry at that position. Then
+ * records that the entry is committed.
  */
 function* alignLogWithCheckpoint(
   log: GroupLog,

@@ -15,8 +15,9 @@ import { call, type Steps } from '@smalti/core/steps';
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Searches the log for an agreed checkpoint that can replace the state at `after`, whose machine version is dropped. Returns null if no
- * checkpoint follows a switch to a supported version, or if the log can be replayed from its start because no command precedes the switch.
+ * Searches the log for an agreed checkpoint that can replace the state at `after`, whose machine version is
+ * dropped. Returns null if no checkpoint follows a switch to a supported version, or if the log can be
+ * replayed from its start because no command precedes the switch.
  */
 export function* findSupportedCheckpoint(
   log: GroupLog,

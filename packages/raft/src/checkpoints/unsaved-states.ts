@@ -12,8 +12,9 @@ interface UnsavedCheckpoint {
 }
 
 /**
- * Holds this node's checkpoints that differ from the majority's until the saver has copied them, because the minority may be right. Until
- * then they are not deleted, and no checkpoint is installed. Without a saver, nothing is held.
+ * Holds this node's checkpoints that differ from the majority's until the saver has copied them, because the
+ * minority may be right. Until then they are not deleted, and no checkpoint is installed. Without a saver,
+ * nothing is held.
  */
 export class UnsavedStates {
   readonly #saver: DivergedStateSaver | null;
@@ -22,7 +23,9 @@ export class UnsavedStates {
   readonly #onSaveAttempted: () => void;
   readonly #abortOnClose = new AbortController();
   #queue: UnsavedCheckpoint[] = [];
-  /** The root hash of the last checkpoint that was saved. Its manifest stays in the store for a moment longer. */
+  /**
+   * The root hash of the last checkpoint that was saved. Its manifest stays in the store for a moment longer.
+   */
   #lastSavedRoot: ChunkName | null = null;
   #isBusy = false;
   #retryAt = 0;

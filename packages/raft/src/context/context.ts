@@ -39,11 +39,14 @@ export interface Consensus {
   /**
    * Starts a membership change. Returns a refusal, or the index of the configuration entry.
    *
-   * @param asOf set if a node asks for its own addition. Its value is the configuration index at which the node learned that it is not a
-   * member, or 0.
+   * @param asOf set if a node asks for its own addition. Its value is the configuration index at which the
+   * node learned that it is not a member, or 0.
    */
   change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index;
-  /** Starts a leadership transfer to this voter, or to the best one if null. Returns the reason for a refusal, or null. */
+  /**
+   * Starts a leadership transfer to this voter, or to the best one if null. Returns the reason for a refusal,
+   * or null.
+   */
   transfer(to: string | null): string | null;
 }
 
@@ -68,8 +71,8 @@ export const UNINITIALIZED_CONSENSUS: Consensus = {
 };
 
 /**
- * The services that all components of a group share: consensus and I/O, but no other component. Each component takes a `Pick` of what it
- * uses.
+ * The services that all components of a group share: consensus and I/O, but no other component. Each
+ * component takes a `Pick` of what it uses.
  */
 export interface GroupContext {
   /** This node's member key. */
@@ -87,10 +90,14 @@ export interface GroupContext {
     | undefined;
   /** The last entry that was applied on this node. */
   applied(): Cursor;
-  /** Returns the likely reason why calls wait on this node, such as a missing leader or a catch-up; null if none is known. */
+  /**
+   * Returns the likely reason why calls wait on this node, such as a missing leader or a catch-up; null if
+   * none is known.
+   */
   offlineReason(): SmaltiError | null;
   /**
-   * Appends the drafts and returns their entries, or null if this node does not lead or is transferring leadership.
+   * Appends the drafts and returns their entries, or null if this node does not lead or is transferring
+   * leadership.
    *
    * @param writers the other members that wait for the results.
    */

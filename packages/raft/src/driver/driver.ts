@@ -33,7 +33,10 @@ import { Keepalives } from './keepalives.ts';
 /** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
 const MAX_IDLE_TIMEOUTS = 4;
 
-/** The interval at which a full disk is probed for free space, and the number of bytes that each probe requests. */
+/**
+ * The interval at which a full disk is probed for free space, and the number of bytes that each probe
+ * requests.
+ */
 const DISK_PROBE_INTERVAL_MS = 1_000;
 const DISK_PROBE_BYTES = 64 * 1024;
 
@@ -66,7 +69,10 @@ export type DriverEvent =
 
 /** The driver's interface to its group. */
 export interface DriverPort {
-  /** Called during an engine step. Anything that needs another step must wait for the end of the event loop turn. */
+  /**
+   * Called during an engine step. Anything that needs another step must wait for the end of the event loop
+   * turn.
+   */
   emit(event: DriverEvent): void;
   send(to: MemberKey, message: Message): void;
   /** Returns the keepalive of the connection to this peer, or null. */
@@ -98,7 +104,8 @@ export function readLogMetadata(log: GroupLog): LogMetadata {
 }
 
 /**
- * Executes an engine's effects: writes, messages and timers. It feeds completed writes back as inputs, and makes no consensus decisions.
+ * Executes an engine's effects: writes, messages and timers. It feeds completed writes back as inputs, and
+ * makes no consensus decisions.
  */
 export class Driver implements Consensus {
   readonly #engine: Engine;
@@ -292,7 +299,8 @@ export class Driver implements Consensus {
     let under: MemberKey | null = null;
     for (const effect of effects) {
       if (effect.type !== 'send-keepalives') this.#isIdleTick = false;
-      // Handle the `rest` (quiescence) effect last, because a `role` effect for a new leader must first end the previous quiescence.
+      // Handle the `rest` (quiescence) effect last, because a `role` effect for a new leader must first end
+      // the previous quiescence.
       if (effect.type === 'quiesce') under = effect.under;
       else this.#runEffect(effect);
     }
@@ -313,8 +321,8 @@ export class Driver implements Consensus {
   }
 
   /**
-   * Returns the timestamp for a proposal that carries a `ProposalPosition`, or null if proposals are refused. The call may append a tick
-   * entry.
+   * Returns the timestamp for a proposal that carries a `ProposalPosition`, or null if proposals are refused.
+   * The call may append a tick entry.
    */
   reserveStamp(): number | null {
     return this.#stepForAnswer<number | null>({ type: 'stamp' }, null);
@@ -368,8 +376,9 @@ export class Driver implements Consensus {
   }
 
   /**
-   * Compacts the log up to `through`, but never beyond the commit index or the announced checkpoint. The engine's view of the log shrinks
-   * immediately. A full disk fails with `STORAGE_FULL`, after which the call can be retried.
+   * Compacts the log up to `through`, but never beyond the commit index or the announced checkpoint. The
+   * engine's view of the log shrinks immediately. A full disk fails with `STORAGE_FULL`, after which the call
+   * can be retried.
    */
   prune(through: Index, done: StoreCallback): void {
     this.step({ type: 'prune', through });
@@ -385,7 +394,8 @@ export class Driver implements Consensus {
   }
 
   /**
-   * Resets the log to a checkpoint that is complete and marked as agreed in the store. Returns the reason for a refusal, or null.
+   * Resets the log to a checkpoint that is complete and marked as agreed in the store. Returns the reason for
+   * a refusal, or null.
    *
    * @param configuration the active configuration entry at the checkpoint.
    * @param stamp the group time at the checkpoint.
@@ -410,7 +420,10 @@ export class Driver implements Consensus {
     return refusal;
   }
 
-  /** Opens a session that repairs the state with this checkpoint or a newer one. Returns the reason for a refusal, or null. */
+  /**
+   * Opens a session that repairs the state with this checkpoint or a newer one. Returns the reason for a
+   * refusal, or null.
+   */
   repair(anchor: Anchor): string | null {
     return this.submitSessionRequest({ type: 'repair', anchor });
   }

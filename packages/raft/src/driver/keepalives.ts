@@ -16,8 +16,8 @@ interface QuiescentLink {
 const NO_ARRIVALS: readonly KeepaliveArrival[] = [];
 
 /**
- * Manages the connection keepalives that replace heartbeats in a quiescent group. The engine learns of them only just before
- * each step, so an idle group costs nothing except its periodic checks.
+ * Manages the connection keepalives that replace heartbeats in a quiescent group. The engine learns of them
+ * only just before each step, so an idle group costs nothing except its periodic checks.
  */
 export class Keepalives {
   readonly #clock: Clock;
@@ -29,7 +29,8 @@ export class Keepalives {
   #leaderLink: { readonly leader: MemberKey; readonly link: QuiescentLink } | null = null;
 
   /**
-   * @param confirmMs how long the transport confirms keepalives without any action by this group. This time must exceed the group's longest idle time.
+   * @param confirmMs how long the transport confirms keepalives without any action by this group. This time
+   * must exceed the group's longest idle time.
    */
   constructor(
     clock: Clock,
@@ -72,13 +73,15 @@ export class Keepalives {
   }
 
   /**
-   * Returns the time at which the timer for a deadline should fire. In a quiescent group the time is rounded up, so that many groups
-   * wake together: waking the process costs more than the check itself. A deadline before the next keepalive is left as it is.
+   * Returns the time at which the timer for a deadline should fire. In a quiescent group the time is rounded
+   * up, so that many groups wake together: waking the process costs more than the check itself. A deadline
+   * before the next keepalive is left as it is.
    */
   wakeTime(dueMs: number): number {
     if (this.#leaderLink === null && this.#followerLinks.size === 0) return dueMs;
     if (dueMs < this.#clock.now() + this.#intervalMs) return dueMs;
-    // With `Math.ceil`, floating-point errors could delay a deadline that lies on the grid, or give a time before the deadline.
+    // With `Math.ceil`, floating-point errors could delay a deadline that lies on the grid, or give a time
+    // before the deadline.
     const nearest = Math.round(dueMs / this.#timerGrainMs);
     return (nearest * this.#timerGrainMs >= dueMs ? nearest : nearest + 1) * this.#timerGrainMs;
   }

@@ -66,7 +66,10 @@ import {
 } from './time/time-jumps.ts';
 import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
-/** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
+/**
+ * The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which
+ * the driver executes.
+ */
 export class Engine {
   readonly #core: Core;
   /** The cached result of `#quorumContactAt`. */
@@ -99,8 +102,8 @@ export class Engine {
     core.effects = [];
     core.cachedAppend = null;
     const { role, term, leader, vote, commit } = core;
-    // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived
-    // earlier, and is merely reported to the engine late.
+    // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the
+    // exception: it arrived earlier, and is merely reported to the engine late.
     if (input.type === 'keepalive') recordKeepalive(core, input.peer, input.at);
     else this.#handleDeadlines();
     this.#handleInput(input);
@@ -230,7 +233,10 @@ export class Engine {
     return knowsTime(this.#core, now);
   }
 
-  /** Leader only: returns the group time for a heartbeat that is sent now, or null if the followers must not adopt it. */
+  /**
+   * Leader only: returns the group time for a heartbeat that is sent now, or null if the followers must not
+   * adopt it.
+   */
   timeToAnnounce(now: number, wall: number): number | null {
     return mayAnnounceTime(this.#core, now, wall) ? this.groupTime(now, wall) : null;
   }
@@ -369,8 +375,8 @@ export class Engine {
   }
 
   /**
-   * Returns the timestamp for a proposal that is about to be computed. If group time has jumped, the tick entry that records the jump is
-   * appended now, ahead of the proposal.
+   * Returns the timestamp for a proposal that is about to be computed. If group time has jumped, the tick
+   * entry that records the jump is appended now, ahead of the proposal.
    */
   #reserveStamp(): number | null {
     const core = this.#core;
@@ -389,7 +395,8 @@ export class Engine {
     const first = (core.log.last.index + 1) as Index;
     const entries = core.options.framer.seal(drafts, first, core.term, stamp);
     stageEntries(core, entries);
-    // The commands were sent before the timestamp was reserved, so the time that has passed since then is not a jump.
+    // The commands were sent before the timestamp was reserved, so the time that has passed since then is not
+    // a jump.
     if (reserved !== undefined) core.stampCeiling = stampCeiling;
     timeWrite(core);
     core.effects.push({ type: 'proposed', entries });
@@ -469,8 +476,9 @@ export class Engine {
   }
 
   /**
-   * Returns a lower bound on the latest time at which this leader had heard from a quorum. The value only grows within one term and
-   * configuration, so it is recomputed only when the cached value is old enough to fail the quorum check.
+   * Returns a lower bound on the latest time at which this leader had heard from a quorum. The value only
+   * grows within one term and configuration, so it is recomputed only when the cached value is old enough to
+   * fail the quorum check.
    */
   #quorumContactAt(): number {
     const core = this.#core;

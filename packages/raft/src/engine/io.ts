@@ -15,8 +15,8 @@ import type { ChangeRefusal, ConfigurationChange } from './membership/membership
 import type { Message } from './messages.ts';
 
 /**
- * The metadata that a store can provide about a log without reading entries. The first configuration is the one that is active at the
- * log's base.
+ * The metadata that a store can provide about a log without reading entries. The first configuration is the
+ * one that is active at the log's base.
  */
 export type LogMetadata = LogExtent<ConfigurationAt>;
 
@@ -40,10 +40,16 @@ export type Input =
   | { readonly type: 'read'; readonly id: number }
   /** The write `seq` and all earlier writes are on disk. */
   | { readonly type: 'persisted'; readonly seq: number }
-  /** The write `seq` and all later writes failed because the disk is full. `shape` describes the remaining log. */
+  /**
+   * The write `seq` and all later writes failed because the disk is full. `shape` describes the remaining
+   * log.
+   */
   | { readonly type: 'disk-full'; readonly seq: number; readonly shape: LogMetadata }
   | { readonly type: 'space-back' }
-  /** `hasKeepalives` is true if the peer connection's keepalives can replace heartbeats while the group is idle. */
+  /**
+   * `hasKeepalives` is true if the peer connection's keepalives can replace heartbeats while the group is
+   * idle.
+   */
   | {
       readonly type: 'bonded';
       readonly peer: MemberKey;
@@ -56,17 +62,23 @@ export type Input =
   | { readonly type: 'keepalive'; readonly peer: MemberKey; readonly at: number }
   /** A peer rejected our keepalive: the peer is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
-  /** More bytes have arrived of a slow message from this peer, which holds up the peer's heartbeats or replies. */
+  /**
+   * More bytes have arrived of a slow message from this peer, which holds up the peer's heartbeats or
+   * replies.
+   */
   | { readonly type: 'arriving'; readonly peer: MemberKey }
   /** Requests from the sync session with this number. `session-answer` replies in the same step. */
   | { readonly type: 'session-append'; readonly sessionNumber: number; readonly entries: readonly Entry[] }
   | { readonly type: 'session-commit'; readonly sessionNumber: number; readonly at: Cursor }
   | { readonly type: 'session-finish'; readonly sessionNumber: number; readonly at: Cursor }
-  /** A sole voter's repair has made progress. With `isInstalling`, it counts as doing so until the next such input, for ten minutes at most. */
+  /**
+   * A sole voter's repair has made progress. With `isInstalling`, it counts as doing so until the next such
+   * input, for ten minutes at most.
+   */
   | { readonly type: 'session-progress'; readonly sessionNumber: number; readonly isInstalling: boolean }
   /**
-   * A sync session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the active configuration
-   * entry at the checkpoint, and `stamp` is the group time.
+   * A sync session asks to reset the log to a checkpoint that is complete in the store. `configuration` is
+   * the active configuration entry at the checkpoint, and `stamp` is the group time.
    */
   | {
       readonly type: 'session-install';
@@ -75,9 +87,15 @@ export type Input =
       readonly configuration: Entry;
       readonly stamp: number;
     }
-  /** The state is damaged or has diverged, so a repair session must install a checkpoint. `session-answer` replies in the same step. */
+  /**
+   * The state is damaged or has diverged, so a repair session must install a checkpoint. `session-answer`
+   * replies in the same step.
+   */
   | { readonly type: 'repair'; readonly anchor: Anchor }
-  /** The session need not install a checkpoint any more. With `cancels` it ends, unless it also fetches missing entries. */
+  /**
+   * The session need not install a checkpoint any more. With `cancels` it ends, unless it also fetches
+   * missing entries.
+   */
   | { readonly type: 'end-repair'; readonly cancels: boolean }
   /** The newest agreed checkpoint that is completely stored on this node. */
   | { readonly type: 'anchor'; readonly anchor: Anchor }
@@ -86,8 +104,9 @@ export type Input =
   /** The result of a `read-log` effect; null if the entries cannot be read. */
   | { readonly type: 'log-read'; readonly ticket: number; readonly entries: readonly Entry[] | null }
   /**
-   * A membership change. `change-answer` replies in the same step. `force` skips the risk checks. `asOf` is set if a node asks for its
-   * own addition. `asOf` is the configuration index at which the node learned that it is not a member, or 0.
+   * A membership change. `change-answer` replies in the same step. `force` skips the risk checks. `asOf` is
+   * set if a node asks for its own addition. `asOf` is the configuration index at which the node learned that
+   * it is not a member, or 0.
    */
   | {
       readonly type: 'change';
@@ -95,13 +114,19 @@ export type Input =
       readonly force: boolean;
       readonly asOf?: Index;
     }
-  /** Transfers leadership to the voter with this id or key, or to the best one if null. `transfer-answer` replies in the same step. */
+  /**
+   * Transfers leadership to the voter with this id or key, or to the best one if null. `transfer-answer`
+   * replies in the same step.
+   */
   | { readonly type: 'transfer'; readonly to: string | null }
-  /** This node must step down. With `lasting`, as after a state machine failure, the node also becomes reluctant to campaign. */
+  /**
+   * This node must step down. With `lasting`, as after a state machine failure, the node also becomes
+   * reluctant to campaign.
+   */
   | { readonly type: 'step-down'; readonly reason: string; readonly lasting: boolean }
   /**
-   * This node's data directory was rolled back. `reporter` is the peer that reported it, or null if that peer is not in this group. `term`
-   * is the peer's term in this group, or 0.
+   * This node's data directory was rolled back. `reporter` is the peer that reported it, or null if that peer
+   * is not in this group. `term` is the peer's term in this group, or 0.
    */
   | { readonly type: 'rolled-back'; readonly reporter: MemberKey | null; readonly term: Term }
   /** This node or a connected peer has stalled, or its stall has ended. */
@@ -113,7 +138,9 @@ export type Input =
 
 /** An action that the engine requests. The effects of one step must be executed in order. */
 export type Effect =
-  /** Write this atomically, then report `persisted`. Writes are submitted in order and may overlap in time. */
+  /**
+   * Write this atomically, then report `persisted`. Writes are submitted in order and may overlap in time.
+   */
   | {
       readonly type: 'persist';
       readonly seq: number;
@@ -122,7 +149,8 @@ export type Effect =
       readonly hardState: HardState | null;
     }
   /**
-   * A write that makes `cursor` the log's base. Later entries stay if the log holds exactly that entry; otherwise the log becomes empty.
+   * A write that makes `cursor` the log's base. Later entries stay if the log holds exactly that entry;
+   * otherwise the log becomes empty.
    */
   | {
       readonly type: 'reset';
@@ -150,7 +178,9 @@ export type Effect =
       readonly last: Index;
       readonly maxBytes: number;
     }
-  /** This node lacks committed entries that the leader does not have in memory. `entries` follow `position`. */
+  /**
+   * This node lacks committed entries that the leader does not have in memory. `entries` follow `position`.
+   */
   | {
       readonly type: 'session-opened';
       readonly sessionNumber: number;
@@ -159,11 +189,13 @@ export type Effect =
       readonly entries: readonly Entry[];
     }
   /**
-   * The session's target position or its ceiling (the highest index that it may append) has risen, or another checkpoint may be
-   * installed.
+   * The session's target position or its ceiling (the highest index that it may append) has risen, or another
+   * checkpoint may be installed.
    */
   | { readonly type: 'session-moved'; readonly sessionNumber: number }
-  /** Entries from the leader, starting right after `position`, have been buffered until the sync session ends. */
+  /**
+   * Entries from the leader, starting right after `position`, have been buffered until the sync session ends.
+   */
   | {
       readonly type: 'session-buffered';
       readonly sessionNumber: number;
@@ -175,11 +207,14 @@ export type Effect =
   /** The reason for a refusal, or null. */
   | { readonly type: 'session-answer'; readonly refusal: string | null }
   /**
-   * A refusal, or the index of the configuration entry. The change is complete when that entry is committed. For a joint configuration,
-   * it is complete when the next configuration entry is committed.
+   * A refusal, or the index of the configuration entry. The change is complete when that entry is committed.
+   * For a joint configuration, it is complete when the next configuration entry is committed.
    */
   | { readonly type: 'change-answer'; readonly answer: ChangeRefusal | Index }
-  /** The reason for a refusal, or null if the transfer has begun. The transfer has succeeded when this node no longer leads. */
+  /**
+   * The reason for a refusal, or null if the transfer has begun. The transfer has succeeded when this node no
+   * longer leads.
+   */
   | { readonly type: 'transfer-answer'; readonly refusal: string | null }
   /** The newest configuration in the log has changed, or has been committed. */
   | {
@@ -198,7 +233,10 @@ export type Effect =
     }
   /** Leader only: replace heartbeats to this follower with keepalives for the next `forMs` milliseconds. */
   | { readonly type: 'send-keepalives'; readonly to: MemberKey; readonly forMs: number }
-  /** Follower only: accept this leader's keepalives as heartbeats until the role, the term or the leader changes. */
+  /**
+   * Follower only: accept this leader's keepalives as heartbeats until the role, the term or the leader
+   * changes.
+   */
   | { readonly type: 'quiesce'; readonly under: MemberKey }
   /** This node is no longer in doubt: it has recovered every entry that it may have lost. */
   | { readonly type: 'sure' }
@@ -219,8 +257,8 @@ export type SessionEnd =
 export type EngineRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
- * The last index and the group time that were assumed when a proposal was computed. The proposal is refused if the log has moved past
- * either.
+ * The last index and the group time that were assumed when a proposal was computed. The proposal is refused
+ * if the log has moved past either.
  */
 export interface ProposalPosition {
   readonly after: Index;

@@ -10,8 +10,8 @@ import { groupTime, noteTime } from './time/group-time.ts';
 import { clockStepMs, noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
 
 /**
- * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting
- * message carries entries.
+ * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never
+ * wait, so no waiting message carries entries.
  */
 const MAX_OUTBOX_MESSAGES = 1024;
 
@@ -20,7 +20,8 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
   core.log.append(entries);
   core.log.pack(core.commit);
-  // An append message that was cached earlier in this step lacks these entries. Reusing that append would loop forever without progress.
+  // An append message that was cached earlier in this step lacks these entries. Reusing that append would
+  // loop forever without progress.
   core.cachedAppend = null;
   for (const entry of entries) core.disk.staged.entries.push(entry);
   const last = entries.at(-1);
@@ -31,7 +32,10 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   core.clocks.appended = { index: last.index, term: last.term, offset: last.stamp - core.now };
 }
 
-/** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the entry that records the jump. */
+/**
+ * Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the entry
+ * that records the jump.
+ */
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
   const { jumpMs, hasTick } = stageJumpTick(core, stamp);
@@ -46,7 +50,8 @@ export function stageElection(core: Core): number {
   const { identity } = core.options;
   core.clocks.steady = Math.max(core.timeReference.time - core.timeReference.at, core.clocks.votersOffset);
   const stamp = groupTime(core, core.now, core.wall);
-  // After a restart, the tick's jump also covers the idle time since the last entry. Only the record has the exact step.
+  // After a restart, the tick's jump also covers the idle time since the last entry. Only the record has the
+  // exact step.
   const { jumpMs } = stageJumpTick(core, stamp);
   const random = identity.randomBytes(RECORD_RANDOM_BYTES);
   stageDraft(core, draftRecord({ type: 'term', jumpMs, random, host: identity.host }), stamp);
@@ -68,8 +73,8 @@ function stageDraft(core: Core, draft: EntryDraft, stamp: number): void {
 }
 
 /**
- * Truncates conflicting entries from `from` on. Pending writes no longer prove durability for those indices, even if the same index and
- * term are appended again.
+ * Truncates conflicting entries from `from` on. Pending writes no longer prove durability for those indices,
+ * even if the same index and term are appended again.
  */
 export function stageTruncation(core: Core, from: Index): void {
   assertMajorityKeptData(
@@ -87,9 +92,9 @@ export function stageTruncation(core: Core, from: Index): void {
 }
 
 /**
- * Makes a committed entry the log's base, in a write of its own. Later entries stay if the log holds exactly that entry. Otherwise the
- * whole log is dropped, because its uncommitted part conflicts with committed entries. Pending and completed writes then count only up to
- * `held`, which is known to be committed.
+ * Makes a committed entry the log's base, in a write of its own. Later entries stay if the log holds exactly
+ * that entry. Otherwise the whole log is dropped, because its uncommitted part conflicts with committed
+ * entries. Pending and completed writes then count only up to `held`, which is known to be committed.
  *
  * @param entry the entry that holds the active configuration at the base.
  */
@@ -137,8 +142,8 @@ export function flushWrites(core: Core): void {
   const { disk } = core;
   const { truncateFrom, entries } = disk.staged;
   if (truncateFrom === null && entries.length === 0) {
-    // Do not retry a full disk just for the hard state. The `space-back` input triggers the write, and no message is sent before that
-    // write.
+    // Do not retry a full disk just for the hard state. The `space-back` input triggers the write, and no
+    // message is sent before that write.
     if (disk.full || (!disk.hardDirty && !disk.softDirty)) return;
   }
   disk.seq += 1;
@@ -166,8 +171,8 @@ export function flushWrites(core: Core): void {
 }
 
 /**
- * Sends, in order, the queued messages for which the required term and vote are on disk. Call it after {@link flushWrites}. If a full
- * disk prevents writing the term and vote, the messages are dropped.
+ * Sends, in order, the queued messages for which the required term and vote are on disk. Call it after
+ * {@link flushWrites}. If a full disk prevents writing the term and vote, the messages are dropped.
  */
 export function flushOutbox(core: Core): void {
   const { disk, outbox } = core;
@@ -185,13 +190,17 @@ export function flushOutbox(core: Core): void {
   }
   if (gone === outbox.length) core.outbox = [];
   else outbox.splice(0, gone);
-  // A disk may hang for hours while heartbeat replies pile up. Dropping them is safe, because the network could lose them too.
+  // A disk may hang for hours while heartbeat replies pile up. Dropping them is safe, because the network
+  // could lose them too.
   if (core.outbox.length > MAX_OUTBOX_MESSAGES)
     core.outbox.splice(0, core.outbox.length - MAX_OUTBOX_MESSAGES);
   for (const queued of core.outbox) if (queued.needs < 0) queued.needs = disk.hardSeq;
 }
 
-/** Records that write `seq` and all earlier ones are on disk. Returns false for a duplicate or voided completion. */
+/**
+ * Records that write `seq` and all earlier ones are on disk. Returns false for a duplicate or voided
+ * completion.
+ */
 export function completeWrite(core: Core, seq: number): boolean {
   const { disk } = core;
   if (seq <= disk.void || seq <= disk.durableSeq) return false;
@@ -211,8 +220,8 @@ export function completeWrite(core: Core, seq: number): boolean {
 }
 
 /**
- * Discards all pending writes after the disk became full. None was acknowledged, so this is equivalent to a crash. The term and vote stay
- * in memory, and are written before any message is sent.
+ * Discards all pending writes after the disk became full. None was acknowledged, so this is equivalent to a
+ * crash. The term and vote stay in memory, and are written before any message is sent.
  */
 export function discardPendingWrites(core: Core, seq: number, shape: LogMetadata): boolean {
   const { disk } = core;
@@ -244,8 +253,9 @@ export function discardPendingWrites(core: Core, seq: number, shape: LogMetadata
 }
 
 /**
- * Asserts a condition that holds as long as a majority of the voters keep their data. If it fails, a majority was rolled back or lost while
- * this node was away, and the group continued without entries that this node knows to be committed.
+ * Asserts a condition that holds as long as a majority of the voters keep their data. If it fails, a majority
+ * was rolled back or lost while this node was away, and the group continued without entries that this node
+ * knows to be committed.
  *
  * @throws SmaltiError `STORAGE_AHEAD`, which is fatal. The log is unchanged.
  */

@@ -1,6 +1,7 @@
 /*
- * The default heartbeat interval and election timeouts, the rules that relate them, and the durations that are derived from the election
- * timeouts. All durations are in milliseconds. A wait of exactly one timeout uses `electionMinMs` or `electionMaxMs` directly.
+ * The default heartbeat interval and election timeouts, the rules that relate them, and the durations that
+ * are derived from the election timeouts. All durations are in milliseconds. A wait of exactly one timeout
+ * uses `electionMinMs` or `electionMaxMs` directly.
  */
 
 /** The heartbeat interval, and the range of the random election timeout. */
@@ -49,8 +50,8 @@ export function findTimingConflict(given: Partial<ElectionTiming>): TimingConfli
 }
 
 /**
- * Returns the factor by which to scale time limits that were chosen for the default election timeout. It is `electionMinMs` divided by its
- * default, but at least 1.
+ * Returns the factor by which to scale time limits that were chosen for the default election timeout. It is
+ * `electionMinMs` divided by its default, but at least 1.
  */
 export function timingScale(electionMinMs: number = DEFAULT_ELECTION_MIN_MS): number {
   return Math.max(1, electionMinMs / DEFAULT_ELECTION_MIN_MS);
@@ -58,7 +59,10 @@ export function timingScale(electionMinMs: number = DEFAULT_ELECTION_MIN_MS): nu
 
 // Leadership
 
-/** Returns the duration of a leader lease: the time for which voters reject other candidates, minus the allowance for clock drift. */
+/**
+ * Returns the duration of a leader lease: the time for which voters reject other candidates, minus the
+ * allowance for clock drift.
+ */
 export function leaderLeaseMs({ electionMinMs }: ElectionTiming, maxDriftRatio: number): number {
   return electionMinMs * (1 - maxDriftRatio);
 }
@@ -69,16 +73,18 @@ export function stepDownBackoffMs({ electionMaxMs }: ElectionTiming): number {
 }
 
 /**
- * Returns how long a candidate counts votes after it has requested them. This limit and {@link maxQuorumSilenceMs} keep a node from
- * relying on a voter that has since been restored from an older copy: see docs/internals/voting-model.md.
+ * Returns how long a candidate counts votes after it has requested them. This limit and
+ * {@link maxQuorumSilenceMs} keep a node from relying on a voter that has since been restored from an older
+ * copy: see docs/internals/voting-model.md.
  */
 export function ballotLifetimeMs({ electionMaxMs }: ElectionTiming): number {
   return 3 * electionMaxMs;
 }
 
 /**
- * Returns how long a leader waits for its successor, which must store the end of the log and a vote first. That takes up to four
- * writes. If the leader appended entries meanwhile, the successor would depose it, and then lose the election.
+ * Returns how long a leader waits for its successor, which must store the end of the log and a vote first.
+ * That takes up to four writes. If the leader appended entries meanwhile, the successor would depose it, and
+ * then lose the election.
  *
  * @param stepMs how long the leader's last write took, or the pause from which it has just resumed.
  */
@@ -111,7 +117,10 @@ export function relatedPausesMs({ electionMaxMs }: ElectionTiming): number {
   return 10 * electionMaxMs;
 }
 
-/** Returns the time within which a leader's next long silence must end for its followers to count the silences as recurring. */
+/**
+ * Returns the time within which a leader's next long silence must end for its followers to count the silences
+ * as recurring.
+ */
 export function recurringSilenceMs({ electionMinMs }: ElectionTiming): number {
   return 3 * electionMinMs;
 }
@@ -129,8 +138,9 @@ export function progressSampleMs({ electionMinMs }: ElectionTiming): number {
 // Quiescence
 
 /**
- * Returns the time of a leader's next check of a quiescent group. A pause that could cost the leader its quorum must make that check
- * late, or it would go unnoticed. The time lies on the timers' grid, so that their rounding does not look like a pause.
+ * Returns the time of a leader's next check of a quiescent group. A pause that could cost the leader its
+ * quorum must make that check late, or it would go unnoticed. The time lies on the timers' grid, so that
+ * their rounding does not look like a pause.
  */
 export function nextQuiescenceCheckAt(timing: ElectionTiming, now: number): number {
   const grainMs = quiescentTimerGrainMs(timing);
@@ -143,12 +153,18 @@ export function quiescentTimerGrainMs(timing: ElectionTiming): number {
   return keepaliveIntervalMs(timing) / 2;
 }
 
-/** Returns the time between the keepalives of a quiescent group. Several may be lost without causing an election. */
+/**
+ * Returns the time between the keepalives of a quiescent group. Several may be lost without causing an
+ * election.
+ */
 export function keepaliveIntervalMs({ heartbeatMs, electionMinMs }: ElectionTiming): number {
   return Math.max(heartbeatMs, electionMinMs / 6);
 }
 
-/** Returns how long keepalives continue after the leader has checked a quiescent group. That is longer than the time between checks. */
+/**
+ * Returns how long keepalives continue after the leader has checked a quiescent group. That is longer than
+ * the time between checks.
+ */
 export function keepaliveDurationMs({ electionMinMs }: ElectionTiming): number {
   return electionMinMs * (9 / 10);
 }
@@ -165,7 +181,10 @@ export function prepareLimitMs({ electionMinMs }: ElectionTiming): number {
   return electionMinMs / 4;
 }
 
-/** Returns the same limit for a command that can run again as a slow command. A pause of this length does not count as a slow event loop. */
+/**
+ * Returns the same limit for a command that can run again as a slow command. A pause of this length does not
+ * count as a slow event loop.
+ */
 export function inlinePrepareLimitMs({ electionMinMs }: ElectionTiming): number {
   return electionMinMs * 0.08;
 }
@@ -192,7 +211,10 @@ export function closeStallMs({ electionMinMs }: ElectionTiming): number {
   return 3 * electionMinMs;
 }
 
-/** Returns the same limit for an ephemeral member, whose vote is lost if it gives up during a network fault, an election or a commit. */
+/**
+ * Returns the same limit for an ephemeral member, whose vote is lost if it gives up during a network fault,
+ * an election or a commit.
+ */
 export function voterCloseStallMs({ electionMinMs }: ElectionTiming): number {
   return 15 * electionMinMs;
 }

@@ -18,7 +18,10 @@ export interface EngineView {
   readonly last: Cursor;
   readonly durable: Index;
   readonly doubt: boolean;
-  /** While this node is in doubt (may have lost acknowledged entries): the members that must all vote before this node's own vote counts. */
+  /**
+   * While this node is in doubt (may have lost acknowledged entries): the members that must all vote before
+   * this node's own vote counts.
+   */
   readonly neededInDoubt: readonly MemberKey[];
   readonly isDiskFull: boolean;
   /** Why this node was recently found to be a slow leader, and what it did about that; or null. */
@@ -32,7 +35,10 @@ export interface EngineView {
   readonly transferTo: MemberKey | null;
   /** This node was removed from the group. */
   readonly removed: boolean;
-  /** The configuration index of the latest removal notice, or 0. A node that waits to be added receives such notices too. */
+  /**
+   * The configuration index of the latest removal notice, or 0. A node that waits to be added receives such
+   * notices too.
+   */
   readonly removalNoticeIndex: Index;
   /** Follower only: our log is known to match the leader's up to here. */
   readonly verified: Index;
@@ -60,7 +66,9 @@ export interface PeerView {
   readonly mode: Progress['mode'];
   /** The unacknowledged bytes, including memory overhead. */
   readonly inflightBytes: number;
-  /** When the peer was last heard in this term, or else when tracking began, on the engine's monotonic clock. */
+  /**
+   * When the peer was last heard in this term, or else when tracking began, on the engine's monotonic clock.
+   */
   readonly lastContactAt: number;
   /** True if the peer is connected and has answered within the shortest election timeout. */
   readonly responsive: boolean;

@@ -1,4 +1,7 @@
-/* Checks of the functions that a program passes to `join`. A mistake in one of them is logged with its name, and changes nothing. */
+/*
+ * Checks of the functions that a program passes to `join`. A mistake in one of them is logged with its name,
+ * and changes nothing.
+ */
 import { type Logger, toIncarnation, toPeerId } from '@smalti/core';
 import { isAddress, isThenable, missingMethod, synchronous, wrongResult } from '@smalti/core/internal';
 import type { DivergedStateSaver } from '../api/checkpoints.ts';
@@ -18,7 +21,8 @@ export function checkedHooks<Command, Query, Result>(
 ): Hooks {
   const { preparer, policy, checkJoiner, ordered, bootstrapWarning, checkpoints } = join;
   const reported = new Set<string>();
-  // Hooks are called for every command or several times a second, so only the first mistake of each method is logged.
+  // Hooks are called for every command or several times a second, so only the first mistake of each method is
+  // logged.
   const report: LogPluginError = (method, error) => {
     if (reported.has(method)) return;
     reported.add(method);

@@ -1,11 +1,17 @@
 import type { ClockStatus } from '../api/status.ts';
 
-/** A difference this large between the wall clock and group time cannot come from latency or drift, so a clock is or was wrong. */
+/**
+ * A difference this large between the wall clock and group time cannot come from latency or drift, so a clock
+ * is or was wrong.
+ */
 const CLOCK_SKEW_THRESHOLD_MS = 10_000;
 /** The interval between checks, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
-/** Logs once when this node's wall clock moves far from the group's calendar time, and once when they agree again. */
+/**
+ * Logs once when this node's wall clock moves far from the group's calendar time, and once when they agree
+ * again.
+ */
 export class ClockWatch {
   readonly #log: (level: 'info' | 'warn', text: string) => void;
   #isSkewed = false;

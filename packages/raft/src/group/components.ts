@@ -48,8 +48,9 @@ export interface GroupOptions extends RuntimeOptions {
 }
 
 /**
- * All components of a group on this node, for the few files that need most of them: message routing, engine events and shutdown. A
- * component itself takes a {@link GroupContext} and the few other components that it needs.
+ * All components of a group on this node, for the few files that need most of them: message routing, engine
+ * events and shutdown. A component itself takes a {@link GroupContext} and the few other components that it
+ * needs.
  */
 export interface GroupComponents extends GroupContext {
   readonly options: GroupOptions;
@@ -117,8 +118,8 @@ export interface ReplicaComponents {
   /** Receives a peer's report on its checkpoints and state machine. */
   receiveReport(from: MemberKey, report: CheckpointReport): void;
   /**
-   * @param bonded returns whether the connection that carried the message still exists. If it does not, a read that waits for a tick
-   * entry is dropped.
+   * @param bonded returns whether the connection that carried the message still exists. If it does not, a
+   * read that waits for a tick entry is dropped.
    */
   receive(from: MemberKey, message: Message, bonded: () => boolean): void;
   close(why: SmaltiError): void;
@@ -130,8 +131,14 @@ export interface GroupShutdown {
   readonly isRemoved: boolean;
   /** Ends the group because this node was removed. The log is kept for inspection. */
   leave(at: Index): void;
-  /** Stops applying. This node keeps replicating and voting, but steps down, because another node may be able to apply. */
+  /**
+   * Stops applying. This node keeps replicating and voting, but steps down, because another node may be able
+   * to apply.
+   */
   machineFailed(cause: unknown, at: Cursor): void;
-  /** Quarantines the state, or ends the quarantine if `quarantineReason` is null. This node keeps replicating and voting. */
+  /**
+   * Quarantines the state, or ends the quarantine if `quarantineReason` is null. This node keeps replicating
+   * and voting.
+   */
   quarantine(quarantineReason: QuarantineReason | null): void;
 }

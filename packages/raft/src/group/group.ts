@@ -54,19 +54,25 @@ interface GroupProbes {
 /** `openCollections` of the bundle may receive a group from another copy of this package. */
 const probesByGroup = sharedState('groupProbes', new WeakMap<object, GroupProbes>());
 
-/** Returns a few fields of `group.status()`, without building the others. A wrapper around a group is asked for its whole status. */
+/**
+ * Returns a few fields of `group.status()`, without building the others. A wrapper around a group is asked
+ * for its whole status.
+ */
 export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
   return probesByGroup.get(group)?.briefStatus() ?? group.status();
 }
 
-/** Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a group. */
+/**
+ * Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a
+ * group.
+ */
 export function mayHaveProtocol1Member(group: object): boolean {
   return probesByGroup.get(group)?.mayHaveProtocol1Member() ?? true;
 }
 
 /**
- * Begins the stop of a service, as `ActionDrain.stop` describes. `group.close()` does so too, but a node must serve its actions' calls
- * until they have ended.
+ * Begins the stop of a service, as `ActionDrain.stop` describes. `group.close()` does so too, but a node must
+ * serve its actions' calls until they have ended.
  */
 export function drainActions(group: object, timeoutMs?: number): Promise<void> | null {
   const ms = timeoutMs === undefined ? undefined : resolveActionDrainMs('timeoutMs', timeoutMs);
@@ -74,7 +80,10 @@ export function drainActions(group: object, timeoutMs?: number): Promise<void> |
 }
 
 interface GroupAncestry extends AncestryPort {
-  /** Makes this node log calendar time whenever it leads, even before the switch and for a state machine without a calendar. */
+  /**
+   * Makes this node log calendar time whenever it leads, even before the switch and for a state machine
+   * without a calendar.
+   */
   requireDates(): void;
 }
 
@@ -230,7 +239,8 @@ export class GroupFacade<Command, Query, Result>
     options: CallOptions = {},
   ): Promise<T> {
     const runtime = this.#runtime;
-    // Inside `apply`, the state is ahead of the applied index. A later index is watched at once, or the batch could pass it.
+    // Inside `apply`, the state is ahead of the applied index. A later index is watched at once, or the batch
+    // could pass it.
     if (runtime.machine.isChanging && index === runtime.applied().index)
       return Promise.resolve().then(() => this.at(index, read, options));
     const late = (): SmaltiError => {

@@ -7,8 +7,8 @@ import type { GenerationExchange } from '../rollback/generation-exchange.ts';
 const MIN_HELLO_PROTOCOL = 2;
 
 /**
- * Exchanges the hello message with which both sides open every peer connection. Until a peer's hello message arrives, nothing else
- * is sent to that peer or accepted from it.
+ * Exchanges the hello message with which both sides open every peer connection. Until a peer's hello message
+ * arrives, nothing else is sent to that peer or accepted from it.
  */
 export class HelloExchange {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
@@ -48,13 +48,13 @@ export class HelloExchange {
   }
 
   /**
-   * @returns false if the peer has already sent a hello message, or if it runs another state machine. In the second case, the connection is
-   * closed.
+   * @returns false if the peer has already sent a hello message, or if it runs another state machine. In the
+   * second case, the connection is closed.
    */
   received(bond: Bond, hello: Greeting): boolean {
     if (this.#receivedHellos.has(bond)) return false;
-    // Compare the state machines explicitly. The derived group id includes the machine's signature, but the `group` option overrides
-    // that id.
+    // Compare the state machines explicitly. The derived group id includes the machine's signature, but the
+    // `group` option overrides that id.
     const { machine = this.#machineSignature } = hello;
     if (machine !== this.#machineSignature) {
       bond.close(

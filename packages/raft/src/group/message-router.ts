@@ -22,7 +22,10 @@ type ReplicaMessage = Exclude<
   }
 >;
 
-/** Handles the start and end of bonds (peer connections), and routes incoming messages to the group's components. */
+/**
+ * Handles the start and end of bonds (peer connections), and routes incoming messages to the group's
+ * components.
+ */
 export class MessageRouter implements BondEvents {
   readonly #group: GroupComponents;
 
@@ -84,7 +87,8 @@ export class MessageRouter implements BondEvents {
     const was = bonds.remove(bond);
     this.#group.questions.unbonded(bond);
     this.#group.syncChannels.forBond(bond).close();
-    // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has rejected this process.
+    // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has
+    // rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
       this.#group.fail(startedTwiceError(bond.peer.id, reason.detail));
     if (!was) return;
@@ -96,7 +100,8 @@ export class MessageRouter implements BondEvents {
     const departed = code === 'DEPARTED';
     this.#group.presences.unbonded(key, departed);
     this.#group.topics.unbonded(key);
-    // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
+    // The peer may never return, and its pending replies would otherwise be kept for as long as this node
+    // leads.
     proposals.forwarded.forget(key);
     // Another incarnation with the same id may still be connected.
     if (bonds.latestWithId(peer) === undefined) this.#group.sync?.unbonded(peer);
@@ -154,7 +159,8 @@ export class MessageRouter implements BondEvents {
     const { bonds, forwarding, proposals, membership, wire, sync, syncChannels, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {
-      // Commands forwarded late over an older connection would arrive after the commands that were resent over the current connection.
+      // Commands forwarded late over an older connection would arrive after the commands that were resent
+      // over the current connection.
       if (bonds.get(from) !== bond) return;
       proposals.forwarded.receive(from, body.term, body.id, body.envelopes, body.barriers);
     } else if (body.type === 'forward-reply') {

@@ -49,8 +49,8 @@ const NO_PROGRESS = {
 type HasCounterChanged = (counter: keyof typeof NO_PROGRESS) => boolean;
 
 /**
- * Finds the work that a replica has not finished. A checkpoint, an install or a repair that advances counts as progress, but only for the
- * work that waits for it.
+ * Finds the work that a replica has not finished. A checkpoint, an install or a repair that advances counts
+ * as progress, but only for the work that waits for it.
  */
 export class ReplicaWork implements WorkSource {
   readonly #deps: ReplicaWorkDeps;
@@ -65,7 +65,10 @@ export class ReplicaWork implements WorkSource {
     this.#deps = deps;
   }
 
-  /** Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing data. */
+  /**
+   * Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing
+   * data.
+   */
   syncAdvanced(hasFetched = false): void {
     this.#syncSteps += 1;
     if (hasFetched) this.#fetchCount += 1;

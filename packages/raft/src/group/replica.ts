@@ -38,7 +38,10 @@ import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
 import { ReplicaWork } from './replica-work.ts';
 
-/** The share of the heartbeat interval for which a leader delays a new commit index, in order to piggyback it on entries. */
+/**
+ * The share of the heartbeat interval for which a leader delays a new commit index, in order to piggyback it
+ * on entries.
+ */
 const COMMIT_DELAY_SHARE = 1 / 20;
 
 /** The interval at which possibly lost messages are repeated, in heartbeats. */
@@ -47,7 +50,10 @@ const RESEND_HEARTBEATS = 4;
 /** The log holds this many characters of a host's name. */
 const MAX_HOST_LENGTH = 64;
 
-/** The components of a node that belongs to a cluster: the engine with its driver, and the components that apply committed entries. */
+/**
+ * The components of a node that belongs to a cluster: the engine with its driver, and the components that
+ * apply committed entries.
+ */
 export class Replica implements ReplicaComponents {
   readonly genesisEntry: GenesisEntry;
   readonly driver: Driver;
@@ -119,7 +125,8 @@ export class Replica implements ReplicaComponents {
     const { memory, self } = this.#group;
     this.stalls.onOwnVerdict(/* mark: own-stall */ this.stallDetector.stall);
     this.commitWatch.sample();
-    // The snapshot of a stuck checkpoint may be what fills the memory, and a full voter makes the whole group refuse writes.
+    // The snapshot of a stuck checkpoint may be what fills the memory, and a full voter makes the whole group
+    // refuse writes.
     if (this.stallDetector.checkpointWaitsFor !== null && memory.isAtLimit(self))
       this.checkpoints?.freeMemory();
   }
@@ -318,8 +325,8 @@ export class Replica implements ReplicaComponents {
   }
 
   /**
-   * Handles a driver event. It arrives during an engine step, so anything that may need another step waits for the end of the event loop
-   * turn.
+   * Handles a driver event. It arrives during an engine step, so anything that may need another step waits
+   * for the end of the event loop turn.
    */
   #onDriverEvent(event: DriverEvent): void {
     const group = this.#group;
@@ -390,8 +397,8 @@ export class Replica implements ReplicaComponents {
       this.applier.advance(index);
       return;
     }
-    // An append carries new entries together with the commit index of earlier ones. The leader waits for the new entries to reach this
-    // node's disk, so start that write first, and apply while it is in flight.
+    // An append carries new entries together with the commit index of earlier ones. The leader waits for the
+    // new entries to reach this node's disk, so start that write first, and apply while it is in flight.
     this.#deferredCommit = index;
     this.#group.wake();
   }
@@ -420,7 +427,10 @@ export class Replica implements ReplicaComponents {
     return { machine: version.supported.newest, failed: failure?.command ?? null };
   }
 
-  /** Proposes the tick that must precede the waiting commands. Returns false if they must wait, because a new leader cannot tell yet. */
+  /**
+   * Proposes the tick that must precede the waiting commands. Returns false if they must wait, because a new
+   * leader cannot tell yet.
+   */
   tickBeforeCommands(): boolean {
     // If the state machine is stopped or paused, waiting for it would block every write.
     return this.applier.stopped || this.applier.paused || this.#ticker.tickBeforeCommands();
@@ -480,8 +490,8 @@ export class Replica implements ReplicaComponents {
   }
 
   /**
-   * Installs the restored state and searches the log for skip entries. It then applies the entries that are known to be committed.
-   * Called once, after the other components have been connected to this replica.
+   * Installs the restored state and searches the log for skip entries. It then applies the entries that are
+   * known to be committed. Called once, after the other components have been connected to this replica.
    */
   begin(restored: Restored): void {
     const { options, platform, bonds } = this.#group;

@@ -79,8 +79,9 @@ import { Shutdown } from './shutdown.ts';
 import { createSyncPort } from './sync-port.ts';
 
 /**
- * One group on one node. It creates the components and serves as their shared context. Inputs are handled as they arrive; work that can be
- * batched (proposals, reads, timers) is done once, at the end of the event loop turn.
+ * One group on one node. It creates the components and serves as their shared context. Inputs are handled as
+ * they arrive; work that can be batched (proposals, reads, timers) is done once, at the end of the event loop
+ * turn.
  */
 export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly options: GroupOptions;
@@ -324,7 +325,10 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.platform.scheduler.endOfTurn(() => this.#endTurn());
   }
 
-  /** Resends this node's pending commands, and refuses the queued forwarded commands so that the followers resend them. */
+  /**
+   * Resends this node's pending commands, and refuses the queued forwarded commands so that the followers
+   * resend them.
+   */
   leaderLost(): void {
     this.forwarding.leaderLost();
     this.proposals.forwarded.leaderLost();
@@ -408,10 +412,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const { replica, health } = this;
     if (replica === null || health.isEnded) return;
     const { driver } = replica;
-    // Commands that no majority can apply would only time out, and fill the disks that the nodes may be waiting for.
+    // Commands that no majority can apply would only time out, and fill the disks that the nodes may be
+    // waiting for.
     const isHeld = replica.stalls.isGroupStalled && health.isReadable && this.applied().index < driver.commit;
     const mayAppend = replica.tickBeforeCommands() && !(/* mark: commands-are-held */ isHeld);
-    // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
+    // Flush reads first, because a read may need a tick entry, which must precede the commands sent after
+    // that read.
     this.reads.flush();
     if (driver.leads) this.backlog.update(driver.last.index, driver.commit);
     this.admission.endTurn();

@@ -62,7 +62,10 @@ export class ServiceLeadership {
     this.#service = service;
   }
 
-  /** Starts or ends the leadership. Called before a turn forwards its calls, after the turn, and when the group ends. */
+  /**
+   * Starts or ends the leadership. Called before a turn forwards its calls, after the turn, and when the
+   * group ends.
+   */
   update(): void {
     const { replica, health, nodeState } = this.#group;
     const driver = !health.isEnded && nodeState.online && replica?.driver.leads ? replica.driver : null;

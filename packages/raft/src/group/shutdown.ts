@@ -15,7 +15,10 @@ import type { GroupComponents, GroupShutdown } from './components.ts';
 /** The interval at which a closing leader checks for a successor, in milliseconds. */
 const POLL_INTERVAL_MS = 10;
 
-/** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
+/**
+ * Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with
+ * the reason.
+ */
 export class Shutdown implements GroupShutdown {
   readonly #group: GroupComponents;
   #closePromise: Promise<void> | null = null;
@@ -70,8 +73,8 @@ export class Shutdown implements GroupShutdown {
   }
 
   /**
-   * Transfers leadership before closing, if a successor is ready, to save an election timeout. Calls `then` when another node leads,
-   * immediately if no transfer starts, and at the latest after an election timeout.
+   * Transfers leadership before closing, if a successor is ready, to save an election timeout. Calls `then`
+   * when another node leads, immediately if no transfer starts, and at the latest after an election timeout.
    */
   #stopLeading(then: () => void): void {
     const { self, health, nodeState, consensus, platform, options, membership } = this.#group;

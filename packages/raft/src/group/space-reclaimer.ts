@@ -3,7 +3,10 @@ import type { Clock, SnapshotStore, StoreCallback } from '@smalti/core';
 /** Every group on a full disk reports it, so the stores are asked at most once in this many milliseconds. */
 const MIN_INTERVAL_MS = 500;
 
-/** Asks all checkpoint stores of a node to collect garbage when a disk is full. The garbage of an idle group may be what fills it. */
+/**
+ * Asks all checkpoint stores of a node to collect garbage when a disk is full. The garbage of an idle group
+ * may be what fills it.
+ */
 export class SpaceReclaimer {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #stores: () => readonly SnapshotStore[];

@@ -155,7 +155,10 @@ function describeNonMembership({ self, membership, consensus: { view } }: GroupC
     : 'not counted: the cluster does not list this node yet';
 }
 
-/** Describes the effect of this node's possible log loss (doubt), including the members that an election is waiting for. */
+/**
+ * Describes the effect of this node's possible log loss (doubt), including the members that an election is
+ * waiting for.
+ */
 function describePossibleLogLoss({
   self,
   consensus: { view },
@@ -184,8 +187,8 @@ function describeMachineFailure(
   if (failure?.skippedBy != null)
     return `${text}; entry ${failure.skippedBy.index} skips that entry: start this node again to resume`;
   const cause = health.machineCause;
-  // If no command caused the failure, the cause is Smalti's own error. Its message explains whether the node needs an upgrade or a
-  // restart.
+  // If no command caused the failure, the cause is Smalti's own error. Its message explains whether the node
+  // needs an upgrade or a restart.
   const reasoned =
     failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;
   return failure !== null && failure.at.index <= log.base.index

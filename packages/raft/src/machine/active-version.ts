@@ -21,8 +21,8 @@ export function checkVersions(machine: AnyStateMachine): void {
 }
 
 /**
- * The active state machine version at the applied index. It is replicated state, determined only by the starting checkpoint and the
- * applied entries.
+ * The active state machine version at the applied index. It is replicated state, determined only by the
+ * starting checkpoint and the applied entries.
  */
 export class ActiveVersion {
   readonly supported: KnownVersions;
@@ -33,7 +33,8 @@ export class ActiveVersion {
   }
 
   /**
-   * Rejects a command or tick because the active version is older than every version that the state machine supports.
+   * Rejects a command or tick because the active version is older than every version that the state machine
+   * supports.
    * @throws SmaltiError `MACHINE_FAILED`.
    */
   refuse(): never {
@@ -47,8 +48,8 @@ export class ActiveVersion {
   /**
    * Applies an entry that may raise the active version. No entry lowers it.
    *
-   * @throws SmaltiError `MACHINE_FAILED` if the state machine does not support that version, because it would apply later entries
-   * differently from other replicas.
+   * @throws SmaltiError `MACHINE_FAILED` if the state machine does not support that version, because it would
+   * apply later entries differently from other replicas.
    */
   applied(entry: Entry): void {
     const version = decodeVersion(entry);

@@ -53,12 +53,15 @@ import { RunAssembly, type RunPart } from './run-assembly.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import type { Watches } from './watches.ts';
 
-/** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */
+/**
+ * The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at
+ * once.
+ */
 const SLICE_MS = 8;
 const READ_BYTES = 1024 * 1024;
 /**
- * After this many milliseconds, the rest of a batch of expensive entries is left for a later event loop turn, so that heartbeats are not
- * delayed.
+ * After this many milliseconds, the rest of a batch of expensive entries is left for a later event loop turn,
+ * so that heartbeats are not delayed.
  */
 const MAX_BATCH_MS = 50;
 
@@ -71,7 +74,10 @@ export interface AppliedState {
 /** Describes where a state machine failed. */
 export interface MachineFailure {
   readonly at: Cursor;
-  /** The entry with the failing command; null if the failure has another cause, such as an outdated program, or if a service has logged the entry. */
+  /**
+   * The entry with the failing command; null if the failure has another cause, such as an outdated program,
+   * or if a service has logged the entry.
+   */
   readonly command: EntryName | null;
 }
 
@@ -91,7 +97,10 @@ export interface ApplierDeps {
   readonly log: Pick<GroupLog, 'read'>;
   /** Called when a sync strategy's entry is applied. Such an entry does not change the state machine. */
   onSyncEntryApplied(payload: Uint8Array, at: Cursor): void;
-  /** Present with paging. After it has returned false, nothing is applied until the next call of `advance` or `resume`. */
+  /**
+   * Present with paging. After it has returned false, nothing is applied until the next call of `advance` or
+   * `resume`.
+   */
   readonly mayApply?: () => boolean;
   /** Called right after an entry is applied, before the next one. */
   onEntryApplied(entry: Entry): void;
@@ -105,7 +114,10 @@ export interface ApplierDeps {
   fault(error: SmaltiError): void;
 }
 
-/** Applies each committed entry once, in order. The applier, and not the state machine, tracks the applied index. */
+/**
+ * Applies each committed entry once, in order. The applier, and not the state machine, tracks the applied
+ * index.
+ */
 export class Applier {
   /** The active state machine version at the applied index. */
   readonly version: ActiveVersion;
@@ -119,7 +131,10 @@ export class Applier {
   #lastApplied: Cursor;
   #sessions: SessionTable;
   #targetIndex: Index;
-  /** Entries from the store that `mayApply` has held back. Under backpressure they would otherwise be read again for each few entries. */
+  /**
+   * Entries from the store that `mayApply` has held back. Under backpressure they would otherwise be read
+   * again for each few entries.
+   */
   #heldEntries: readonly Entry[] = [];
   #busy = false;
   #stopped = false;
@@ -182,8 +197,9 @@ export class Applier {
   }
 
   /**
-   * Stops applying. Only the first failure counts, so a command does not become skippable after a failed `beginBatch` or `endBatch`. An error
-   * after a failed read of a view does not count, because the disk is at fault, and a repair follows.
+   * Stops applying. Only the first failure counts, so a command does not become skippable after a failed
+   * `beginBatch` or `endBatch`. An error after a failed read of a view does not count, because the disk is at
+   * fault, and a repair follows.
    *
    * @param command the entry whose command has caused the error.
    */
@@ -208,11 +224,13 @@ export class Applier {
   }
 
   /**
-   * Replaces the state with a checkpoint. If the checkpoint is older than the applied index, later entries are applied again. Requests
-   * whose entries the checkpoint covers settle from the checkpoint's session table, or as unknown. Applying must be paused and stays
-   * paused, so that other components learn of the checkpoint before any later entry is applied.
+   * Replaces the state with a checkpoint. If the checkpoint is older than the applied index, later entries
+   * are applied again. Requests whose entries the checkpoint covers settle from the checkpoint's session
+   * table, or as unknown. Applying must be paused and stays paused, so that other components learn of the
+   * checkpoint before any later entry is applied.
    *
-   * @returns false if the state machine has met a damaged chunk, so that it has no state until the next repair.
+   * @returns false if the state machine has met a damaged chunk, so that it has no state until the next
+   * repair.
    */
   install(state: InstallableState): boolean {
     const machine = this.#machine;
@@ -304,7 +322,8 @@ export class Applier {
   /**
    * Returns false if applying must stop for now.
    *
-   * @param read true if the entries come from the store, and need verifying. Entries in memory were created here or verified on arrival.
+   * @param read true if the entries come from the store, and need verifying. Entries in memory were created
+   * here or verified on arrival.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
     const before = this.#lastApplied.index;
@@ -447,7 +466,8 @@ export class Applier {
     }
     const own = this.#findLocalRequest(first);
     own?.calls?.answerReadsBefore(own.readsBefore);
-    // The position must be updated before callers are notified, because a callback may query the state machine.
+    // The position must be updated before callers are notified, because a callback may query the state
+    // machine.
     const at = { index: last.index, term: last.term };
     let results: readonly unknown[];
     // An unsupported machine version is not the command's fault, so the command must not become skippable.
@@ -480,14 +500,18 @@ export class Applier {
   }
 
   /**
-   * Returns true for an entry that the leader of a service has prepared, which starts with an empty command name. Such an entry is never
-   * skipped, because later entries were computed from its writes. A replica from `defineMachine` recognizes it too.
+   * Returns true for an entry that the leader of a service has prepared, which starts with an empty command
+   * name. Such an entry is never skipped, because later entries were computed from its writes. A replica from
+   * `defineMachine` recognizes it too.
    */
   #isFromService({ command }: RunPart): boolean {
     return command[0] === 0 && inputCheckOf(this.#machine.inner.commands) !== undefined;
   }
 
-  /** Stores the results in the session, and returns them for local callers. An error in the result codec does not stop the replica. */
+  /**
+   * Stores the results in the session, and returns them for local callers. An error in the result codec does
+   * not stop the replica.
+   */
   #storeResults(
     { session }: SessionPlace,
     at: Cursor,
@@ -527,8 +551,8 @@ export class Applier {
   }
 
   /**
-   * Returns the context in which a later, unapplied entry will be applied, assuming that the machine version does not change before that
-   * entry.
+   * Returns the context in which a later, unapplied entry will be applied, assuming that the machine version
+   * does not change before that entry.
    */
   createContext(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
     const { group, network } = this.#deps.names;

@@ -27,9 +27,10 @@ interface Waiter {
 }
 
 /**
- * Skips commands on request. A replica that applied a skipped command would diverge. The leader therefore writes a skip entry only after
- * every member has reported, over its current connection, that its state machine failed at exactly that entry. An unreachable member may
- * have applied the command, and must be removed first.
+ * Skips commands on request. A replica that applied a skipped command would diverge. The leader therefore
+ * writes a skip entry only after every member has reported, over its current connection, that its state
+ * machine failed at exactly that entry. An unreachable member may have applied the command, and must be
+ * removed first.
  */
 export class CommandSkipper {
   readonly #skipsInLog: SkipsInLog;
@@ -58,8 +59,9 @@ export class CommandSkipper {
   }
 
   /**
-   * True while this leader has an uncommitted skip entry. A member that has restarted with a corrected program may not have that entry
-   * yet, and could apply the command. So the leader confirms no follower's reads until the skip entry is committed.
+   * True while this leader has an uncommitted skip entry. A member that has restarted with a corrected
+   * program may not have that entry yet, and could apply the command. So the leader confirms no follower's
+   * reads until the skip entry is committed.
    */
   get holdsReads(): boolean {
     return this.#skipsInLog.hasUncommittedSkip && this.#context.consensus.leads;
@@ -177,7 +179,9 @@ export class CommandSkipper {
     return this.#refuseUnlessAllFailed(command) ?? command;
   }
 
-  /** Returns a refusal that lists the members which may have applied the command or may still do so; or null. */
+  /**
+   * Returns a refusal that lists the members which may have applied the command or may still do so; or null.
+   */
   #refuseUnlessAllFailed(command: EntryName): SmaltiError | null {
     const missing = membersOf(this.#context.consensus.configuration)
       .map((member) => keyOf(member))

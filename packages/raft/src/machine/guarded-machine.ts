@@ -29,14 +29,17 @@ const MUTATING_METHODS: ReadonlySet<PropertyKey> = new Set([
 ]);
 const MUTATING_SNAPSHOT_METHODS: ReadonlySet<PropertyKey> = new Set(['stored']);
 
-/** The object behind each proxy. A method needs it to reach an argument's private fields, or to find the argument in a `WeakMap`. */
+/**
+ * The object behind each proxy. A method needs it to reach an argument's private fields, or to find the
+ * argument in a `WeakMap`.
+ */
 const targetByProxy = new WeakMap<object, object>();
 
 /**
  * Returns the state machine for a sync strategy. The contract's mutating methods throw `SYNC_REFUSED`.
  *
- * A paged machine can fail to read a chunk, and may catch that error. Until the chunk is repaired, all members of the machine and of its
- * snapshots throw `OFFLINE`.
+ * A paged machine can fail to read a chunk, and may catch that error. Until the chunk is repaired, all
+ * members of the machine and of its snapshots throw `OFFLINE`.
  */
 export function guardedMachine(machine: AnyCheckedMachine): AnyStateMachine {
   return createGuardProxy(machine.inner, MUTATING_METHODS, machine);

@@ -7,7 +7,10 @@ import type { Platform } from '../api/options.ts';
 const FULL_SHARE = 0.78;
 /** The heap is measured each time that the overlay has grown by this much. */
 const SAMPLE_SHARE = 1 / 128;
-/** A sample counts until the overlay has grown by this much more. A command that changes less is never stopped. */
+/**
+ * A sample counts until the overlay has grown by this much more. A command that changes less is never
+ * stopped.
+ */
 const WINDOW_SHARE = 1 / 8;
 
 const MIB = 1024 * 1024;
@@ -15,18 +18,22 @@ const MIB = 1024 * 1024;
 type Heap = NonNullable<Platform['heap']>;
 type PagedMachine = Pick<AnyCheckedMachine, 'inner' | 'overlayBytes'>;
 
-/** One measurement during a command: the growth of the overlay so far, and the rest of the heap, including garbage. */
+/**
+ * One measurement during a command: the growth of the overlay so far, and the rest of the heap, including
+ * garbage.
+ */
 interface Sample {
   readonly grownBytes: number;
   readonly otherBytes: number;
 }
 
 /**
- * Fails a command whose changes to a paged state would exhaust the heap, which would abort the process at every replay. The state machine
- * stops, so that the entry can be skipped. A rejection would make replicas diverge, because their heaps differ.
+ * Fails a command whose changes to a paged state would exhaust the heap, which would abort the process at
+ * every replay. The state machine stops, so that the entry can be skipped. A rejection would make replicas
+ * diverge, because their heaps differ.
  *
- * The guard runs when a command seeks in a view, and at each write to a defined machine or a `PagedStore`. It misses a command that only
- * fills arrays of its own.
+ * The guard runs when a command seeks in a view, and at each write to a defined machine or a `PagedStore`. It
+ * misses a command that only fills arrays of its own.
  */
 export class HeapGuard {
   readonly #heap: Heap;
@@ -45,7 +52,8 @@ export class HeapGuard {
   /**
    * Applies one command or atomic batch.
    *
-   * @throws SmaltiError `MACHINE_FAILED` with the reason `heap-full`, even if the handler has caught the error of {@link checkHeap}.
+   * @throws SmaltiError `MACHINE_FAILED` with the reason `heap-full`, even if the handler has caught the
+   * error of {@link checkHeap}.
    */
   run<T>(apply: () => T): T {
     this.#startBytes = this.#machine.overlayBytes;
@@ -73,7 +81,8 @@ export class HeapGuard {
     const { limit } = this.#heap;
     if (grownBytes < (this.#samples.at(-1)?.grownBytes ?? 0) + SAMPLE_SHARE * limit) return null;
     const windowStart = grownBytes - WINDOW_SHARE * limit;
-    // The smallest sample has the least garbage. Old samples are dropped, because `overlayBytes` is an estimate whose error adds up.
+    // The smallest sample has the least garbage. Old samples are dropped, because `overlayBytes` is an
+    // estimate whose error adds up.
     this.#samples = this.#samples.filter((sample) => sample.grownBytes >= windowStart);
     this.#samples.push({ grownBytes, otherBytes: this.#heap.lasting - grownBytes });
     const liveBytes = grownBytes + Math.min(...this.#samples.map(({ otherBytes }) => otherBytes));

@@ -52,8 +52,8 @@ function applyOne<Command, Query, Result>(
 }
 
 /**
- * Replaces the state with a checkpoint's snapshot, releases the snapshot, and compares the number of items. Checkpoint votes would miss a
- * faulty install that loses the same items on every replica.
+ * Replaces the state with a checkpoint's snapshot, releases the snapshot, and compares the number of items.
+ * Checkpoint votes would miss a faulty install that loses the same items on every replica.
  *
  * @throws SmaltiError `MACHINE_FAILED`.
  */
@@ -97,7 +97,10 @@ function runMapDiagnostics({ inner, views }: AnyCheckedMachine): void {
   else views.probe(check);
 }
 
-/** With paging, records the items with which a machine was created, for every replay from the first entry. Call it before any install. */
+/**
+ * With paging, records the items with which a machine was created, for every replay from the first entry.
+ * Call it before any install.
+ */
 export function recordInitialItems(machine: AnyCheckedMachine, logger: Logger): void {
   if (machine.views === null || machine.needsPaging || !isSnapshotStateMachine(machine)) return;
   try {
@@ -109,7 +112,10 @@ export function recordInitialItems(machine: AnyCheckedMachine, logger: Logger): 
   }
 }
 
-/** Returns null if no snapshot can be taken now. That may pass, as a full disk does, and says nothing about the state. */
+/**
+ * Returns null if no snapshot can be taken now. That may pass, as a full disk does, and says nothing about
+ * the state.
+ */
 function countItems(machine: AnyCheckedMachine, version: number, logger: Logger): number | null {
   let snapshot: Snapshot | undefined;
   try {
@@ -132,7 +138,10 @@ export interface InstallableState {
   readonly sessions: SessionTable;
   /** The state machine's snapshot. */
   readonly machine: Snapshot;
-  /** Present with paging. `isOpened` is false if the machine has declined the view, and the items were appended to its snapshot. */
+  /**
+   * Present with paging. `isOpened` is false if the machine has declined the view, and the items were
+   * appended to its snapshot.
+   */
   readonly paged?: { readonly view: CheckpointView; readonly isOpened: boolean };
 }
 

@@ -8,7 +8,10 @@ export interface PendingRequest {
   readonly calls: { answerReadsBefore(reads: number): void } | null;
 }
 
-/** The applier finds and settles this node's pending requests through this interface. `Commands` implements and documents it. */
+/**
+ * The applier finds and settles this node's pending requests through this interface. `Commands` implements
+ * and documents it.
+ */
 export interface PendingCommands {
   readonly origin: string;
   readonly term: Term;
@@ -38,8 +41,8 @@ export type CommandResult =
   | { readonly type: 'out-of-order'; readonly next: number };
 
 /**
- * Looks up a sequence number's result in the session table. Returns null if the number is unused, and undefined if the session is
- * unknown.
+ * Looks up a sequence number's result in the session table. Returns null if the number is unused, and
+ * undefined if the session is unknown.
  */
 export function lookUpResult(
   sessions: SessionTable,

@@ -24,7 +24,8 @@ function isShareable(value: unknown): boolean {
 }
 
 /**
- * Returns command results for callers. The results share no mutable data with the state, and equal what a retry would return.
+ * Returns command results for callers. The results share no mutable data with the state, and equal what a
+ * retry would return.
  *
  * @param bytes the encoded results that the session stores.
  * @throws any error from the codec.
@@ -37,7 +38,10 @@ export function copyResults<Result>(
   return freshResults || results.every(isShareable) ? results : decodeStoredResults(bytes, codec);
 }
 
-/** Decodes stored results from a copy, because a codec may return views through which callers could modify the session. */
+/**
+ * Decodes stored results from a copy, because a codec may return views through which callers could modify the
+ * session.
+ */
 export function decodeStoredResults<Result>(
   bytes: Uint8Array,
   codec: Machine<Result>['results'],

@@ -25,7 +25,10 @@ function joinSplitCommand(last: SessionCommand, pieces: readonly RunPart[]): Ses
   return { ...last, part: 0, of: 1, isSplit: false, command: writer.finish() };
 }
 
-/** Assembles atomic runs from consecutive entries of one term. A run that another entry interrupts has no effect on any replica. */
+/**
+ * Assembles atomic runs from consecutive entries of one term. A run that another entry interrupts has no
+ * effect on any replica.
+ */
 export class RunAssembly {
   /** True while a run is incomplete. */
   hasBegun = false;

@@ -20,7 +20,9 @@ import { recordOf } from '../engine/log/records.ts';
 /** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;
 
-/** A skip (an instruction not to apply one command), and the log position of the skip entry that records it. */
+/**
+ * A skip (an instruction not to apply one command), and the log position of the skip entry that records it.
+ */
 export interface SkipAt {
   readonly at: Cursor;
   readonly skip: Skip;
@@ -32,8 +34,8 @@ interface AgreedAt {
   readonly marker: Index;
   readonly root: ChunkName;
   /**
-   * False if another checkpoint marker entry lies between this checkpoint's marker and its outcome entry. Applying the outcome entry
-   * then has no effect.
+   * False if another checkpoint marker entry lies between this checkpoint's marker and its outcome entry.
+   * Applying the outcome entry then has no effect.
    */
   readonly isValid: boolean;
 }
@@ -45,9 +47,10 @@ export interface LogSearchDeps {
 }
 
 /**
- * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must know every skip in its log
- * before it applies that entry. An uncommitted skip may still be truncated, so applying waits until it is committed. This class also
- * indexes markers, agreed checkpoints and records with epochs beyond the applied index.
+ * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must
+ * know every skip in its log before it applies that entry. An uncommitted skip may still be truncated, so
+ * applying waits until it is committed. This class also indexes markers, agreed checkpoints and records with
+ * epochs beyond the applied index.
  */
 export class SkipsInLog {
   /** The number of entries that the searches have read. */
@@ -96,7 +99,9 @@ export class SkipsInLog {
     });
   }
 
-  /** Finds the skips between `after` and the start of the first search, before a repair applies those entries. */
+  /**
+   * Finds the skips between `after` and the start of the first search, before a repair applies those entries.
+   */
   searchBack(deps: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
     const take = (entries: readonly Entry[]): void => {
       this.searchedEntries += entries.length;
@@ -116,8 +121,8 @@ export class SkipsInLog {
   }
 
   /**
-   * Looks up the skip for an entry that is about to be applied. Returns the skip if it is committed, `wait` if it is uncommitted, and
-   * null if there is none.
+   * Looks up the skip for an entry that is about to be applied. Returns the skip if it is committed, `wait`
+   * if it is uncommitted, and null if there is none.
    */
   find(entry: Entry): SkipAt | 'wait' | null {
     const name = nameOfEntry(entry);
@@ -171,7 +176,10 @@ export class SkipsInLog {
     return this.#skips.some((each) => each.at.index > end && this.#isStillInLog(each));
   }
 
-  /** Returns the index of an agreed checkpoint at or after `index`, or null. A majority has applied everything up to that checkpoint. */
+  /**
+   * Returns the index of an agreed checkpoint at or after `index`, or null. A majority has applied everything
+   * up to that checkpoint.
+   */
   agreedFrom(index: Index): Index | null {
     return (
       this.#agreedCheckpoints.find((each) => each.marker >= index && this.#isStillInLog(each))?.marker ?? null
@@ -179,8 +187,8 @@ export class SkipsInLog {
   }
 
   /**
-   * The newest agreed checkpoint according to the log, or null. A node without state cannot apply the log to find this checkpoint, and
-   * its peers may have deleted the older checkpoint that the node lost.
+   * The newest agreed checkpoint according to the log, or null. A node without state cannot apply the log to
+   * find this checkpoint, and its peers may have deleted the older checkpoint that the node lost.
    */
   get newestAgreed(): Anchor | null {
     const { commit } = this.#consensus;
@@ -193,8 +201,8 @@ export class SkipsInLog {
   }
 
   /**
-   * Returns true if a skip entry after `index`, committed or not, refers to an entry at or before `index`. A checkpoint at `index` may
-   * then include the skipped command.
+   * Returns true if a skip entry after `index`, committed or not, refers to an entry at or before `index`. A
+   * checkpoint at `index` may then include the skipped command.
    */
   skipsAcross(index: Index): boolean {
     return this.#skips.some(
@@ -202,12 +210,18 @@ export class SkipsInLog {
     );
   }
 
-  /** The format version of the newest checkpoint marker entry in the log, committed or not, or 0 if none is known. */
+  /**
+   * The format version of the newest checkpoint marker entry in the log, committed or not, or 0 if none is
+   * known.
+   */
   get markerVersion(): number {
     return this.#markers.findLast((each) => this.#isStillInLog(each))?.version ?? 0;
   }
 
-  /** Returns the index of the cluster's newest switch or table with epochs, committed or not, or 0 if none is known. */
+  /**
+   * Returns the index of the cluster's newest switch or table with epochs, committed or not, or 0 if none is
+   * known.
+   */
   lastEpochsIndex(cluster: ClusterId): number {
     return (
       this.#epochRecords.findLast((each) => each.cluster === cluster && this.#isStillInLog(each))?.at.index ??

@@ -4,11 +4,17 @@ import type { GroupContext } from '../context/context.ts';
 import { draftRecord } from '../engine/log/records.ts';
 import { encodeCalendarOffset } from '../engine/time/calendar.ts';
 
-/** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
+/**
+ * The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is
+ * waiting for.
+ */
 const TICK_GAP_MS = 25;
 /** Group time may jump, so the deadline is checked at least this often, in milliseconds. */
 const MAX_WAIT_MS = 10_000;
-/** The maximum number of held reads. Beyond this limit the oldest read proceeds, and may see data that a tick would have expired. */
+/**
+ * The maximum number of held reads. Beyond this limit the oldest read proceeds, and may see data that a tick
+ * would have expired.
+ */
 const MAX_HELD_READS = 10_000;
 
 const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8Array(0) }];
@@ -23,15 +29,15 @@ interface HeldRead {
 }
 
 /**
- * Makes a leader commit a tick entry when group time passes the state machine's deadline. One tick is in flight at a time, so each deadline costs
- * one tick, and a state machine without deadlines costs none.
+ * Makes a leader commit a tick entry when group time passes the state machine's deadline. One tick is in
+ * flight at a time, so each deadline costs one tick, and a state machine without deadlines costs none.
  *
- * A read that arrives after the deadline is held until a later tick is applied here. Its read index then covers that tick, on whichever
- * node the read was requested. A new leader also holds reads until it has applied an entry of its own term, because it does not know the
- * deadline before then.
+ * A read that arrives after the deadline is held until a later tick is applied here. Its read index then
+ * covers that tick, on whichever node the read was requested. A new leader also holds reads until it has
+ * applied an entry of its own term, because it does not know the deadline before then.
  *
- * A change of calendar time is logged in a tick too, ahead of the reads and commands that wait. For a state machine without a calendar,
- * a log record takes the place of that tick.
+ * A change of calendar time is logged in a tick too, ahead of the reads and commands that wait. For a state
+ * machine without a calendar, a log record takes the place of that tick.
  */
 export class Ticker {
   readonly #machine: TickedMachine;
@@ -47,7 +53,10 @@ export class Ticker {
   #held: HeldRead[] = [];
   #timer: Timer | null = null;
   #timerAt = 0;
-  /** The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that tick. */
+  /**
+   * The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that
+   * tick.
+   */
   #nextTickAllowedAt = 0;
   #isPollScheduled = false;
   #stopped = false;
@@ -72,7 +81,9 @@ export class Ticker {
     return this.#setsCalendarOffset || this.#context.consensus.dueCalendarOffset !== null;
   }
 
-  /** Handles a local or forwarded read. `proceed` passes the read to the engine, immediately or after a tick. */
+  /**
+   * Handles a local or forwarded read. `proceed` passes the read to the engine, immediately or after a tick.
+   */
   read(proceed: () => void): void {
     if (
       this.#stopped ||
@@ -97,7 +108,8 @@ export class Ticker {
     if (this.#stopped || !this.#context.consensus.leads) return true;
     if (this.#ignoresTime && !this.#context.consensus.keepsCalendar) return true;
     if (!this.#hasAppliedEarlierTerms()) return false;
-    // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
+    // A read is answered before a later command of its handle at the latest, so the tick that it waits for
+    // must precede the commands.
     if (
       !this.#proposeCalendarOffset() &&
       this.#held.length > 0 &&
@@ -109,8 +121,8 @@ export class Ticker {
   }
 
   /**
-   * Schedules a check after an apply or a role change. The check is deferred to the end of the event loop turn, because this method may
-   * run during an engine step.
+   * Schedules a check after an apply or a role change. The check is deferred to the end of the event loop
+   * turn, because this method may run during an engine step.
    */
   schedulePoll(): void {
     if (this.#stopped || this.#isPollScheduled) return;
@@ -179,7 +191,10 @@ export class Ticker {
     this.#setsCalendarOffset = setsOffset;
   }
 
-  /** Returns true if it has proposed a tick. That tick supersedes an ordinary one in flight, because it is applied later. */
+  /**
+   * Returns true if it has proposed a tick. That tick supersedes an ordinary one in flight, because it is
+   * applied later.
+   */
   #proposeCalendarOffset(): boolean {
     const change = this.#setsCalendarOffset ? null : this.#context.consensus.dueCalendarOffset;
     if (change === null) return false;

@@ -8,7 +8,10 @@ import type { ActiveVersion } from './active-version.ts';
 /** The services that {@link VersionRaiser} needs from its group. */
 type RaiserContext = Pick<GroupContext, 'self' | 'consensus' | 'applied' | 'propose' | 'note'>;
 
-/** Raises the active state machine version once every member has reported to this leader that it supports the newer version. */
+/**
+ * Raises the active state machine version once every member has reported to this leader that it supports the
+ * newer version.
+ */
 export class VersionRaiser {
   readonly #context: RaiserContext;
   readonly #version: Pick<ActiveVersion, 'current' | 'supported'>;
@@ -38,7 +41,8 @@ export class VersionRaiser {
     if (!consensus.leads || current >= supported.newest) return;
     const { term } = consensus;
     const applied = context.applied();
-    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
+    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders
+    // wrote.
     if (applied.term !== term) return;
     const written = this.#pendingEntry;
     if (written !== null && written.term === term && written.index > applied.index) return;
@@ -56,8 +60,8 @@ export class VersionRaiser {
   }
 
   /**
-   * Leader only: returns the members that have not reported support for this node's newest version. Returns none if that version is
-   * already active.
+   * Leader only: returns the members that have not reported support for this node's newest version. Returns
+   * none if that version is already active.
    */
   blockers(): MemberKey[] {
     const { self, consensus } = this.#context;

@@ -27,7 +27,10 @@ export class Watches {
     };
   }
 
-  /** Notifies the watchers of an applied index. The caller may omit other indices, but must call this method for the index {@link lowestIndex}. */
+  /**
+   * Notifies the watchers of an applied index. The caller may omit other indices, but must call this method
+   * for the index {@link lowestIndex}.
+   */
   reached(at: Cursor): void {
     const watchers = this.#take(at.index);
     this.lowestIndex = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;

@@ -46,8 +46,8 @@ export type PlannedRequest =
       readonly changes: readonly MemberChange[];
       readonly force: boolean;
       /**
-       * Set if a node asks for its own addition, or a restored node for a peer's. It is the configuration index at which the sender
-       * learned that the node is not a member, or 0.
+       * Set if a node asks for its own addition, or a restored node for a peer's. It is the configuration
+       * index at which the sender learned that the node is not a member, or 0.
        * If the membership of that node id has changed since, the request is refused with `details.asOf`.
        */
       readonly asOf?: Index;
@@ -62,12 +62,15 @@ type ChangeResult = ChangeRefusal | Index;
 
 const NO_EXTENSION: ConfigurationExtension = { targetVoters: null, ephemeral: [] };
 
-/** How long after its last answer a disconnected learner may still be reconnecting. This covers detecting a dead link and a new handshake. */
+/**
+ * How long after its last answer a disconnected learner may still be reconnecting. This covers detecting a
+ * dead link and a new handshake.
+ */
 const RECONNECT_MS = 15_000;
 
 /**
- * Turns requests into configuration changes on the leader. Each change is planned and started in one synchronous step, so it is based on
- * the configuration that it replaces.
+ * Turns requests into configuration changes on the leader. Each change is planned and started in one
+ * synchronous step, so it is based on the configuration that it replaces.
  */
 export class ChangePlanner {
   readonly #options: Options;
@@ -77,7 +80,10 @@ export class ChangePlanner {
   readonly #retry: Retry;
   /** The group's stored target number of voters at the time of this node's last warning about that target. */
   #warnedVoterTarget: number | null = null;
-  /** The learners that lost their votes at an operator's request. The configuration has no field for this, so other nodes do not know it. */
+  /**
+   * The learners that lost their votes at an operator's request. The configuration has no field for this, so
+   * other nodes do not know it.
+   */
   readonly #demotedByOperator = new Set<MemberKey>();
 
   constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
@@ -88,7 +94,10 @@ export class ChangePlanner {
     this.#retry = new Retry(context.platform.clock, retryMs, () => this.storeSettings());
   }
 
-  /** Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils the request. */
+  /**
+   * Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils
+   * the request.
+   */
   startRequestedChange(from: MemberKey, request: PlannedRequest): ChangeResult {
     if (request.type === 'change') {
       const { changes, force, asOf } = request;
@@ -104,7 +113,10 @@ export class ChangePlanner {
     return text === null ? idle : { reason: 'not-caught-up', text };
   }
 
-  /** Returns the configuration's index if this node leads and could start a change now; otherwise the reason why it cannot. */
+  /**
+   * Returns the configuration's index if this node leads and could start a change now; otherwise the reason
+   * why it cannot.
+   */
   checkCanChange(): ChangeResult {
     return this.#context.consensus.change([], false);
   }
@@ -122,7 +134,10 @@ export class ChangePlanner {
     this.storeSettings();
   }
 
-  /** Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the choice to the engine. */
+  /**
+   * Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the
+   * choice to the engine.
+   */
   successor(): MemberKey | null {
     const { self, consensus } = this.#context;
     const { view } = consensus;
@@ -132,8 +147,8 @@ export class ChangePlanner {
   }
 
   /**
-   * On the leader, stores two settings in the configuration: the leader's `voters` option, if the group has no target yet, and which
-   * members are ephemeral.
+   * On the leader, stores two settings in the configuration: the leader's `voters` option, if the group has
+   * no target yet, and which members are ephemeral.
    */
   storeSettings(): void {
     const { consensus } = this.#context;
@@ -169,7 +184,8 @@ export class ChangePlanner {
     const { extension } = consensus.configuration;
     const member = changes.find((change) => change.type === 'add')?.member;
     if (member === undefined) return consensus.change(changes, force, asOf);
-    // Flag an ephemeral node in the same entry, so that the node is removed even if it crashes right after joining.
+    // Flag an ephemeral node in the same entry, so that the node is removed even if it crashes right after
+    // joining.
     const flag: ConfigurationChange[] =
       extension !== undefined && this.#presences.isEphemeral(keyOf(member))
         ? [
@@ -189,7 +205,9 @@ export class ChangePlanner {
     return answer;
   }
 
-  /** Returns the removal of a disconnected learner, if the changes would exceed the maximum number of members. */
+  /**
+   * Returns the removal of a disconnected learner, if the changes would exceed the maximum number of members.
+   */
   #evictionFor(changes: readonly MemberChange[]): MemberChange[] {
     const { consensus, platform } = this.#context;
     const { configuration } = consensus;
@@ -204,7 +222,8 @@ export class ChangePlanner {
         const rank = isEphemeral ? 0 : member.preference === 'observer' ? 1 : 2;
         return { key, rank, silentMs: now - (consensus.peerOf(key)?.lastContactAt ?? now) };
       })
-      // Wait for the longest redial delay, because a running learner may have to redial to reach a new leader.
+      // Wait for the longest redial delay, because a running learner may have to redial to reach a new
+      // leader.
       .filter(
         ({ key, silentMs }) =>
           !this.#presences.isConnected(key) && silentMs > DEFAULT_BOND_LIMITS.redialMaxMs,
@@ -214,10 +233,12 @@ export class ChangePlanner {
   }
 
   /**
-   * Takes away a voter's vote. Without `force`, the voter needs a replacement unless the group has more voters than its target, or it is
-   * an ephemeral one of two. Call this method only after {@link checkCanChange} has succeeded.
+   * Takes away a voter's vote. Without `force`, the voter needs a replacement unless the group has more
+   * voters than its target, or it is an ephemeral one of two. Call this method only after
+   * {@link checkCanChange} has succeeded.
    *
-   * @param mayReturn true for a durable voter that may only be restarting. No ephemeral member gains or keeps a vote in its place.
+   * @param mayReturn true for a durable voter that may only be restarting. No ephemeral member gains or keeps
+   * a vote in its place.
    */
   retire(
     view: EngineView,
@@ -231,11 +252,14 @@ export class ChangePlanner {
     if (hasSpareVoter(configuration, this.#facts, mayReturn)) return start([own]);
     const facts = this.#facts;
     const count = configuration.voters.length;
-    // An ephemeral voter that closes will stop whatever the answer is. In release 0.3.0, it does not ask again with `force`.
+    // An ephemeral voter that closes will stop whatever the answer is. In release 0.3.0, it does not ask
+    // again with `force`.
     const isClosing = remove && facts.isEphemeral(key);
-    // A learner at its memory limit blocks writes that grow the state. That is no loss if this voter does too, or is the last one.
+    // A learner at its memory limit blocks writes that grow the state. That is no loss if this voter does
+    // too, or is the last one.
     const acceptsFull = isClosing && (count === 1 || facts.isFull(key));
-    // The data would be lost with the last voter, which may have asked with `force` while other voters remained.
+    // The data would be lost with the last voter, which may have asked with `force` while other voters
+    // remained.
     const isLast = isClosing && count === 1;
     const candidates = this.#promotionCandidates(view, acceptsFull)
       .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
@@ -250,7 +274,8 @@ export class ChangePlanner {
     const behind = candidates[0] ?? (isLast ? this.#findReconnectingLearner(view) : undefined);
     if (behind !== undefined)
       return { reason: 'not-caught-up', text: `its replacement, ${behind.id}, is still catching up` };
-    // The autopilot gives a sole ephemeral voter a second one. Closing must not end their quorum, and only a target requires both to stay.
+    // The autopilot gives a sole ephemeral voter a second one. Closing must not end their quorum, and only a
+    // target requires both to stay.
     if (count === 2 && (isClosing || (facts.isEphemeral(key) && facts.targetVoters() === null)))
       return start([own]);
     const text = `no learner can replace ${memberId(key)} as a voter: start a replacement first, lower voters, or leave with force`;
@@ -291,7 +316,8 @@ export class ChangePlanner {
     if (successor !== null && consensus.transfer(successor) === null) {
       return { reason: 'leader-leaves', text: 'the leader is transferring leadership first' };
     }
-    // No other voter can lead, so this leader commits its own replacement and then steps down. The risks are checked above.
+    // No other voter can lead, so this leader commits its own replacement and then steps down. The risks are
+    // checked above.
     return this.#startChange([key], changes, true);
   }
 
@@ -344,13 +370,15 @@ export class ChangePlanner {
 
   /** Returns why stopping a voter would be unsafe although this learner is online, or null. */
   #explainNoReplacement(view: EngineView, key: MemberKey): string | null {
-    // A durable voter keeps its vote for as long as it is stopped. That need not hold up ephemeral replicas while none of them votes.
+    // A durable voter keeps its vote for as long as it is stopped. That need not hold up ephemeral replicas
+    // while none of them votes.
     const needsNoReserve =
       this.#facts.isEphemeral(key) && !hasEphemeralVoter(view.configuration, this.#facts);
     const silent = view.configuration.voters.filter((member) => {
       const voter = keyOf(member);
       const peer = view.peerOf(voter);
-      // A voter counts as responding for a while after it is killed, so it must also have acknowledged this learner's addition.
+      // A voter counts as responding for a while after it is killed, so it must also have acknowledged this
+      // learner's addition.
       if (voter === this.#context.self || (peer?.responsive && peer.match >= view.configurationIndex))
         return false;
       return !(needsNoReserve && this.#facts.hasDeparted(voter));
@@ -377,7 +405,8 @@ export class ChangePlanner {
   }
 
   #storeExtension(extension: ConfigurationExtension): ChangeResult {
-    // A non-member that runs an older release may still be receiving the log, for example under the id of a member.
+    // A non-member that runs an older release may still be receiving the log, for example under the id of a
+    // member.
     this.#presences.closeOlderBonds();
     return this.#context.consensus.change([{ type: 'extend', extension }], false);
   }
@@ -391,7 +420,10 @@ export class ChangePlanner {
       .filter((key) => this.#presences.mayRunOlderRelease(key));
   }
 
-  /** Returns the configuration extension that this leader should store, or null if the stored extension is up to date. */
+  /**
+   * Returns the configuration extension that this leader should store, or null if the stored extension is up
+   * to date.
+   */
   #unstoredSettings(): ConfigurationExtension | null {
     const { consensus } = this.#context;
     if (!consensus.leads) return null;
@@ -437,14 +469,18 @@ function hasEphemeralVoter({ voters }: Configuration, facts: MemberFacts): boole
 /**
  * Returns true if a voter may go without a replacement, because the group has more voters than its target.
  *
- * @param mayReturn true for a durable voter that may only be restarting, which is not spare while an ephemeral member votes.
+ * @param mayReturn true for a durable voter that may only be restarting, which is not spare while an
+ * ephemeral member votes.
  */
 export function hasSpareVoter(configuration: Configuration, facts: MemberFacts, mayReturn: boolean): boolean {
   const count = configuration.voters.length;
   return count > (facts.targetVoters() ?? count) && !(mayReturn && hasEphemeralVoter(configuration, facts));
 }
 
-/** Sorts members for a promotion or a leadership transfer: by `rank`, the lowest first, and then by match index. */
+/**
+ * Sorts members for a promotion or a leadership transfer: by `rank`, the lowest first, and then by match
+ * index.
+ */
 function bestFirst(view: EngineView, members: readonly Member[], rank: (member: Member) => number): Member[] {
   const match = (member: Member): number => view.matchOf(keyOf(member)) ?? 0;
   return members.toSorted((a, b) => rank(a) - rank(b) || match(b) - match(a));

@@ -13,7 +13,9 @@ export interface QueuedDeparture extends Retirement {
   readonly id: number;
 }
 
-/** A request with the leader's answer: a refusal, or the index of the configuration that fulfils the request. */
+/**
+ * A request with the leader's answer: a refusal, or the index of the configuration that fulfils the request.
+ */
 export type DepartureAnswer = readonly [QueuedDeparture, ChangeRefusal | Index];
 
 type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus'>;
@@ -21,8 +23,9 @@ type Planner = Pick<ChangePlanner, 'checkCanChange' | 'retire' | 'removeLearners
 type Facts = Pick<MemberFacts, 'isLeaving' | 'isEphemeral'>;
 
 /**
- * Orders the departures on the leader, which can make only one change at a time. Voters go first, because the group needs their votes
- * until they are replaced. All learners then go in one change. The queue holds at most one request for each connected peer.
+ * Orders the departures on the leader, which can make only one change at a time. Voters go first, because the
+ * group needs their votes until they are replaced. All learners then go in one change. The queue holds at
+ * most one request for each connected peer.
  */
 export class DepartureQueue {
   readonly #context: Context;
@@ -30,10 +33,16 @@ export class DepartureQueue {
   readonly #facts: Facts;
   readonly #refusalDeliveryMs: number;
   readonly #waiting = new Map<MemberKey, QueuedDeparture>();
-  /** For each leaving voter: its newest request that found no replacement, and when that request was first refused. */
+  /**
+   * For each leaving voter: its newest request that found no replacement, and when that request was first
+   * refused.
+   */
   readonly #refusedRequests = new Map<MemberKey, { readonly id: number; readonly at: number }>();
 
-  /** @param refusalDeliveryMs how long a refusal may take to reach a member. A member that repeats its request after this time has received it. */
+  /**
+   * @param refusalDeliveryMs how long a refusal may take to reach a member. A member that repeats its request
+   * after this time has received it.
+   */
   constructor(context: Context, planner: Planner, facts: Facts, refusalDeliveryMs: number) {
     this.#context = context;
     this.#planner = planner;
@@ -41,7 +50,10 @@ export class DepartureQueue {
     this.#refusalDeliveryMs = refusalDeliveryMs;
   }
 
-  /** Queues a request, and serves the queue. If the request has to wait, its answer is the temporary refusal that explains why. */
+  /**
+   * Queues a request, and serves the queue. If the request has to wait, its answer is the temporary refusal
+   * that explains why.
+   */
   add(departure: QueuedDeparture): DepartureAnswer[] {
     this.#dropWithdrawn();
     this.#waiting.set(departure.key, departure);
@@ -94,8 +106,9 @@ export class DepartureQueue {
   }
 
   /**
-   * A durable voter sends the same request for `close()` as for the first step of `leave()`. The two differ after a refusal for lack of a
-   * replacement: `close()` stops asking, whereas `leave()` insists. Only a voter that insists may hand its vote to an ephemeral member.
+   * A durable voter sends the same request for `close()` as for the first step of `leave()`. The two differ
+   * after a refusal for lack of a replacement: `close()` stops asking, whereas `leave()` insists. Only a
+   * voter that insists may hand its vote to an ephemeral member.
    */
   #serveVoter(view: EngineView, departure: QueuedDeparture): ChangeRefusal | Index {
     const { key, id, remove, force } = departure;
@@ -111,7 +124,10 @@ export class DepartureQueue {
     return answer;
   }
 
-  /** @param idle the current configuration's index, which fulfils the request of a learner that stays a member. */
+  /**
+   * @param idle the current configuration's index, which fulfils the request of a learner that stays a
+   * member.
+   */
   #serveLearners(learners: readonly QueuedDeparture[], idle: Index): DepartureAnswer[] {
     this.#waiting.clear();
     const answer = this.#planner.removeLearners(

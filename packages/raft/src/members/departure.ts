@@ -34,8 +34,8 @@ export interface DepartureDeps {
 }
 
 /**
- * Gives up this node's vote, or its membership, before it stops. The node keeps running until the final configuration is committed,
- * because the joint configuration still needs its vote.
+ * Gives up this node's vote, or its membership, before it stops. The node keeps running until the final
+ * configuration is committed, because the joint configuration still needs its vote.
  */
 export class Departure {
   readonly #options: Options;
@@ -66,7 +66,8 @@ export class Departure {
     const isUninitialized = this.#context.consensus.view === null;
     this.#announceLeaving(1);
     try {
-      // An ephemeral voter first gives up only its vote, because the leader takes its request for removal as a `close()`.
+      // An ephemeral voter first gives up only its vote, because the leader takes its request for removal as
+      // a `close()`.
       if (!isUninitialized && (drain !== undefined || this.#options.ephemeral))
         await this.#retire(false, options);
       await drain?.();
@@ -79,7 +80,10 @@ export class Departure {
     }
   }
 
-  /** Hands over this node's vote if a learner can take it, and removes an ephemeral node. Calls `then` when the node may stop. */
+  /**
+   * Hands over this node's vote if a learner can take it, and removes an ephemeral node. Calls `then` when
+   * the node may stop.
+   */
   beforeClose(then: () => void): void {
     const isUninitialized = this.#context.consensus.view === null;
     if (isUninitialized || !(this.#options.ephemeral || this.#mayMoveVote())) {
@@ -91,8 +95,9 @@ export class Departure {
   }
 
   /**
-   * Returns true if a durable learner could take this durable node's vote, if this node could be promoted, or if the group has voters to
-   * spare. A leader of release 0.3.0 would also choose an ephemeral learner, so this node does not ask if there are only those.
+   * Returns true if a durable learner could take this durable node's vote, if this node could be promoted, or
+   * if the group has voters to spare. A leader of release 0.3.0 would also choose an ephemeral learner, so
+   * this node does not ask if there are only those.
    */
   #mayMoveVote(): boolean {
     const { policy, preference } = this.#options;
@@ -111,7 +116,10 @@ export class Departure {
     return hasReserve || configuration.outgoing.length > 0 || hasSpareVoter(configuration, facts, true);
   }
 
-  /** An ephemeral voter will not return, so it leaves even without a replacement: otherwise its vote would be lost for good. */
+  /**
+   * An ephemeral voter will not return, so it leaves even without a replacement: otherwise its vote would be
+   * lost for good.
+   */
   async #retireForClose(): Promise<void> {
     const { ephemeral, timing } = this.#options;
     const { self, platform, consensus } = this.#context;
@@ -126,7 +134,8 @@ export class Departure {
       failure = await this.#askWhileProgressing(true, deadline);
     }
     if (failure === null) return;
-    // A durable voter keeps its vote on disk, which is the normal outcome without a replacement, or when the whole group stops.
+    // A durable voter keeps its vote on disk, which is the normal outcome without a replacement, or when the
+    // whole group stops.
     const isNormal = !ephemeral && (failure.reason === 'no-replacement' || failure === NO_QUORUM);
     const isNeeded = isVoter(consensus.configuration, self) || (wasVoter && consensus.changing);
     if (isNormal || !isNeeded) {
@@ -143,7 +152,10 @@ export class Departure {
     }
   }
 
-  /** Asks the leader to retire this node, and waits for as long as the members or the leader keep changing. Returns null on success. */
+  /**
+   * Asks the leader to retire this node, and waits for as long as the members or the leader keep changing.
+   * Returns null on success.
+   */
   async #askWhileProgressing(force: boolean, deadline: number): Promise<Failure | null> {
     const { ephemeral, timing } = this.#options;
     const { clock } = this.#context.platform;
@@ -187,7 +199,10 @@ export class Departure {
     }
   }
 
-  /** Returns a value that changes with each step of a membership change, with each change of leader, and when an outage begins or ends. */
+  /**
+   * Returns a value that changes with each step of a membership change, with each change of leader, and when
+   * an outage begins or ends.
+   */
   #progressFingerprint(): string {
     const { view } = this.#context.consensus;
     return `${view?.configurationIndex} ${view?.changing} ${view?.leader} ${this.#mayGetAnswer()}`;
@@ -197,7 +212,8 @@ export class Departure {
   #stallLimitMs({ reason }: Failure): number {
     const { self, consensus } = this.#context;
     const { ephemeral, timing } = this.#options;
-    // The group may need the vote of a learner too: its promotion may not have reached it, or its demotion may not have reached the others.
+    // The group may need the vote of a learner too: its promotion may not have reached it, or its demotion
+    // may not have reached the others.
     if (!ephemeral || isObserver(consensus.configuration, self)) return closeStallMs(timing);
     // The data would be lost with the last voter, and its successor's catch-up shows no progress here.
     if (reason === 'not-caught-up' && this.#isLastVoter()) return closeLimitMs(timing);
@@ -216,7 +232,10 @@ export class Departure {
     return hasQuorum(configuration, (key) => presences.isConnected(key));
   }
 
-  /** Returns true if every disconnected voter has departed, as when the whole group stops. Any other may only be cut off for a moment. */
+  /**
+   * Returns true if every disconnected voter has departed, as when the whole group stops. Any other may only
+   * be cut off for a moment.
+   */
   #haveAbsentDeparted(): boolean {
     const { self, consensus } = this.#context;
     const { configuration } = consensus;
@@ -230,7 +249,10 @@ export class Departure {
     );
   }
 
-  /** Returns true if a member has stopped cleanly. A durable voter that would need this ephemeral node's vote after a restart does not count. */
+  /**
+   * Returns true if a member has stopped cleanly. A durable voter that would need this ephemeral node's vote
+   * after a restart does not count.
+   */
   #hasDeparted(key: MemberKey): boolean {
     const { self, consensus } = this.#context;
     const { configuration } = consensus;

@@ -5,8 +5,8 @@ import { membersOf } from '@smalti/core/internal';
 const MAX_LEARNED_ADDRESSES = 64;
 
 /**
- * Dials the members' addresses from the log, the configured addresses, and the addresses that discovery or peers report while there is
- * no leader. An address implies no identity: the handshake establishes that.
+ * Dials the members' addresses from the log, the configured addresses, and the addresses that discovery or
+ * peers report while there is no leader. An address implies no identity: the handshake establishes that.
  */
 export class Dialer {
   readonly #transportGroup: Pick<TransportGroup, 'dial' | 'undial'>;

@@ -17,7 +17,10 @@ export interface JoinerHooks {
 /** The timeout of one attempt, in milliseconds. */
 const ATTEMPT_TIMEOUT_MS = 5_000;
 
-/** Asks the leader to add this node, or to update its preference or address, whenever the configuration does not match. */
+/**
+ * Asks the leader to add this node, or to update its preference or address, whenever the configuration does
+ * not match.
+ */
 export class Joiner {
   readonly #options: Pick<RuntimeOptions, 'transport' | 'preference' | 'mayJoin'>;
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
@@ -27,8 +30,9 @@ export class Joiner {
   #isAsking = false;
   #closed = false;
   /**
-   * This process's address, set once the log lists the node at a working address. The node never again asks to be listed at this
-   * address, so that an operator's later change is respected, and two processes with one identity do not keep overwriting each other.
+   * This process's address, set once the log lists the node at a working address. The node never again asks
+   * to be listed at this address, so that an operator's later change is respected, and two processes with one
+   * identity do not keep overwriting each other.
    */
   #listedAddress = '';
   /** The error of the last attempt, if it failed. */
@@ -36,8 +40,8 @@ export class Joiner {
   /** The newest configuration index at which a leader reported that this node is not a member, or 0. */
   #notMemberAsOf = 0 as Index;
   /**
-   * The newest configuration index at which a leader confirmed this node's membership, or 0. This node's log may lack that entry for a
-   * long time.
+   * The newest configuration index at which a leader confirmed this node's membership, or 0. This node's log
+   * may lack that entry for a long time.
    */
   #memberAsOf = 0 as Index;
 
@@ -68,7 +72,9 @@ export class Joiner {
     this.changed();
   }
 
-  /** Schedules a check after a change of members or leader. Checks repeat while there is something to request. */
+  /**
+   * Schedules a check after a change of members or leader. Checks repeat while there is something to request.
+   */
   changed(): void {
     this.#retry.schedule();
   }
@@ -153,18 +159,22 @@ export class Joiner {
     if (isNew) this.#context.note(level, `the request to join the group has not succeeded yet: ${message}`);
   }
 
-  /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */
+  /**
+   * Handles a refusal that has new information about this node's membership. Returns false for other errors.
+   */
   #learnFromRefusal({ code, details }: SmaltiError): boolean {
     if (code !== 'MEMBERSHIP_REFUSED') return false;
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
     if (asOf === undefined) return this.#acceptRemovalNotice();
-    // A refusal can be new even at the same configuration index: another leader may know that this incarnation was a member earlier.
+    // A refusal can be new even at the same configuration index: another leader may know that this
+    // incarnation was a member earlier.
     const isNew = asOf > this.#notMemberAsOf || (asOf === this.#notMemberAsOf && reason === 'removed');
     if (!isNew) return false;
     const { view } = this.#context.consensus;
     // This node's log has caught up in the meantime.
     if (view === null || this.#addressToRequest(view) === null) return true;
-    // An addition in this node's log may have been committed and undone in entries that the leader has compacted.
+    // An addition in this node's log may have been committed and undone in entries that the leader has
+    // compacted.
     const mayHaveBeenMember = this.#memberAsOf > 0 || view.wasEverMember(this.#context.self, asOf);
     if (reason === 'removed' || mayHaveBeenMember) {
       if (asOf > this.#memberAsOf) this.#hooks.removed(asOf);
@@ -180,8 +190,9 @@ export class Joiner {
   }
 
   /**
-   * Accepts a removal notice that the engine has ignored because this node's addition is uncommitted, and returns false without one.
-   * A leader that refuses a request early, as for an expired ticket, does not report whether the node was removed.
+   * Accepts a removal notice that the engine has ignored because this node's addition is uncommitted, and
+   * returns false without one. A leader that refuses a request early, as for an expired ticket, does not
+   * report whether the node was removed.
    */
   #acceptRemovalNotice(): boolean {
     const { self, consensus } = this.#context;

@@ -2,8 +2,8 @@
 const LEADERLESS_TIMEOUTS = 10;
 
 /**
- * Warns once if a connected node stays without a leader. A link that drops large packets shows the leader for a moment after each
- * reconnection, so only a new commit or a long pause starts the count again.
+ * Warns once if a connected node stays without a leader. A link that drops large packets shows the leader for
+ * a moment after each reconnection, so only a new commit or a long pause starts the count again.
  */
 export class LeaderlessWatch {
   readonly #spanMs: number;

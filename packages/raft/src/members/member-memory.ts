@@ -14,8 +14,9 @@ const MIN_MEMORY_PROTOCOL = 2;
 /** How long the memory report of a disconnected member still counts, in milliseconds. */
 const DISCONNECTED_REPORT_TTL_MS = 600_000;
 /**
- * At this multiple of the memory limit, the node frees everything that it can. Memory use can exceed the limit because committed entries
- * must still be applied, and a node that is catching up applies them at full speed.
+ * At this multiple of the memory limit, the node frees everything that it can. Memory use can exceed the
+ * limit because committed entries must still be applied, and a node that is catching up applies them at full
+ * speed.
  */
 const CRITICAL_LIMIT_FACTOR = 10 / 9;
 /** A change in memory use that is smaller than this share of the limit is not reported to peers. */

@@ -79,8 +79,8 @@ export class MemberQuestions implements GroupQuestions {
   }
 
   /**
-   * Returns the connection to the node with this id. A member is preferred to a non-member with the same id; otherwise the most recent
-   * connection is used.
+   * Returns the connection to the node with this id. A member is preferred to a non-member with the same id;
+   * otherwise the most recent connection is used.
    */
   #bondWith(id: PeerId): Bond | undefined {
     const bonds = this.#bonds.entries().filter(([, each]) => each.peer.id === id);

@@ -30,15 +30,18 @@ interface ReceivedReport {
 }
 
 /**
- * The reports that members send to their leader: the supported checkpoint format, the computed root hash, the supported machine version and any
- * state machine failure.
+ * The reports that members send to their leader: the supported checkpoint format, the computed root hash, the
+ * supported machine version and any state machine failure.
  *
- * A report describes a state, not an event. It is sent in each new term, on each new connection, on every change, and repeatedly while a
- * checkpoint awaits its outcome, so a lost message does no harm. Further progress alone does not count as a change; the next repeated
- * report carries the progress.
+ * A report describes a state, not an event. It is sent in each new term, on each new connection, on every
+ * change, and repeatedly while a checkpoint awaits its outcome, so a lost message does no harm. Further
+ * progress alone does not count as a change; the next repeated report carries the progress.
  */
 export class MemberReports {
-  /** The highest `requested` index of any report. It outlasts the report, because a member may stop right after its request. */
+  /**
+   * The highest `requested` index of any report. It outlasts the report, because a member may stop right
+   * after its request.
+   */
   requestedIndex = 0;
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
   readonly #intervalMs: number;
@@ -62,7 +65,10 @@ export class MemberReports {
     this.unbonded(member);
   }
 
-  /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
+  /**
+   * Marks the member's report as outdated, because the member may reconnect running a different version of
+   * the program.
+   */
   unbonded(member: MemberKey): void {
     const received = this.#receivedReports.get(member);
     if (received !== undefined) received.isCurrent = false;
@@ -117,8 +123,8 @@ export class MemberReports {
   }
 
   /**
-   * Returns a member's latest report if it arrived over the current connection. An older report may come from a different version of the
-   * program.
+   * Returns a member's latest report if it arrived over the current connection. An older report may come from
+   * a different version of the program.
    */
   getCurrent(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();

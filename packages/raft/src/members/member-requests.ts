@@ -28,7 +28,10 @@ type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
 /** A request to the leader. */
 export type MemberRequest =
   | PlannedRequest
-  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same learner. */
+  /**
+   * The sender gives up its vote. The leader chooses the replacement, because two senders could choose the
+   * same learner.
+   */
   | ({ readonly type: 'retire' } & Retirement)
   | { readonly type: 'transfer'; readonly to: string | null };
 
@@ -43,7 +46,9 @@ export interface RequestOptions extends CallOptions {
 /** Supplies member addresses to {@link MemberRequests}, and receives the addresses found in replies. */
 export interface MemberAddresses {
   bonded(): readonly MemberKey[];
-  /** Returns true if this connected peer runs a release that supports only `change` and `transfer` requests. */
+  /**
+   * Returns true if this connected peer runs a release that supports only `change` and `transfer` requests.
+   */
   isOlder(key: MemberKey): boolean;
   /** Returns the known member addresses, those of connected members first. */
   addresses(): readonly string[];
@@ -95,8 +100,8 @@ const ADDRESS_QUERY_ID = 0;
 const MAX_IN_PROGRESS = 1_024;
 
 /**
- * Carries membership requests to the leader, and its replies back. A request describes the desired state, so it is idempotent. It is
- * repeated periodically until the leader confirms it or refuses it permanently.
+ * Carries membership requests to the leader, and its replies back. A request describes the desired state, so
+ * it is idempotent. It is repeated periodically until the leader confirms it or refuses it permanently.
  */
 export class MemberRequests {
   readonly #context: Context;
@@ -132,8 +137,8 @@ export class MemberRequests {
   }
 
   /**
-   * Sends a request to the leader. A change resolves with its configuration's index once that is committed. A transfer resolves with 0 once
-   * another node leads.
+   * Sends a request to the leader. A change resolves with its configuration's index once that is committed. A
+   * transfer resolves with 0 once another node leads.
    *
    * @throws SmaltiError `MEMBERSHIP_REFUSED`, `TIMEOUT`, `ABORTED` or `GROUP_CLOSED`.
    */
@@ -178,7 +183,10 @@ export class MemberRequests {
     );
   }
 
-  /** Asks all connected peers for the members' addresses. Used while this node has no leader, because its log may be out of date. */
+  /**
+   * Asks all connected peers for the members' addresses. Used while this node has no leader, because its log
+   * may be out of date.
+   */
   queryAddresses(): void {
     const body = encodeRequest(ADDRESS_QUERY_ID, { type: 'change', changes: [], force: false });
     for (const to of this.#addressBook.bonded()) this.#context.send(to, body);
@@ -217,14 +225,16 @@ export class MemberRequests {
   }
 
   async #serveIfAdmitted(from: MemberKey, body: RequestBody, request: MemberRequest): Promise<void> {
-    // The sender's next attempt has a new id and replaces this request, so a ticket check that hangs blocks nothing.
+    // The sender's next attempt has a new id and replaces this request, so a ticket check that hangs blocks
+    // nothing.
     if (this.#awaitingTicketCheck.get(from)?.id === body.id) return;
     this.#awaitingTicketCheck.set(from, body);
     let refusal: string | null = null;
     try {
       for (const id of addedIds(request)) {
         const result: unknown = await this.#ticketOptions.checkJoiner?.(id, body.ticket ?? '');
-        // A check that was written as a predicate, or returns its error, must not admit a node that it meant to refuse.
+        // A check that was written as a predicate, or returns its error, must not admit a node that it meant
+        // to refuse.
         if (result === false || result instanceof Error)
           throw wrongResult('checkJoiner', result, 'nothing, and reject to refuse a node');
       }
@@ -250,8 +260,8 @@ export class MemberRequests {
   }
 
   /**
-   * Resolves the local requests that remove this node, because their reply may arrive after the removal notice. Returns true if there
-   * was such a request.
+   * Resolves the local requests that remove this node, because their reply may arrive after the removal
+   * notice. Returns true if there was such a request.
    */
   removed(at: Index): boolean {
     const { self } = this.#context;
@@ -272,7 +282,9 @@ export class MemberRequests {
     this.#settlePending(body.id, body.refusal, body.text, body.index);
   }
 
-  /** Completes the requests that a committed, non-joint configuration fulfils, and starts the next departure. */
+  /**
+   * Completes the requests that a committed, non-joint configuration fulfils, and starts the next departure.
+   */
   onConfiguration(configuration: Configuration, index: Index, committed: boolean): void {
     if (!committed || configuration.outgoing.length > 0) return;
     const done = this.#inProgress.filter(
@@ -293,7 +305,10 @@ export class MemberRequests {
     }
   }
 
-  /** Drops a peer's requests when it reconnects, because the peer either restarts its request ids or repeats the requests. */
+  /**
+   * Drops a peer's requests when it reconnects, because the peer either restarts its request ids or repeats
+   * the requests.
+   */
   rebonded(peer: MemberKey): void {
     this.#awaitingTicketCheck.delete(peer);
     this.#departures.drop(peer);
@@ -352,9 +367,11 @@ export class MemberRequests {
     const { leader } = this.#context.consensus;
     if (leader !== null) return [leader];
     if (request.type === 'transfer' && request.to === null) {
-      // Ask only the node that led when the transfer was requested. A new leader would transfer leadership again.
+      // Ask only the node that led when the transfer was requested. A new leader would transfer leadership
+      // again.
       if (firstLeader !== null) return firstLeader === this.#context.self ? [] : [firstLeader];
-      // A member soon learns the leader. If it asked all peers, the next leader could receive the transfer request too.
+      // A member soon learns the leader. If it asked all peers, the next leader could receive the transfer
+      // request too.
       if (this.#hasMemberWithId(memberId(this.#context.self))) return [];
     }
     // A non-member does not learn the leader, so it asks all peers.
@@ -362,8 +379,8 @@ export class MemberRequests {
   }
 
   /**
-   * Returns true if the transfer's target leads. If the transfer has no target, returns true if the leader has changed since the
-   * request.
+   * Returns true if the transfer's target leads. If the transfer has no target, returns true if the leader
+   * has changed since the request.
    */
   #isHandedOver(asked: PendingRequest, to: string | null): boolean {
     const now = this.#context.consensus.leads ? this.#context.self : this.#context.consensus.leader;
@@ -386,7 +403,10 @@ export class MemberRequests {
     else this.#replyOrAwaitCommit(from, id, request, this.#planner.startRequestedChange(key, request));
   }
 
-  /** Returns true if the request takes this leader's vote, or transfers its leadership to a voter that responds. */
+  /**
+   * Returns true if the request takes this leader's vote, or transfers its leadership to a voter that
+   * responds.
+   */
   #endsLeadership(request: MemberRequest): boolean {
     const { self, consensus } = this.#context;
     if (!consensus.leads) return false;
@@ -497,8 +517,8 @@ function removesMember(request: MemberRequest, key: MemberKey): boolean {
 }
 
 /**
- * Returns the equivalent request for a leader of group protocol 2, or null. The conversion is needed because such a leader would confirm
- * a request that it cannot decode.
+ * Returns the equivalent request for a leader of group protocol 2, or null. The conversion is needed because
+ * such a leader would confirm a request that it cannot decode.
  */
 function downgradeRequest(request: MemberRequest, self: MemberKey): MemberRequest | null {
   if (request.type === 'set-voters') return null;

@@ -12,7 +12,10 @@ import { describeStall } from '../status/stall-detector.ts';
 import type { MemberMemory } from './member-memory.ts';
 import type { Presences } from './presences.ts';
 
-/** The pause between a stalled leader's transfers starts at the maximum election timeout, and doubles up to this multiple of it. */
+/**
+ * The pause between a stalled leader's transfers starts at the maximum election timeout, and doubles up to
+ * this multiple of it.
+ */
 const MAX_PAUSE_FACTOR = 30;
 
 /** The services that {@link MemberStalls} needs from its group. */
@@ -25,7 +28,10 @@ interface StallContext extends Pick<GroupContext, 'self' | 'platform' | 'applied
 
 type StallDriver = Pick<Driver, 'leads' | 'leader' | 'configuration' | 'step' | 'transfer'>;
 
-/** Shares the members' verdicts on their own progress with the peers and the engine, and moves leadership away from a stalled node. */
+/**
+ * Shares the members' verdicts on their own progress with the peers and the engine, and moves leadership away
+ * from a stalled node.
+ */
 export class MemberStalls {
   readonly #context: StallContext;
   readonly #driver: StallDriver;
@@ -99,8 +105,9 @@ export class MemberStalls {
   }
 
   /**
-   * Transfers leadership to a voter that has applied more. If all nodes stall for the same reason, no successor would do better. That a voter
-   * reports no stall proves nothing, because releases up to 0.5.0 never report one.
+   * Transfers leadership to a voter that has applied more. If all nodes stall for the same reason, no
+   * successor would do better. That a voter reports no stall proves nothing, because releases up to 0.5.0
+   * never report one.
    */
   #handOver(): void {
     const { platform, presences } = this.#context;

@@ -134,7 +134,10 @@ export class GroupMembers implements Members {
   }
 }
 
-/** Returns true if a member may be listed at this address. An empty address marks a node that cannot be dialled. */
+/**
+ * Returns true if a member may be listed at this address. An empty address marks a node that cannot be
+ * dialled.
+ */
 export function isListableAddress(transport: Pick<Transport, 'isPlace'>, address: string): boolean {
   return address === '' || (transport.isPlace?.(address) ?? true);
 }

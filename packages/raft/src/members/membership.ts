@@ -35,13 +35,16 @@ export interface MembershipDeps {
   /** Returns why the group rejects calls, or null. */
   refusal(): SmaltiError | null;
   /**
-   * Called if this node was a member and the configuration at `at` has removed it, even if no configuration in this node's own log ever
-   * listed the node.
+   * Called if this node was a member and the configuration at `at` has removed it, even if no configuration
+   * in this node's own log ever listed the node.
    */
   removed(at: Index): void;
 }
 
-/** Connects the membership components on this node: requests, joining, leaving, readiness, the policy and the dialer. */
+/**
+ * Connects the membership components on this node: requests, joining, leaving, readiness, the policy and the
+ * dialer.
+ */
 export class Membership {
   readonly members: GroupMembers;
   readonly departure: Departure;
@@ -53,7 +56,10 @@ export class Membership {
   readonly #options: RuntimeOptions;
   readonly #bonds: Bonds;
   readonly #joiner: Joiner;
-  /** Periodically asks for member addresses while there is no leader, because all known addresses may have changed. */
+  /**
+   * Periodically asks for member addresses while there is no leader, because all known addresses may have
+   * changed.
+   */
   readonly #addressQueryTimer: Retry;
   readonly #policyRunner: PolicyRunner | null;
   #dialer: Dialer | null = null;
@@ -134,7 +140,10 @@ export class Membership {
     if (this.#isLeaderless()) this.#addressQueryTimer.schedule();
   }
 
-  /** True if a leader last reported that the group has no member with this node's id, and this node is not configured to join. */
+  /**
+   * True if a leader last reported that the group has no member with this node's id, and this node is not
+   * configured to join.
+   */
   get isUnknown(): boolean {
     return this.#isUnknownToGroup && !this.#options.mayJoin;
   }
@@ -157,14 +166,20 @@ export class Membership {
     this.#dialer?.setDiscovered(addresses);
   }
 
-  /** Asks the leader to add a learner, unless the membership of its id has changed since the configuration at `asOf`. */
+  /**
+   * Asks the leader to add a learner, unless the membership of its id has changed since the configuration at
+   * `asOf`.
+   */
   invite(member: Member, asOf: Index): Promise<Index> {
     const address = isListableAddress(this.#options.transport, member.address) ? member.address : '';
     const changes = [{ type: 'add', member: { ...member, address } }] as const;
     return this.#requests.ask({ type: 'change', changes, force: false, asOf });
   }
 
-  /** Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the choice to the engine. */
+  /**
+   * Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the
+   * choice to the engine.
+   */
   successor(): MemberKey | null {
     return this.#planner.successor();
   }
@@ -239,7 +254,9 @@ export class Membership {
     this.#requests.close(make);
   }
 
-  /** Returns the addresses that connected members advertise, and then those in the log, which may be outdated. */
+  /**
+   * Returns the addresses that connected members advertise, and then those in the log, which may be outdated.
+   */
   #knownAddresses(): readonly string[] {
     const members = membersOf(this.#context.consensus.configuration);
     const bonded = members.map((member) => this.#bonds.get(keyOf(member))?.peer.address ?? '');

@@ -14,7 +14,10 @@ const MAX_LAG_ENTRIES = 1_000;
 /** The factor by which checks slow down while the membership is stable. */
 const STABLE_INTERVAL_FACTOR = 5;
 
-/** The number of check intervals after which the leader warns of a silent durable voter that no ephemeral learner has replaced. */
+/**
+ * The number of check intervals after which the leader warns of a silent durable voter that no ephemeral
+ * learner has replaced.
+ */
 const UNREPLACED_WARNING_INTERVALS = 70;
 
 /** Facts about the members that the engine does not track. */
@@ -23,7 +26,10 @@ export interface MemberFacts {
   isFull(key: MemberKey): boolean;
   isStalled(key: MemberKey): boolean;
   isLeaving(key: MemberKey): boolean;
-  /** Returns true if the member's process is ephemeral. For a member that has not been connected, the configuration decides. */
+  /**
+   * Returns true if the member's process is ephemeral. For a member that has not been connected, the
+   * configuration decides.
+   */
   isEphemeral(key: MemberKey): boolean;
   /** Returns true if the member's last connection ended because the member stopped cleanly. */
   hasDeparted(key: MemberKey): boolean;
@@ -93,7 +99,10 @@ export class PolicyRunner {
     } else if (this.#timer === null) this.#armTimer();
   }
 
-  /** Runs the next check at once. Called when a peer connection ends, so that the member's silence counts from that moment. */
+  /**
+   * Runs the next check at once. Called when a peer connection ends, so that the member's silence counts from
+   * that moment.
+   */
   checkNow(): void {
     if (this.#timer === null) return;
     this.#timer.cancel();
@@ -108,7 +117,8 @@ export class PolicyRunner {
         return;
       }
       const others = this.#otherMemberViews(view);
-      // Check less often if all members respond and none awaits promotion, because a node may have many groups to check.
+      // Check less often if all members respond and none awaits promotion, because a node may have many
+      // groups to check.
       const isSettled = others.every(({ role, member, silentMs, stalledMs }) => {
         return silentMs === 0 && stalledMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
@@ -153,7 +163,9 @@ export class PolicyRunner {
     this.#lastRefusal = typeof answer === 'number' ? '' : description;
   }
 
-  /** Warns once for each outage of a durable voter that keeps its vote although an ephemeral learner is ready. */
+  /**
+   * Warns once for each outage of a durable voter that keeps its vote although an ephemeral learner is ready.
+   */
   #warnOfUnreplaced(others: readonly MemberView[]): void {
     const warned = this.#warnedSilentVoters;
     const silent = others.filter(
@@ -175,7 +187,8 @@ export class PolicyRunner {
   #startChange(view: EngineView, changes: readonly MemberChange[]): ChangeRefusal | Index {
     const { consensus } = this.#context;
     const answer = consensus.change(changes, false);
-    // A sole voter cannot transfer leadership first, so it commits its own replacement. This refusal comes after all checks for risks.
+    // A sole voter cannot transfer leadership first, so it commits its own replacement. This refusal comes
+    // after all checks for risks.
     const needsForce =
       typeof answer !== 'number' &&
       answer.reason === 'no-successor' &&

@@ -6,13 +6,15 @@ import type { MemberChange } from '../engine/membership/membership.ts';
 /** Options for {@link autopilot}. */
 export interface AutopilotOptions {
   /**
-   * The maximum number of voters. Nodes beyond this number stay learners. An even number is refused with `BAD_OPTION`. The group's target
-   * number of voters overrides this option. Default 5.
+   * The maximum number of voters. Nodes beyond this number stay learners. An even number is refused with
+   * `BAD_OPTION`. The group's target number of voters overrides this option. Default 5.
    */
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
   readonly promoteAfterMs?: number;
-  /** How long a voter must be silent or stalled before a learner replaces it, in milliseconds. Default 60,000. */
+  /**
+   * How long a voter must be silent or stalled before a learner replaces it, in milliseconds. Default 60,000.
+   */
   readonly replaceAfterMs?: number;
   /** How long an observer must be silent before it is removed, in milliseconds. Default one hour. */
   readonly forgetAfterMs?: number;
@@ -21,20 +23,22 @@ export interface AutopilotOptions {
 /**
  * The default membership policy:
  *
- * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds. If the only voter is
- *   [ephemeral](docs/reference/members.md#durable-and-ephemeral-members), an ephemeral learner is also promoted as a second voter.
- * - A silent (unresponsive) voter swaps roles with a learner: after `promoteAfterMs` if the voter is ephemeral or stopped cleanly, else after
- *   `replaceAfterMs`.
- * - Durable members outrank ephemeral ones: they are promoted first, and keep their votes during a restart. A durable learner takes over
- *   the vote of an ephemeral voter.
- * - Silent voters are demoted while the group has more voters than its target. An ephemeral voter that stopped cleanly is demoted even if
- *   the group then has fewer voters than its target.
+ * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds.
+ *   If the only voter is [ephemeral](docs/reference/members.md#durable-and-ephemeral-members), an ephemeral
+ *   learner is also promoted as a second voter.
+ * - A silent (unresponsive) voter swaps roles with a learner: after `promoteAfterMs` if the voter is
+ *   ephemeral or stopped cleanly, else after `replaceAfterMs`.
+ * - Durable members outrank ephemeral ones: they are promoted first, and keep their votes during a restart. A
+ *   durable learner takes over the vote of an ephemeral voter.
+ * - Silent voters are demoted while the group has more voters than its target. An ephemeral voter that
+ *   stopped cleanly is demoted even if the group then has fewer voters than its target.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
  * - Observers and ephemeral learners are removed if they stay silent.
- * - A [stalled](docs/reference/members.md#stalled-members) member is never promoted or removed. A voter that has been stalled for
- *   `replaceAfterMs` is treated as if it had been silent for that long.
+ * - A [stalled](docs/reference/members.md#stalled-members) member is never promoted or removed. A voter that
+ *   has been stalled for `replaceAfterMs` is treated as if it had been silent for that long.
  *
- * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
+ * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many
+ * failures.
  */
 export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
   const settings = {
@@ -102,16 +106,17 @@ function promotableLearners(view: MembershipView, settings: Settings): MemberVie
 }
 
 /**
- * Returns a member's rank for a vote; the lowest is the best. An operator's demotion weighs most, then an ephemeral data directory, then
- * reluctance to lead.
+ * Returns a member's rank for a vote; the lowest is the best. An operator's demotion weighs most, then an
+ * ephemeral data directory, then reluctance to lead.
  */
 export function voteRank(of: Pick<MemberView, 'member' | 'ephemeral' | 'demoted'>): number {
   return (of.demoted ? 4 : 0) + (of.ephemeral ? 2 : 0) + (of.member.preference === 'reluctant' ? 1 : 0);
 }
 
 /**
- * Returns true if a voter may lose its vote while an ephemeral member gains or keeps one. A durable voter may only after a long outage
- * that it did not announce. Even then, the durable voters keep a majority that they have, so that they can always resume on their own.
+ * Returns true if a voter may lose its vote while an ephemeral member gains or keeps one. A durable voter may
+ * only after a long outage that it did not announce. Even then, the durable voters keep a majority that they
+ * have, so that they can always resume on their own.
  */
 function mayLoseVote(voter: MemberView, view: MembershipView, settings: Settings): boolean {
   if (/* mark: may-yield-vote */ voter.ephemeral) return true;
@@ -141,7 +146,10 @@ function demoteObserver(view: MembershipView): MemberChange[] | null {
   return tired === undefined || voters.length < 2 ? null : [{ type: 'demote', node: keyOf(tired) }];
 }
 
-/** Promotes the new incarnation of a voter that lost its disk. The new incarnation replaces the old one, which can never return. */
+/**
+ * Promotes the new incarnation of a voter that lost its disk. The new incarnation replaces the old one, which
+ * can never return.
+ */
 function promoteNewIncarnation(view: MembershipView, settings: Settings): MemberChange[] | null {
   for (const { key, member } of promotableLearners(view, settings)) {
     const old = votersOf(view).find((voter) => voter.member.id === member.id);
@@ -157,7 +165,10 @@ function learnersWithNewIds(view: MembershipView, settings: Settings): MemberVie
   return promotableLearners(view, settings).filter(({ member }) => !voters.has(member.id));
 }
 
-/** Returns the voters that are not expected back, the lowest rank first. With `isImpatient`, a short silence is enough for any voter. */
+/**
+ * Returns the voters that are not expected back, the lowest rank first. With `isImpatient`, a short silence
+ * is enough for any voter.
+ */
 function lostVoters(view: MembershipView, settings: Settings, isImpatient = false): MemberView[] {
   const { promoteAfterMs, replaceAfterMs } = settings;
   return votersOf(view)
@@ -173,8 +184,9 @@ function lostVoters(view: MembershipView, settings: Settings, isImpatient = fals
 }
 
 /**
- * Returns the learners whose promotion would raise the number of voters to the largest odd number that is allowed. A sole ephemeral voter
- * also gets a second one, so that its disk does not acknowledge writes alone. A durable learner takes that vote over instead.
+ * Returns the learners whose promotion would raise the number of voters to the largest odd number that is
+ * allowed. A sole ephemeral voter also gets a second one, so that its disk does not acknowledge writes alone.
+ * A durable learner takes that vote over instead.
  */
 function learnersToPromote(view: MembershipView, settings: Settings): MemberView[] {
   const now = view.configuration.voters.length;
@@ -185,14 +197,18 @@ function learnersToPromote(view: MembershipView, settings: Settings): MemberView
   const added = (count: number): MemberView[] => ready.slice(0, Math.max(0, count - now));
   const hasDurableMajority = (count: number): boolean =>
     2 * (countEphemeralVoters(view) + added(count).filter(({ ephemeral }) => ephemeral).length) < count;
-  // Three voters are needed to tolerate a failure. More are not worth the durable voters' majority, unless a target asks for them.
+  // Three voters are needed to tolerate a failure. More are not worth the durable voters' majority, unless a
+  // target asks for them.
   if (view.targetVoters === undefined && hasDurableMajority(now)) {
     while (wanted > Math.max(3, now) && !hasDurableMajority(wanted)) wanted -= 2;
   }
   return added(wanted);
 }
 
-/** Replaces a lost voter with a learner. The wait is shorter if the silent voter is the only obstacle to promoting more learners. */
+/**
+ * Replaces a lost voter with a learner. The wait is shorter if the silent voter is the only obstacle to
+ * promoting more learners.
+ */
 function replaceLostVoter(view: MembershipView, settings: Settings): MemberChange[] | null {
   const ready = learnersWithNewIds(view, settings);
   for (const gone of lostVoters(view, settings, learnersToPromote(view, settings).length > 0)) {
@@ -203,8 +219,8 @@ function replaceLostVoter(view: MembershipView, settings: Settings): MemberChang
 }
 
 /**
- * Demotes a lost voter while the group has more voters than its target. A healthy voter is never demoted here, because the operator may
- * want to keep it.
+ * Demotes a lost voter while the group has more voters than its target. A healthy voter is never demoted
+ * here, because the operator may want to keep it.
  */
 function demoteSurplusVoter(view: MembershipView, settings: Settings): MemberChange[] | null {
   const { configuration, targetVoters = Number.POSITIVE_INFINITY } = view;
@@ -215,8 +231,8 @@ function demoteSurplusVoter(view: MembershipView, settings: Settings): MemberCha
 }
 
 /**
- * Demotes an ephemeral voter that has closed with its vote, if no learner can replace it. That voter will not return, whereas one that is
- * merely unreachable may still be running.
+ * Demotes an ephemeral voter that has closed with its vote, if no learner can replace it. That voter will not
+ * return, whereas one that is merely unreachable may still be running.
  */
 function demoteClosedVoter(view: MembershipView): MemberChange[] | null {
   if (view.others.some((other) => mayVote(other) && other.silentMs === 0)) return null;
@@ -224,7 +240,10 @@ function demoteClosedVoter(view: MembershipView): MemberChange[] | null {
   return closed === undefined ? null : [{ type: 'demote', node: closed.key }];
 }
 
-/** Promotes learners, but not while a voter is silent, stalled or leaving: that would raise the quorum just as a voter is lost. */
+/**
+ * Promotes learners, but not while a voter is silent, stalled or leaving: that would raise the quorum just as
+ * a voter is lost.
+ */
 function promoteLearners(view: MembershipView, settings: Settings): MemberChange[] | null {
   if (view.leaving || votersOf(view).some((voter) => downMs(voter) > 0 || voter.leaving)) return null;
   const ready = learnersToPromote(view, settings);
@@ -248,9 +267,10 @@ function weakestVoter(voters: readonly MemberView[]): MemberView | undefined {
 }
 
 /**
- * Demotes one voter if their number is even, since four tolerate no more failures than three. Two voters of the same kind are left alone,
- * because otherwise a single voter's disk would be the only one required to hold acknowledged writes. A durable voter is better off
- * alone than beside one ephemeral voter, whose crash would end the quorum for good.
+ * Demotes one voter if their number is even, since four tolerate no more failures than three. Two voters of
+ * the same kind are left alone, because otherwise a single voter's disk would be the only one required to
+ * hold acknowledged writes. A durable voter is better off alone than beside one ephemeral voter, whose crash
+ * would end the quorum for good.
  */
 function makeVoterCountOdd(view: MembershipView, settings: Settings): MemberChange[] | null {
   const now = view.configuration.voters.length;
@@ -260,7 +280,10 @@ function makeVoterCountOdd(view: MembershipView, settings: Settings): MemberChan
   return [{ type: 'demote', node }];
 }
 
-/** Moves a vote from an ephemeral voter to a durable learner. An ephemeral leader goes last, so that leadership moves only once. */
+/**
+ * Moves a vote from an ephemeral voter to a durable learner. An ephemeral leader goes last, so that
+ * leadership moves only once.
+ */
 function moveVoteToDurable(view: MembershipView, settings: Settings): MemberChange[] | null {
   const next = /* mark: reclaims-vote */ learnersWithNewIds(view, settings).find(
     ({ ephemeral, demoted }) => !ephemeral && !demoted,
@@ -273,8 +296,9 @@ function moveVoteToDurable(view: MembershipView, settings: Settings): MemberChan
 }
 
 /**
- * Removes silent observers and ephemeral learners, which are expected to come and go. A voter is never removed directly: it is first
- * replaced and becomes a learner. A leader that is about to stop removes none, because it may be waiting for one of them to take its vote.
+ * Removes silent observers and ephemeral learners, which are expected to come and go. A voter is never
+ * removed directly: it is first replaced and becomes a learner. A leader that is about to stop removes none,
+ * because it may be waiting for one of them to take its vote.
  */
 function removeSilentLearners(view: MembershipView, settings: Settings): MemberChange[] | null {
   if (view.leaving) return null;

@@ -6,8 +6,8 @@ import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 
 /**
- * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a
- * configuration.
+ * The first group protocol version that supports presence messages. From this version on, nodes can also
+ * decode the extension field of a configuration.
  */
 const MIN_EXTENSION_PROTOCOL = 3;
 
@@ -36,7 +36,10 @@ export class Presences {
   readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
   readonly #retry: Retry;
   readonly #checkpointStore: Pick<SnapshotStore, 'manifests'> | undefined;
-  /** The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no longer counts as leaving. */
+  /**
+   * The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no
+   * longer counts as leaving.
+   */
   readonly #states = new Map<MemberKey, PresenceState>();
   /** The {@link PeerProcess} of each connected peer, and the last known one of each disconnected member. */
   readonly #processes = new Map<MemberKey, PeerProcess>();
@@ -77,7 +80,10 @@ export class Presences {
     return key === this.#context.self || this.#bonds.get(key) !== undefined;
   }
 
-  /** Returns whether a peer was started as ephemeral, or undefined if it has not been connected to this process. */
+  /**
+   * Returns whether a peer was started as ephemeral, or undefined if it has not been connected to this
+   * process.
+   */
   isEphemeral(key: MemberKey): boolean | undefined {
     return this.#processes.get(key)?.ephemeral;
   }
@@ -88,14 +94,17 @@ export class Presences {
   }
 
   /**
-   * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol version is unknown counts as too
-   * old.
+   * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol
+   * version is unknown counts as too old.
    */
   mayRunOlderRelease(key: MemberKey): boolean {
     return key !== this.#context.self && (this.#processes.get(key)?.protocol ?? 0) < MIN_EXTENSION_PROTOCOL;
   }
 
-  /** True if a member last spoke group protocol 1, as release 0.1.0 does, or has never been connected to this process. */
+  /**
+   * True if a member last spoke group protocol 1, as release 0.1.0 does, or has never been connected to this
+   * process.
+   */
   get mayHaveProtocol1Member(): boolean {
     const { self, consensus } = this.#context;
     return membersOf(consensus.configuration)
@@ -130,8 +139,8 @@ export class Presences {
   }
 
   /**
-   * Records the checkpoint format version of the newest marker. A marker counts before it is committed: an older node that became a voter
-   * meanwhile would be refused later, which could cost the quorum.
+   * Records the checkpoint format version of the newest marker. A marker counts before it is committed: an
+   * older node that became a voter meanwhile would be refused later, which could cost the quorum.
    */
   setMarkerVersion(version: number): void {
     if (version === this.#markerVersion) return;
@@ -139,7 +148,10 @@ export class Presences {
     for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
   }
 
-  /** Records whether the group has switched to the archive's layout 2. Like a marker, the switch counts before it is committed. */
+  /**
+   * Records whether the group has switched to the archive's layout 2. Like a marker, the switch counts before
+   * it is committed.
+   */
   setLogHasEpochs(hasEpochs: boolean): void {
     if (hasEpochs === this.#logHasEpochs) return;
     this.#logHasEpochs = hasEpochs;
@@ -155,7 +167,10 @@ export class Presences {
     return isExtended ? MIN_EXTENSION_PROTOCOL : OLDEST_GROUP_PROTOCOL;
   }
 
-  /** Closes the peer connection if the peer cannot decode this node's log or checkpoints. Returns true in that case. */
+  /**
+   * Closes the peer connection if the peer cannot decode this node's log or checkpoints. Returns true in that
+   * case.
+   */
   closeIfTooOld(bond: Bond): boolean {
     return closeIfOlderThan(bond, this.minPeerProtocol);
   }

@@ -8,11 +8,12 @@ type Options = Pick<RuntimeOptions, 'ephemeral' | 'policy' | 'preference' | 'tim
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'wake'>;
 
 /**
- * Decides when it is safe to stop the next node of a rollout. A node that is ephemeral or has lost its disk replaces another node. It must
- * therefore first become a voter, or a reserve: a learner that the leader can promote.
+ * Decides when it is safe to stop the next node of a rollout. A node that is ephemeral or has lost its disk
+ * replaces another node. It must therefore first become a voter, or a reserve: a learner that the leader can
+ * promote.
  *
- * Once this process has reported that it is safe, it never takes that back. Otherwise the loss of one voter would take every reserve out of
- * the load balancer.
+ * Once this process has reported that it is safe, it never takes that back. Otherwise the loss of one voter
+ * would take every reserve out of the load balancer.
  */
 export class Readiness {
   readonly #options: Options;
@@ -59,8 +60,8 @@ export class Readiness {
   }
 
   /**
-   * Returns true if readiness must wait until this node can replace a voter. Without the autopilot, readiness never waits: nothing would
-   * promote this node while the application is still waiting for the node to open.
+   * Returns true if readiness must wait until this node can replace a voter. Without the autopilot, readiness
+   * never waits: nothing would promote this node while the application is still waiting for the node to open.
    */
   #isGated(): boolean {
     const { ephemeral, policy, preference } = this.#options;

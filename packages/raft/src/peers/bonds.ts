@@ -90,7 +90,10 @@ function involvesPeer({ claimed, address }: Refusal, peer: PeerIdentity): boolea
   return peer.id === claimed || peer.address === address;
 }
 
-/** Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a new port each time. */
+/**
+ * Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a
+ * new port each time.
+ */
 function isSameRefusal(one: Refusal, other: Refusal): boolean {
   if (one.code !== other.code || one.detail !== other.detail || one.claimed !== other.claimed) return false;
   return one.address === other.address || (one.claimed !== null && hostOf(one) === hostOf(other));

@@ -13,7 +13,10 @@ import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';
 
-/** Returns a short tag that distinguishes clusters in messages. It is never 0, which marks an uninitialized node. */
+/**
+ * Returns a short tag that distinguishes clusters in messages. It is never 0, which marks an uninitialized
+ * node.
+ */
 export function clusterTag(cluster: ClusterId, hasher: Hasher): number {
   return hasher.crc32(fromHex(cluster)) || 1;
 }
@@ -29,7 +32,10 @@ const VALID_BEFORE_BOOTSTRAP: ReadonlySet<GroupMessage['type']> = new Set([
   'topic-batch',
 ]);
 
-/** A newer message of these types supersedes older messages of the same type that are still queued for the same peer. */
+/**
+ * A newer message of these types supersedes older messages of the same type that are still queued for the
+ * same peer.
+ */
 const SUPERSEDING_TYPES: ReadonlySet<Message['type']> = new Set([
   'heartbeat',
   'heartbeat-reply',
@@ -82,8 +88,8 @@ export class PeerWire {
   }
 
   /**
-   * Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another cluster, closes the
-   * connection.
+   * Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another
+   * cluster, closes the connection.
    */
   decode(bond: Bond, bytes: Uint8Array): GroupMessage | null {
     try {
@@ -130,7 +136,8 @@ export function toWireBody(message: Message): EngineBody {
 }
 
 /**
- * Converts a wire message for the engine. Each entry is verified, and does not retain the rest of the receive buffer.
+ * Converts a wire message for the engine. Each entry is verified, and does not retain the rest of the receive
+ * buffer.
  *
  * @throws DecodeError if an entry is damaged or belongs to another cluster.
  */

@@ -100,7 +100,8 @@ const OTHER_NAMES = new Map([
 export function checkComposeOptions(options: ComposeOptions): void {
   checkNames('composeNode', options, NODE_OPTIONS);
   const { id, network, data, listen, advertise, platform, plugins } = options;
-  // A factory that was called by mistake may reject, which must not end the process before the mistake is reported.
+  // A factory that was called by mistake may reject, which must not end the process before the mistake is
+  // reported.
   for (const value of Object.values(plugins ?? {})) if (value instanceof Promise) value.catch(() => {});
   checkNames('plugins', plugins, PLUGINS);
   for (const kind of Object.keys(PLUGINS) as FactoryKind[]) {

@@ -1,4 +1,7 @@
-/** Validates and calls the factories of plugins, for `composeNode` and for the `plugins` option of a ready-made node. */
+/**
+ * Validates and calls the factories of plugins, for `composeNode` and for the `plugins` option of a
+ * ready-made node.
+ */
 import {
   type ContractName,
   type PluginDescriptor,
@@ -21,8 +24,9 @@ import type { AnyStateSync } from '../api/sync.ts';
 const MAX_CLOSE_MS = 5_000;
 
 /**
- * The kinds of plugin that a factory opens. `guard` checks an opened plugin, and returns the plugin to use. The results of stores are
- * checked from there on, because offline commands call them without a Raft node. The node itself checks the results of its transport.
+ * The kinds of plugin that a factory opens. `guard` checks an opened plugin, and returns the plugin to use.
+ * The results of stores are checked from there on, because offline commands call them without a Raft node.
+ * The node itself checks the results of its transport.
  */
 export const FACTORY_KINDS = {
   logStore: { contract: 'log-store', example: 'openSqlite', guard: checkedLogStore },
@@ -62,8 +66,8 @@ export function checkFactory(kind: FactoryKind, value: unknown): unknown {
   const rule = `must be a function that opens a ${contract} plugin, such as ${example}`;
   if (typeof value === 'string') throw new RangeError(`${rule}: import the package, and pass its export`);
   if (!(value instanceof Promise) && descriptorOf(value) === undefined) throw new RangeError(rule);
-  // If the user called the factory by mistake, with too few arguments, the value is a rejected promise. Its unhandled rejection must
-  // not hide the error below.
+  // If the user called the factory by mistake, with too few arguments, the value is a rejected promise. Its
+  // unhandled rejection must not hide the error below.
   if (value instanceof Promise) value.catch(() => {});
   throw new RangeError(`${rule}: pass the function itself, without calling it`);
 }
@@ -96,7 +100,10 @@ export async function openPlugin<Context extends Platform, Plugin>(
   }
 }
 
-/** Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong too. */
+/**
+ * Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong
+ * too.
+ */
 export function closeRefused(kind: string, plugin: unknown, { clock }: Platform): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
@@ -113,7 +120,9 @@ export function closeRefused(kind: string, plugin: unknown, { clock }: Platform)
   });
 }
 
-/** Adds the name of the `plugins` option to an error that would not otherwise point the user to that option. */
+/**
+ * Adds the name of the `plugins` option to an error that would not otherwise point the user to that option.
+ */
 function toPluginError(kind: string, factory: { name: string; length: number }, error: unknown): unknown {
   if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') return error;
   const reason = error instanceof Error ? error.message : String(error);
@@ -126,7 +135,8 @@ function toPluginError(kind: string, factory: { name: string; length: number }, 
 function createStrategy(create: () => unknown, position: number): unknown {
   try {
     const strategy = create();
-    // A promise is not a valid strategy. Suppress its rejection, which could crash the process before that mistake is reported.
+    // A promise is not a valid strategy. Suppress its rejection, which could crash the process before that
+    // mistake is reported.
     if (strategy instanceof Promise) strategy.catch(() => {});
     return strategy;
   } catch (error) {
@@ -135,7 +145,10 @@ function createStrategy(create: () => unknown, position: number): unknown {
   }
 }
 
-/** Creates the strategies that are given as functions, so that a mistake is reported before the node touches its directory. */
+/**
+ * Creates the strategies that are given as functions, so that a mistake is reported before the node touches
+ * its directory.
+ */
 export function createStrategies(value: unknown): readonly AnyStateSync[] {
   if (!Array.isArray(value)) throw new RangeError('must be a list of sync strategies, such as [mirror()]');
   const strategies = value.map((each: unknown, position) => {

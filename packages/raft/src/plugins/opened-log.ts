@@ -1,8 +1,9 @@
 import { type GroupLog, type LogStore, SmaltiError, showCursor } from '@smalti/core';
 
 /**
- * Refuses a log whose metadata shows that entries are lost. The node may have acknowledged them, so it must not vote without them. The
- * check is not part of opening a log, because `doctor` and `recover` must read what is left.
+ * Refuses a log whose metadata shows that entries are lost. The node may have acknowledged them, so it must
+ * not vote without them. The check is not part of opening a log, because `doctor` and `recover` must read
+ * what is left.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`.
  */

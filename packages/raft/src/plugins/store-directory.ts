@@ -47,8 +47,8 @@ const DISK_FAULTS: steps.DiskFaults = {
 };
 
 /**
- * Opens one store of a composed node in its directory. It refuses the directory of another store, another owner or a running node, even
- * if the store does not check that itself.
+ * Opens one store of a composed node in its directory. It refuses the directory of another store, another
+ * owner or a running node, even if the store does not check that itself.
  */
 export class StoreDirectory {
   readonly #place: Omit<StoreContext, 'file'>;
@@ -63,7 +63,8 @@ export class StoreDirectory {
   async openLog(factory: PluginFactory<LogStoreContext, LogStore>, node: PeerId): Promise<LogStore> {
     await this.#refuseMarkers();
     const recorded = await this.#readRecord();
-    // Only a store with a record may lack a lock of its own. The lock is released again, because the store may take it too.
+    // Only a store with a record may lack a lock of its own. The lock is released again, because the store
+    // may take it too.
     if (recorded !== null) {
       const refusal = await this.#run(this.#tryLock());
       if (refusal !== null) throw refusal;
@@ -110,7 +111,10 @@ export class StoreDirectory {
     return { ...this.#place, file: `${this.#place.directory}/${STORE_PATHS[kind]}` };
   }
 
-  /** A store's name is known only once it is open. The wrong store is closed again, and the files that it created are removed. */
+  /**
+   * A store's name is known only once it is open. The wrong store is closed again, and the files that it
+   * created are removed.
+   */
   async #open<Context extends StoreContext, Opened extends Store>(
     kind: StoreKind,
     factory: PluginFactory<Context, Opened>,
@@ -153,7 +157,8 @@ export class StoreDirectory {
   }
 
   #checkOwner(recorded: StoreRecord | null, owner: Owner): void {
-    // A checkpoint store may keep files without declaring `durable`, so the groups of one log never share its directory.
+    // A checkpoint store may keep files without declaring `durable`, so the groups of one log never share its
+    // directory.
     if (recorded === null || (!recorded.durable && recorded.incarnation !== owner.incarnation)) return;
     const field = (['node', 'incarnation', 'group'] as const).find((each) => recorded[each] !== owner[each]);
     if (field === undefined) return;

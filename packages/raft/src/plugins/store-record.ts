@@ -1,7 +1,12 @@
-/** To one store, the directory of another looks empty. A node therefore records which store wrote a directory. */
+/**
+ * To one store, the directory of another looks empty. A node therefore records which store wrote a directory.
+ */
 import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
 
-/** The names that all nodes use in a data directory. `logStore` and `checkpointStore` are the names of `StoreContext.file`. */
+/**
+ * The names that all nodes use in a data directory. `logStore` and `checkpointStore` are the names of
+ * `StoreContext.file`.
+ */
 export const STORE_PATHS = {
   record: 'store.json',
   lock: 'lock',

@@ -23,12 +23,14 @@ export interface ArchivedEntries {
 }
 
 /**
- * Copies archived entries into the log of a new cluster, in which they count as committed. If an operator later skipped one of the copied
- * commands, that skip entry is appended too. Otherwise the new cluster's state machine would fail at that command.
+ * Copies archived entries into the log of a new cluster, in which they count as committed. If an operator
+ * later skipped one of the copied commands, that skip entry is appended too. Otherwise the new cluster's
+ * state machine would fail at that command.
  *
- * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After an error, it must be discarded.
- * @throws SmaltiError `STORAGE_CORRUPT` if an entry is damaged, `STORAGE_VERSION` if this release does not know an entry's kind, or the
- *   errors of the log and of `batches`.
+ * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After
+ * an error, it must be discarded.
+ * @throws SmaltiError `STORAGE_CORRUPT` if an entry is damaged, `STORAGE_VERSION` if this release does not
+ *   know an entry's kind, or the errors of the log and of `batches`.
  */
 export async function appendArchived(
   log: GroupLog,

@@ -3,7 +3,10 @@ import { type ClusterOrigin, encodeEnvelope, Framer } from '@smalti/core/interna
 import { awaitCallback } from '../async/await-callback.ts';
 import { draftRecord } from '../engine/log/records.ts';
 
-/** A restore commits these facts right after the origin, so they take effect before anything that the first leader logs. */
+/**
+ * A restore commits these facts right after the origin, so they take effect before anything that the first
+ * leader logs.
+ */
 export interface LogAdditions {
   /** The calendar offset: how far group time is ahead of calendar time. */
   readonly leadMs?: number | null;

@@ -38,23 +38,28 @@ export interface Founder {
 }
 
 /**
- * The checkpoint, genesis entry and hard state with which a node bootstraps a new cluster from an existing state. Store them in the node's
- * data directory before the node starts.
+ * The checkpoint, genesis entry and hard state with which a node bootstraps a new cluster from an existing
+ * state. Store them in the node's data directory before the node starts.
  */
 export interface Founding {
-  /** The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's chunks. */
+  /**
+   * The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's chunks.
+   */
   readonly manifest: Manifest;
   /** The new checkpoint's chunks, except those that hold the state machine's items. */
   readonly parts: ReadonlyMap<ChunkName, Uint8Array>;
-  /** The genesis entry, which holds the configuration. Pass it to `GroupLog.resetTo` with the manifest's anchor and `hardState`. */
+  /**
+   * The genesis entry, which holds the configuration. Pass it to `GroupLog.resetTo` with the manifest's
+   * anchor and `hardState`.
+   */
   readonly birth: Entry;
   readonly hardState: HardState;
 }
 
 /**
- * Computes the start of a new cluster from another cluster's checkpoint. The state and group time carry over, and log indices continue from
- * the checkpoint. The old members and client sessions are dropped. An old session can never be reopened, because its commands may already
- * be in the state. The function is pure.
+ * Computes the start of a new cluster from another cluster's checkpoint. The state and group time carry over,
+ * and log indices continue from the checkpoint. The old members and client sessions are dropped. An old
+ * session can never be reopened, because its commands may already be in the state. The function is pure.
  *
  * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */
@@ -69,8 +74,9 @@ export function bootstrapFromCheckpoint(old: CheckpointRoot, founder: Founder, h
 }
 
 /**
- * Like {@link bootstrapFromCheckpoint}, for a log that continues after the checkpoint. The new cluster keeps the checkpoint's term, because
- * entries of that term may follow. Client sessions are kept too, because no applied command is missing. The function is pure.
+ * Like {@link bootstrapFromCheckpoint}, for a log that continues after the checkpoint. The new cluster keeps
+ * the checkpoint's term, because entries of that term may follow. Client sessions are kept too, because no
+ * applied command is missing. The function is pure.
  *
  * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */
@@ -123,7 +129,8 @@ function requireSection(old: CheckpointRoot, name: 'machine' | 'sessions'): Sect
 /**
  * Creates the genesis entry of a new cluster with one member.
  *
- * @param time the group time of the oldest data that the cluster starts with, since group time must not go back.
+ * @param time the group time of the oldest data that the cluster starts with, since group time must not go
+ * back.
  */
 export function createGenesisEntry(
   time: number,

@@ -23,16 +23,17 @@ import { Translator } from './translator.ts';
 const COPY_BATCH_BYTES = 1024 * 1024;
 
 /**
- * Creates a new cluster from one surviving replica: its checkpoint and the whole log after it, including uncommitted entries. Every entry
- * keeps its index, and is committed in the new cluster. The state, machine version, group time and client sessions carry over; the old
- * members and checkpoint agreements do not.
+ * Creates a new cluster from one surviving replica: its checkpoint and the whole log after it, including
+ * uncommitted entries. Every entry keeps its index, and is committed in the new cluster. The state, machine
+ * version, group time and client sessions carry over; the old members and checkpoint agreements do not.
  *
- * Memory use does not grow with the state, and no state machine is needed. `from` is not modified. After an error, `to` must be discarded.
+ * Memory use does not grow with the state, and no state machine is needed. `from` is not modified. After an
+ * error, `to` must be discarded.
  *
  * @param survivor the result of `inspectSurvivor` for `from`.
  * @param to empty stores, including a snapshot store if `from` has one.
- * @throws SmaltiError `STORAGE_CORRUPT` if an entry or the checkpoint is damaged, `STORAGE_VERSION` if this release does not know an
- *   entry's kind, or the stores' errors.
+ * @throws SmaltiError `STORAGE_CORRUPT` if an entry or the checkpoint is damaged, `STORAGE_VERSION` if this
+ *   release does not know an entry's kind, or the stores' errors.
  */
 export async function bootstrapFromSurvivor(
   from: GroupStores,
@@ -110,7 +111,9 @@ async function beginWithCheckpoint(
   return anchor;
 }
 
-/** @param without the name of a chunk to leave out: the old checkpoint's root, which is not needed any more. */
+/**
+ * @param without the name of a chunk to leave out: the old checkpoint's root, which is not needed any more.
+ */
 async function putChunks(
   store: SnapshotStore,
   chunks: ReadonlyMap<ChunkName, Uint8Array>,

@@ -25,7 +25,10 @@ const NO_CALLERS: PendingCommands = {
 };
 
 export interface OfflineReplayOptions {
-  /** This machine has the checkpoint's state. It must not use the network id of its context, which no checkpoint stores. */
+  /**
+   * This machine has the checkpoint's state. It must not use the network id of its context, which no
+   * checkpoint stores.
+   */
   readonly machine: AnyStateMachine;
   readonly root: CheckpointRoot;
   readonly sessions: SessionTable;
@@ -34,7 +37,10 @@ export interface OfflineReplayOptions {
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger' | 'hasher'>;
 }
 
-/** Applies the committed entries after a checkpoint without a group. Duplicates, atomic runs, skips and versions work as on a replica. */
+/**
+ * Applies the committed entries after a checkpoint without a group. Duplicates, atomic runs, skips and
+ * versions work as on a replica.
+ */
 export class OfflineReplay {
   readonly #applier: Applier;
   #time: number;

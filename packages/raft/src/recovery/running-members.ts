@@ -40,9 +40,10 @@ export interface FindRunningOptions {
 }
 
 /**
- * Dials every known member, and returns those that answer as nodes of this cluster. The surviving node's own address is included, because a
- * copy of its directory may be running. A new cluster must not be created while any member runs. An unreachable member, or one at an
- * unknown address, may still be running undetected.
+ * Dials every known member, and returns those that answer as nodes of this cluster. The surviving node's own
+ * address is included, because a copy of its directory may be running. A new cluster must not be created
+ * while any member runs. An unreachable member, or one at an unknown address, may still be running
+ * undetected.
  *
  * Only the handshake is sent, so the members' state does not change.
  */

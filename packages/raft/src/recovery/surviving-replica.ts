@@ -35,13 +35,19 @@ export interface SurvivingReplica {
   /** Group time of the last entry, in milliseconds. */
   readonly time: number;
   /**
-   * Entries up to and including this index are known to be committed. Later ones may also have been committed and acknowledged. If this index
-   * exceeds `last`, the entries between were in a checkpoint that is now damaged, and are lost.
+   * Entries up to and including this index are known to be committed. Later ones may also have been committed
+   * and acknowledged. If this index exceeds `last`, the entries between were in a checkpoint that is now
+   * damaged, and are lost.
    */
   readonly committed: Index;
-  /** The highest term that the node has seen. If it exceeds the last entry's term, another node may have led since. */
+  /**
+   * The highest term that the node has seen. If it exceeds the last entry's term, another node may have led
+   * since.
+   */
   readonly term: Term;
-  /** True if the node may have lost acknowledged entries, for example because the end of its log was damaged. */
+  /**
+   * True if the node may have lost acknowledged entries, for example because the end of its log was damaged.
+   */
   readonly doubt: boolean;
   /** The newest configuration in the log. */
   readonly configuration: Configuration;
@@ -60,13 +66,14 @@ interface IntactCheckpoint {
 }
 
 /**
- * Inspects a surviving replica for {@link bootstrapFromSurvivor}: its newest intact agreed checkpoint, and the log after it. It reads that whole
- * checkpoint, and modifies nothing.
+ * Inspects a surviving replica for {@link bootstrapFromSurvivor}: its newest intact agreed checkpoint, and
+ * the log after it. It reads that whole checkpoint, and modifies nothing.
  *
- * @param rootOf is used instead of reading the checkpoint, by a caller that has already verified the checkpoints.
- * @throws SmaltiError `STORAGE_RANGE` if the log is empty; `STORAGE_CORRUPT` if the checkpoint that it needs is missing or damaged;
- * `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters; `STORAGE_VERSION` if this release does not know a section
- * of the checkpoint; or the stores' errors.
+ * @param rootOf is used instead of reading the checkpoint, by a caller that has already verified the
+ * checkpoints.
+ * @throws SmaltiError `STORAGE_RANGE` if the log is empty; `STORAGE_CORRUPT` if the checkpoint that it needs
+ * is missing or damaged; `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters;
+ * `STORAGE_VERSION` if this release does not know a section of the checkpoint; or the stores' errors.
  */
 export async function inspectSurvivor(
   { log, checkpoints }: GroupStores,
@@ -85,7 +92,8 @@ export async function inspectSurvivor(
     throw new SmaltiError('STORAGE_FOREIGN', text);
   }
   const anchor = start?.manifest.anchor ?? null;
-  // If the log does not contain the checkpoint's marker entry, the checkpoint was fetched from peers and replaces the log.
+  // If the log does not contain the checkpoint's marker entry, the checkpoint was fetched from peers and
+  // replaces the log.
   const goesOn = anchor === null || log.termAt(anchor.index) === anchor.term;
   const last = goesOn ? log.last : anchor;
   const agreed = (checkpoints?.manifests() ?? []).filter((each) => each.agreed);

@@ -18,8 +18,9 @@ const OLD_CLUSTER_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * Re-encodes entries with the checksums of another cluster. They keep their index, term and time, so that they have the same effect on
- * the state machine and the client sessions. Entries that concern only the old cluster become no-ops.
+ * Re-encodes entries with the checksums of another cluster. They keep their index, term and time, so that
+ * they have the same effect on the state machine and the client sessions. Entries that concern only the old
+ * cluster become no-ops.
  */
 export class Translator {
   readonly #log: Pick<GroupLog, 'termAt' | 'base' | 'read'>;
@@ -38,7 +39,10 @@ export class Translator {
     this.#newFramer = new Framer(to, hasher);
   }
 
-  /** @throws SmaltiError `STORAGE_CORRUPT` if the entry is damaged, or `STORAGE_VERSION` if its kind is unknown. */
+  /**
+   * @throws SmaltiError `STORAGE_CORRUPT` if the entry is damaged, or `STORAGE_VERSION` if its kind is
+   * unknown.
+   */
   async translate(entry: Entry): Promise<Entry> {
     const { index, kind } = entry;
     if (!this.#oldFramer.verify(entry)) {
@@ -62,7 +66,10 @@ export class Translator {
     return sealed as Entry;
   }
 
-  /** Translates a skip entry. The entry identifies the skipped command by a checksum, and that checksum differs in the new cluster. */
+  /**
+   * Translates a skip entry. The entry identifies the skipped command by a checksum, and that checksum
+   * differs in the new cluster.
+   */
   async #translateSkip(entry: Entry): Promise<Uint8Array> {
     const payload = payloadOf(entry);
     const skip = decodeSkip(payload);

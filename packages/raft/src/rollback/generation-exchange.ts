@@ -24,7 +24,9 @@ export interface GenerationExchangeDeps {
   isEnded(): boolean;
 }
 
-/** Exchanges the generations of data directories, which detect rollbacks, over one group's peer connections. */
+/**
+ * Exchanges the generations of data directories, which detect rollbacks, over one group's peer connections.
+ */
 export class GenerationExchange implements WatchedGroup {
   readonly #detector: RollbackDetector;
   readonly #deps: GenerationExchangeDeps;
@@ -58,8 +60,8 @@ export class GenerationExchange implements WatchedGroup {
   }
 
   /**
-   * Returns the fields for a hello message: the newest known generation of the peer's directory, and this node's
-   * durable term.
+   * Returns the fields for a hello message: the newest known generation of the peer's directory, and this
+   * node's durable term.
    */
   helloFields(bond: Bond): Pick<Greeting, 'known' | 'term'> {
     const known = this.#detector.newestKnownFor(keyOfBond(bond));
@@ -74,7 +76,10 @@ export class GenerationExchange implements WatchedGroup {
     if (known !== null) this.#checkForRollback(keyOfBond(bond), known, term);
   }
 
-  /** Handles a generation from a peer. The generation may belong to the directory of that peer, of a third node or of this node. */
+  /**
+   * Handles a generation from a peer. The generation may belong to the directory of that peer, of a third
+   * node or of this node.
+   */
   receive(bond: Bond, { number, nonce, of }: Mark): void {
     const peer = keyOfBond(bond);
     const generation = { number, nonce };
@@ -100,7 +105,10 @@ export class GenerationExchange implements WatchedGroup {
     this.#detector.recordRollback(generation);
   }
 
-  /** Puts this group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
+  /**
+   * Puts this group in doubt (it may have lost acknowledged entries), because another group has detected a
+   * rollback.
+   */
   suspectLogLoss(): void {
     const driver = this.#deps.driver();
     if (driver !== null && !driver.doubt)
@@ -129,8 +137,8 @@ export class GenerationExchange implements WatchedGroup {
   }
 
   /**
-   * Sends this directory's newest generation to a newly connected peer, before any vote or acknowledgement. Then sends the
-   * known generations of other voters.
+   * Sends this directory's newest generation to a newly connected peer, before any vote or acknowledgement.
+   * Then sends the known generations of other voters.
    */
   sendGenerations(bond: Bond): void {
     const { newest } = this.#detector;
@@ -175,7 +183,9 @@ export class GenerationExchange implements WatchedGroup {
     return changed;
   }
 
-  /** A description of the directory's rollback, while this group has not recovered from it; otherwise null. */
+  /**
+   * A description of the directory's rollback, while this group has not recovered from it; otherwise null.
+   */
   get rollbackWarning(): string | null {
     if (this.#deps.driver()?.doubt !== true) return null;
     const names = [...this.#rollbackReporters.keys()].map((peer) => memberId(peer));

@@ -9,8 +9,8 @@ import {
 } from '@smalti/core';
 
 /**
- * A generation identifies a point in the history of a data directory. A copy of the directory that was made before the generation
- * was stored lacks the generation.
+ * A generation identifies a point in the history of a data directory. A copy of the directory that was made
+ * before the generation was stored lacks the generation.
  */
 export interface Generation {
   /** Increases with each generation of a directory, from 1, possibly with gaps. */
@@ -26,18 +26,18 @@ export interface GenerationRecord {
   /** The newest known generation of each other directory, with the most recently updated last. */
   readonly known: ReadonlyMap<MemberKey, Generation>;
   /**
-   * Null if this directory was never rolled back. Otherwise the groups that have recovered. Any other group may have lost data, whether or
-   * not its log is here.
+   * Null if this directory was never rolled back. Otherwise the groups that have recovered. Any other group
+   * may have lost data, whether or not its log is here.
    */
   readonly recoveredGroups: readonly GroupId[] | null;
   /**
-   * The groups' genesis entries. They are kept here because a compacted log lacks them, and all checkpoints of a group share a single
-   * copy of its genesis entry, which may be damaged.
+   * The groups' genesis entries. They are kept here because a compacted log lacks them, and all checkpoints
+   * of a group share a single copy of its genesis entry, which may be damaged.
    */
   readonly genesisFrames: readonly Uint8Array[];
   /**
-   * The inputs from which the group ids were derived. An earlier release drops this field when it rewrites the record, so a group may
-   * have no inputs.
+   * The inputs from which the group ids were derived. An earlier release drops this field when it rewrites
+   * the record, so a group may have no inputs.
    */
   readonly groupIdInputs?: readonly GroupIdInputs[];
 }
@@ -51,14 +51,14 @@ export interface GroupIdInputs {
 }
 
 /**
- * The maximum number of this directory's own generations, and the maximum number of other directories whose generation is
- * remembered.
+ * The maximum number of this directory's own generations, and the maximum number of other directories whose
+ * generation is remembered.
  */
 const MAX_OWN_GENERATIONS = 1024;
 const MAX_PEER_GENERATIONS = 1024;
 /**
- * The maximum total size of the stored genesis entries; the oldest are dropped first. The limit exists because the whole record is
- * rewritten for each generation.
+ * The maximum total size of the stored genesis entries; the oldest are dropped first. The limit exists
+ * because the whole record is rewritten for each generation.
  */
 const MAX_GENESIS_BYTES = 64 * 1024;
 /** The maximum number of sets of group id inputs, of which the newest are kept. */

@@ -26,13 +26,19 @@ export interface WatchedGroup {
   readonly id: GroupId;
   /** Returns true if the group has written anything since the last call. */
   wasWritten(): boolean;
-  /** How much of this group's data the directory may have lost: `nothing`, `something`, or `all` if the group is uninitialized here. */
+  /**
+   * How much of this group's data the directory may have lost: `nothing`, `something`, or `all` if the group
+   * is uninitialized here.
+   */
   readonly possibleLoss: 'nothing' | 'something' | 'all';
-  /** Puts the group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
+  /**
+   * Puts the group in doubt (it may have lost acknowledged entries), because another group has detected a
+   * rollback.
+   */
   suspectLogLoss(): void;
   /**
-   * Sends a new generation to the peers that are not in `notified`, and adds those peers to `notified`. `owner` is null for this
-   * directory's own generation.
+   * Sends a new generation to the peers that are not in `notified`, and adds those peers to `notified`.
+   * `owner` is null for this directory's own generation.
    */
   broadcastGeneration(owner: MemberKey | null, generation: Generation, notified: Set<MemberKey>): void;
 }
@@ -48,14 +54,18 @@ export interface RollbackDetectorDeps {
 }
 
 /**
- * Detects the rollback of a data directory. The node stores a generation at each start and periodically while it writes, and its peers remember
- * the newest one. If the directory is restored from a copy, a peer remembers a generation that the directory lacks. The node is then in doubt in
- * all its groups, until it has every committed entry.
+ * Detects the rollback of a data directory. The node stores a generation at each start and periodically while
+ * it writes, and its peers remember the newest one. If the directory is restored from a copy, a peer
+ * remembers a generation that the directory lacks. The node is then in doubt in all its groups, until it has
+ * every committed entry.
  *
  * A generation is sent only once it is on disk, and before any vote or acknowledgement of this process.
  */
 export class RollbackDetector {
-  /** Null if the store has no node record. This directory then has no generations, and peers' generations are kept only in memory. */
+  /**
+   * Null if the store has no node record. This directory then has no generations, and peers' generations are
+   * kept only in memory.
+   */
   readonly #store: NodeRecord | null;
   readonly #deps: RollbackDetectorDeps;
   readonly #groups = new Set<WatchedGroup>();
@@ -63,9 +73,9 @@ export class RollbackDetector {
   /** This directory's newest generation, once that generation is on disk and may be sent to peers. */
   #newestGeneration: Generation | null = null;
   /**
-   * After a rollback: the number of the highest generation that a peer remembers and this directory lacks. It is 0 without
-   * a rollback, or once all groups have recovered. While it is non-zero, no generation is sent, so that the same peers report the rollback
-   * again after a crash.
+   * After a rollback: the number of the highest generation that a peer remembers and this directory lacks. It
+   * is 0 without a rollback, or once all groups have recovered. While it is non-zero, no generation is sent,
+   * so that the same peers report the rollback again after a crash.
    */
   #highestMissingGeneration = 0;
   #isWriting = false;
@@ -82,8 +92,8 @@ export class RollbackDetector {
   }
 
   /**
-   * Stores a generation for this start of the process. `done` is called when the generation is on disk. It is also called if the
-   * disk is full, and the write is then retried later.
+   * Stores a generation for this start of the process. `done` is called when the generation is on disk. It is
+   * also called if the disk is full, and the write is then retried later.
    */
   begin(done: () => void): void {
     this.#scheduleNextGeneration();
@@ -134,8 +144,8 @@ export class RollbackDetector {
   }
 
   /**
-   * Stores the signatures that a group's id was derived from. Before `begin`, they are written together with the first
-   * generation.
+   * Stores the signatures that a group's id was derived from. Before `begin`, they are written together with
+   * the first generation.
    */
   storeGroupIdInputs(group: GroupId, signatures: Omit<GroupIdInputs, 'groups'>): void {
     if (this.groupIdInputs.some((inputs) => coversGroup(inputs, group))) return;
@@ -158,8 +168,8 @@ export class RollbackDetector {
   }
 
   /**
-   * Records another directory's generation. A new generation is relayed, because its owner may crash and be rolled back before the generation has
-   * reached every peer.
+   * Records another directory's generation. A new generation is relayed, because its owner may crash and be
+   * rolled back before the generation has reached every peer.
    *
    * @param from the peer that sent it.
    */
@@ -173,7 +183,10 @@ export class RollbackDetector {
     for (const group of this.#groups) group.broadcastGeneration(owner, generation, notified);
   }
 
-  /** Returns true if this directory lacks a generation that it once had. A generation older than all retained ones proves nothing. */
+  /**
+   * Returns true if this directory lacks a generation that it once had. A generation older than all retained
+   * ones proves nothing.
+   */
   lacksGeneration({ number, nonce }: Generation): boolean {
     const { own } = this.#record;
     if (this.#store === null || number < (own[0]?.number ?? 0)) return false;
@@ -181,8 +194,8 @@ export class RollbackDetector {
   }
 
   /**
-   * Puts all groups in doubt (they may have lost acknowledged entries), because a peer remembers a generation that this
-   * directory lacks.
+   * Puts all groups in doubt (they may have lost acknowledged entries), because a peer remembers a generation
+   * that this directory lacks.
    */
   recordRollback({ number }: Generation): void {
     const isNew = this.#highestMissingGeneration === 0;
@@ -208,8 +221,9 @@ export class RollbackDetector {
   }
 
   /**
-   * Once every open group has recovered, restarts the generations with a number above all missing generations. The missing generations
-   * then no longer prove a rollback. Groups that are not open stay off the `sure` list, and so start in doubt.
+   * Once every open group has recovered, restarts the generations with a number above all missing
+   * generations. The missing generations then no longer prove a rollback. Groups that are not open stay off
+   * the `sure` list, and so start in doubt.
    */
   #finishRecovery(): void {
     const groups = [...this.#groups];

@@ -1,8 +1,8 @@
 import type { GroupStatus } from '../api/status.ts';
 
 /**
- * Describes how far a node has caught up, as a phrase that follows "this node is". Returns null if the node lacks nothing that it knows
- * to be committed, or has stopped applying entries.
+ * Describes how far a node has caught up, as a phrase that follows "this node is". Returns null if the node
+ * lacks nothing that it knows to be committed, or has stopped applying entries.
  */
 export function describeCatchUp(
   status: Pick<GroupStatus, 'sync' | 'applied' | 'committed' | 'machineFailure'>,

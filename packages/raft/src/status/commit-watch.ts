@@ -3,7 +3,10 @@ import { memberId } from '@smalti/core/internal';
 import type { Driver } from '../driver/driver.ts';
 import { votersOf } from '../engine/state/quorum.ts';
 
-/** The report is due after this many samples without a commit. That is twice as long as a follower takes to report a stall. */
+/**
+ * The report is due after this many samples without a commit. That is twice as long as a follower takes to
+ * report a stall.
+ */
 const MIN_SAMPLES = 20;
 /** A short election timeout does not make the report come earlier than this. */
 const MIN_WAIT_MS = 10_000;
@@ -56,7 +59,10 @@ export class CommitWatch {
   }
 }
 
-/** Returns true if this node leads, and has stored an entry of its own term that is not committed. A sole voter never waits. */
+/**
+ * Returns true if this node leads, and has stored an entry of its own term that is not committed. A sole
+ * voter never waits.
+ */
 export function awaitsFollowers(driver: Omit<CommitDriver, 'view'>): boolean {
   return driver.leads && driver.durable > driver.commit && driver.termAt(driver.durable) === driver.term;
 }

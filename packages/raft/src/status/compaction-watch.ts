@@ -1,7 +1,13 @@
 const CHECK_INTERVAL_MS = 5_000;
-/** The report is due after this many checks in a row, which take five minutes. The pause of a process counts as one check. */
+/**
+ * The report is due after this many checks in a row, which take five minutes. The pause of a process counts
+ * as one check.
+ */
 const MAX_OVERDUE_CHECKS = 60;
-/** Compaction is overdue once the log has grown by this many checkpoints, or by the bytes that should have caused them. */
+/**
+ * Compaction is overdue once the log has grown by this many checkpoints, or by the bytes that should have
+ * caused them.
+ */
 const MAX_MISSED_CHECKPOINTS = 3;
 
 /** The dependencies of {@link CompactionWatch}. */
@@ -13,9 +19,14 @@ export interface CompactionWatchDeps {
     readonly hasFailed: boolean;
     readonly isBusy: boolean;
   };
-  /** Returns the index and the size of the newest agreed checkpoint, and the size of the applied log after it. */
+  /**
+   * Returns the index and the size of the newest agreed checkpoint, and the size of the applied log after it.
+   */
   newest(): { readonly index: number; readonly bytes: number; readonly logBytes: number };
-  /** Returns what the sync strategies have last answered, or null if this node is set up to keep its whole log. */
+  /**
+   * Returns what the sync strategies have last answered, or null if this node is set up to keep its whole
+   * log.
+   */
   describeSyncLimit(): string | null;
   warn(text: string): void;
 }

@@ -6,7 +6,10 @@ import { checkSignal } from '../api/wait-for.ts';
 import type { Position } from '../api/when.ts';
 import { createStream } from './stream.ts';
 
-/** An internal event: either a public event or a change of a log position. Log positions change too often to be public events. */
+/**
+ * An internal event: either a public event or a change of a log position. Log positions change too often to
+ * be public events.
+ */
 export type InternalEvent =
   | GroupEventBody
   | { readonly type: 'safe' }
@@ -54,7 +57,9 @@ export class GroupEvents {
     return this.#lastEvent;
   }
 
-  /** @returns a function that removes the listener. `end` is called when the group closes or the node stops. */
+  /**
+   * @returns a function that removes the listener. `end` is called when the group closes or the node stops.
+   */
   listen(listener: Listener, end: EndListener): () => void {
     this.#listeners.add(listener);
     this.#recipients = null;

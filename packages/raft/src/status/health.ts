@@ -8,7 +8,10 @@ import {
   stoppedError,
 } from '../api/errors.ts';
 
-/** Tracks whether a group is running on this node and whether its state can be trusted, with the reason if not. */
+/**
+ * Tracks whether a group is running on this node and whether its state can be trusted, with the reason if
+ * not.
+ */
 export class Health {
   #closed = false;
   #fault: SmaltiError | null = null;

@@ -78,8 +78,9 @@ export class NodeState {
   }
 
   /**
-   * Sets the node online once it has applied the leader's announced commit index. The node stays online until it loses its leader. To go
-   * online, it must also have applied an entry of the leader's term, because the commit index may be stale before then (Raft §8).
+   * Sets the node online once it has applied the leader's announced commit index. The node stays online until
+   * it loses its leader. To go online, it must also have applied an entry of the leader's term, because the
+   * commit index may be stale before then (Raft §8).
    */
   goOnlineIfCaughtUp(view: EngineView): void {
     if (this.#online || this.#leader.key === null) return;

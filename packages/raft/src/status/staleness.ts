@@ -5,8 +5,8 @@ import type { StalenessBound } from '../engine/state/substates.ts';
 const MAX_PENDING_BOUNDS = 128;
 
 /**
- * Computes an upper bound on the staleness of the applied state. Staleness is the time since a write that is missing here could have
- * been acknowledged elsewhere. Only this node's monotonic clock is used.
+ * Computes an upper bound on the staleness of the applied state. Staleness is the time since a write that is
+ * missing here could have been acknowledged elsewhere. Only this node's monotonic clock is used.
  */
 export class Staleness {
   readonly #now: () => number;

@@ -25,8 +25,9 @@ export interface WorkSource {
 }
 
 /**
- * Decides whether this node is stalled. It judges progress, and so covers every cause. It counts samples instead of time, so the pause of a
- * process counts as one sample, however long it was. An idle node takes no samples.
+ * Decides whether this node is stalled. It judges progress, and so covers every cause. It counts samples
+ * instead of time, so the pause of a process counts as one sample, however long it was. An idle node takes no
+ * samples.
  */
 export class StallDetector {
   readonly #clock: Clock;
@@ -53,7 +54,10 @@ export class StallDetector {
     return { work, waitsFor: stop.waitsFor, ms: Math.floor(this.#clock.now() - stop.since) };
   }
 
-  /** The reason why a checkpoint does not advance, or null. That alone is no stall, because the node still serves. */
+  /**
+   * The reason why a checkpoint does not advance, or null. That alone is no stall, because the node still
+   * serves.
+   */
   get checkpointWaitsFor(): string | null {
     return this.#checkpointWatch.stop?.waitsFor ?? null;
   }
@@ -84,8 +88,9 @@ export function describeStall({ work, waitsFor }: StallStatus): string {
 }
 
 /**
- * Judges one kind of work. A stop ends when the work has kept advancing for as long as it took to notice the stop, so the single step of a
- * retry does not end it. It also ends when the work is finished, except after a relapse: a very slow disk finishes each write in the end.
+ * Judges one kind of work. A stop ends when the work has kept advancing for as long as it took to notice the
+ * stop, so the single step of a retry does not end it. It also ends when the work is finished, except after a
+ * relapse: a very slow disk finishes each write in the end.
  */
 class ProgressWatch {
   /** Set while the work counts as stopped. */

@@ -10,10 +10,14 @@ export interface Source<T> {
   readonly options: CallOptions;
   /** Explains a timeout. */
   readonly offlineReason?: () => SmaltiError | null;
-  /** True if `begin` gives the current state first. Such a stream misses nothing by subscribing only at the first `next`. */
+  /**
+   * True if `begin` gives the current state first. Such a stream misses nothing by subscribing only at the
+   * first `next`.
+   */
   readonly startsWithState?: boolean;
   /**
-   * Subscribes. Values are buffered by `keep` while the consumer is busy. If `end` is given a failure, the stream throws it after those values.
+   * Subscribes. Values are buffered by `keep` while the consumer is busy. If `end` is given a failure, the
+   * stream throws it after those values.
    *
    * @returns a function that unsubscribes.
    */
@@ -28,7 +32,10 @@ interface Waiter<T> {
   readonly timer: Timer | null;
 }
 
-/** Returns an async iterator that ends with the group or its abort signal, once its buffered values have been read. */
+/**
+ * Returns an async iterator that ends with the group or its abort signal, once its buffered values have been
+ * read.
+ */
 export function createStream<T>(source: Source<T>): ClosableIterator<T> {
   const buffer = new StreamBuffer(source);
   const iterator = new ClosableIterator(() => buffer);

@@ -14,8 +14,8 @@ interface Baseline {
 }
 
 /**
- * Derives events by comparing the engine's view and the sync status at the end of each event loop turn, while there is a listener. The
- * first comparison only sets the baseline.
+ * Derives events by comparing the engine's view and the sync status at the end of each event loop turn, while
+ * there is a listener. The first comparison only sets the baseline.
  */
 export class ViewEvents {
   readonly #clock: Pick<Clock, 'now'>;

@@ -7,8 +7,8 @@ import type { CurrentGroupState, GroupEvents, InternalEvent } from './events.ts'
 import { createStream, keepOnlyNewest } from './stream.ts';
 
 /**
- * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout lasts until it is aborted or
- * the group closes.
+ * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout
+ * lasts until it is aborted or the group closes.
  */
 type EventMatcher<T> = (event: InternalEvent) => { readonly value: T } | null;
 
@@ -193,7 +193,10 @@ export class GroupWhen implements When {
     );
   }
 
-  /** @param position the awaited position, if any. A wait for `applied` fails once the state machine has failed. */
+  /**
+   * @param position the awaited position, if any. A wait for `applied` fails once the state machine has
+   * failed.
+   */
   #wait<T>(
     already: { readonly value: T } | null,
     test: EventMatcher<T>,

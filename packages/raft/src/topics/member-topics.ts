@@ -6,7 +6,10 @@ import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { ITEM_OVERHEAD_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
 
-/** The first group protocol version that has topics. An older peer would close the connection on receiving an unknown message. */
+/**
+ * The first group protocol version that has topics. An older peer would close the connection on receiving an
+ * unknown message.
+ */
 const MIN_TOPICS_PROTOCOL = 3;
 
 type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
@@ -14,12 +17,17 @@ type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
 /** A caller that waits until a condition holds for the topic links to all connected members. */
 interface Waiter {
   isBlockedBy(link: TopicLink): boolean;
-  /** Receives the links that still block the caller when the wait times out, or the error that ended the group. */
+  /**
+   * Receives the links that still block the caller when the wait times out, or the error that ended the
+   * group.
+   */
   done(outcome: readonly TopicLink[] | SmaltiError): void;
   readonly timer: Timer;
 }
 
-/** Carries published messages between members. A group in which no member uses topics sends nothing for them. */
+/**
+ * Carries published messages between members. A group in which no member uses topics sends nothing for them.
+ */
 export class MemberTopics implements GroupTopics {
   readonly #context: Context;
   readonly #bonds: Pick<Bonds, 'entries'>;
@@ -120,7 +128,10 @@ export class MemberTopics implements GroupTopics {
     );
   }
 
-  /** Replaces the peer's link when it connects, because the end of its previous connection may never be reported. */
+  /**
+   * Replaces the peer's link when it connects, because the end of its previous connection may never be
+   * reported.
+   */
   bonded(bond: Bond): void {
     if (this.#links === null) return;
     this.#links.delete(keyOfBond(bond));
@@ -138,8 +149,8 @@ export class MemberTopics implements GroupTopics {
 
   received(bond: Bond, body: Extract<GroupMessage, { type: 'topic-ack' | 'topic-batch' }>): void {
     const link = this.#ensureLinks().get(keyOfBond(bond));
-    // Ignore a late message from an older connection, because it would be delivered out of order, after messages from the current
-    // connection.
+    // Ignore a late message from an older connection, because it would be delivered out of order, after
+    // messages from the current connection.
     if (link?.bond !== /* mark: arrival-bond */ bond) return;
     this.wake();
     if (body.type === 'topic-ack') {

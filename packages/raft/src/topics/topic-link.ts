@@ -3,11 +3,16 @@ import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire';
 import type { TopicInterest, TopicMessageId, TopicPeer } from '../api/topics.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 
-/** The encoding of one message or subscriber count takes at most this many bytes besides its name and payload. */
+/**
+ * The encoding of one message or subscriber count takes at most this many bytes besides its name and payload.
+ */
 export const ITEM_OVERHEAD_BYTES = 32;
 /** A batch holds at most this many bytes, or else a single item. */
 const MAX_BATCH_BYTES = 256 * 1024;
-/** No batch is sent while this many bytes are unacknowledged, which leaves most of the bulk lane to state sync. */
+/**
+ * No batch is sent while this many bytes are unacknowledged, which leaves most of the bulk lane to state
+ * sync.
+ */
 const MAX_UNACKED_BYTES = 1024 * 1024;
 /** Publishers wait while this many bytes are queued. */
 const CONGESTED_BYTES = 2 * 1024 * 1024;
@@ -18,7 +23,10 @@ const MAX_INTEREST_BYTES = 64 * 1024 * 1024;
 
 const INTEREST_KINDS = ['topics', 'patterns'] as const;
 
-/** This node's interest: the topics and patterns that it has subscribers for. `version` counts the changes to that set. */
+/**
+ * This node's interest: the topics and patterns that it has subscribers for. `version` counts the changes to
+ * that set.
+ */
 export interface OwnInterest extends TopicInterest {
   readonly version: number;
 }
@@ -36,14 +44,18 @@ export interface TopicLinkDeps {
 interface OutgoingBatch {
   readonly batch: TopicBatch & { readonly type: 'topic-batch' };
   readonly bytes: number;
-  /** The version of this node's interest (its subscriptions) that the peer has after this batch; null if further changes follow. */
+  /**
+   * The version of this node's interest (its subscriptions) that the peer has after this batch; null if
+   * further changes follow.
+   */
   readonly version: number | null;
 }
 
 /**
- * Publish and subscribe over one peer connection: the peer's interest (its subscriptions), and the queue of messages for the peer.
- * Batches use the bulk lane, so that a flood cannot displace votes or appends. There is no order between lanes, so the first batch waits
- * for an acknowledgement with number 0. The peer sends that acknowledgement on the control lane, after its hello message.
+ * Publish and subscribe over one peer connection: the peer's interest (its subscriptions), and the queue of
+ * messages for the peer. Batches use the bulk lane, so that a flood cannot displace votes or appends. There
+ * is no order between lanes, so the first batch waits for an acknowledgement with number 0. The peer sends
+ * that acknowledgement on the control lane, after its hello message.
  */
 export class TopicLink implements TopicPeer {
   readonly bond: Bond;
@@ -53,7 +65,10 @@ export class TopicLink implements TopicPeer {
   ackedVersion = 0;
   /** True from the moment a publisher times out waiting for this link, until the link's queue is empty. */
   isSlow = false;
-  /** The numbers of messages that were queued, that the peer has acknowledged, and for which a caller has waited in vain. */
+  /**
+   * The numbers of messages that were queued, that the peer has acknowledged, and for which a caller has
+   * waited in vain.
+   */
   sentMessages = 0;
   ackedMessages = 0;
   overdueMessages = 0;
@@ -148,8 +163,8 @@ export class TopicLink implements TopicPeer {
   }
 
   /**
-   * Sends as much as the flow-control window and the connection's send buffers allow. The rest is sent after an acknowledgement or
-   * `writable`.
+   * Sends as much as the flow-control window and the connection's send buffers allow. The rest is sent after
+   * an acknowledgement or `writable`.
    */
   flush(): void {
     const { wire } = this.#deps;
@@ -174,8 +189,8 @@ export class TopicLink implements TopicPeer {
   }
 
   /**
-   * Builds the next batch. Subscription changes go first, because subscribers wait for them. A report of lost messages comes after the
-   * messages that preceded the loss.
+   * Builds the next batch. Subscription changes go first, because subscribers wait for them. A report of lost
+   * messages comes after the messages that preceded the loss.
    */
   #nextBatch(): OutgoingBatch | null {
     const { own } = this.#deps;

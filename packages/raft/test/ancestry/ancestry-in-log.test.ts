@@ -61,7 +61,9 @@ class Log {
     return this.add(first);
   }
 
-  /** @param unapplied the entries that the leader has appended, but not applied, when it proposes the outcome. */
+  /**
+   * @param unapplied the entries that the leader has appended, but not applied, when it proposes the outcome.
+   */
   agree(...unapplied: LogRecord[]): this {
     return this.add(...unapplied, ...this.keeper.draftTable(), OUTCOME);
   }

@@ -5,7 +5,8 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const key = 'k'.repeat(16);
 
 it('also accepts a key without its trailing newline', () => {
-  // The key with its line ending comes first, because groups of release 0.1.0 were bootstrapped with those raw bytes.
+  // The key with its line ending comes first, because groups of release 0.1.0 were bootstrapped with those
+  // raw bytes.
   expect(acceptedKeys([bytes(`${key}\r\n`)])).toEqual([bytes(`${key}\r\n`), bytes(key)]);
   expect(acceptedKeys([bytes(`${key}\n`), bytes(key)])).toHaveLength(2);
 });

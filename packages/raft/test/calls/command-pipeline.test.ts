@@ -122,7 +122,10 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
     },
     arrive,
     answer,
-    /** In each round, the follower receives all replies and resends refused commands, and the leader accepts them all. */
+    /**
+     * In each round, the follower receives all replies and resends refused commands, and the leader accepts
+     * them all.
+     */
     proceed: (rounds = 1): void => {
       for (let round = 0; round < rounds; round++) {
         answer();
@@ -137,8 +140,8 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
 
 describe('a forwarded command', () => {
   it('H6: is accepted only in the term that it names, however late the leader handles it', () => {
-    // The command must not be accepted in a later term: the follower may have applied an entry of that term, and reported the command as
-    // lost.
+    // The command must not be accepted in a later term: the follower may have applied an entry of that term,
+    // and reported the command as lost.
     for (const when of ['before it came', 'while it waited'] as const) {
       const { send, arrive, proposals, replies, log, terms } = createHarness();
       const later = (TERM + 2) as Term;
@@ -264,7 +267,8 @@ describe('a forwarded command', () => {
     send(1);
     arrive();
     proposals.endTurn(false);
-    // The leadership transfer fails, and the leader accepts commands again before the follower learns of the refusals.
+    // The leadership transfer fails, and the leader accepts commands again before the follower learns of the
+    // refusals.
     handing.over = false;
     send(2);
     arrive();

@@ -34,8 +34,8 @@ const step = fc.oneof(
 );
 
 /**
- * A sync strategy that the test controls. The test sets an action for a method, and the strategy performs it on the next call of that
- * method.
+ * A sync strategy that the test controls. The test sets an action for a method, and the strategy performs it
+ * on the next call of that method.
  */
 class ControlledStrategy {
   readonly plans = new Map<string, string[]>();

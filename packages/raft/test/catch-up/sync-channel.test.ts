@@ -10,7 +10,10 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const MAX_MESSAGE_BYTES = 32 * MIB;
 
-/** A channel whose compressor finishes a job only when the test calls `finish`. A message's version serves as its number. */
+/**
+ * A channel whose compressor finishes a job only when the test calls `finish`. A message's version serves as
+ * its number.
+ */
 class ChannelHarness {
   now = 0;
   isLaneFull = false;

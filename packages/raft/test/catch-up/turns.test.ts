@@ -408,8 +408,8 @@ describe('calls into strategies', () => {
       session: {
         poll: (cx) => {
           polls += 1;
-          // Appends of existing entries complete immediately. Stop after a hundred polls, in case the sync host does not wait for the
-          // next event loop turn.
+          // Appends of existing entries complete immediately. Stop after a hundred polls, in case the sync
+          // host does not wait for the next event loop turn.
           if (polls < 100) cx.append(createEntries(2, [1]), () => {});
           return 'pending';
         },

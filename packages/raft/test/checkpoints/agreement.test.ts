@@ -28,7 +28,9 @@ function toReportMap(list: readonly (readonly [MemberKey, ChunkName | null])[]):
   return new Map(list.flatMap(([of, root]) => (root === null ? [] : [[of, root] as const])));
 }
 
-/** Returns whether a majority of the names satisfies `yes`. This reference implementation simply counts them. */
+/**
+ * Returns whether a majority of the names satisfies `yes`. This reference implementation simply counts them.
+ */
 function holdsForMajority(names: readonly string[], yes: (of: MemberKey) => boolean): boolean {
   return names.length === 0 || names.filter((name) => yes(key(name))).length * 2 > names.length;
 }

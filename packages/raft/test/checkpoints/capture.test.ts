@@ -11,7 +11,9 @@ function computeRoot({ checkpoint }: CapturedState, stepBytes = 64 * 1024): Chun
   return chunker.result.name;
 }
 
-/** Returns a script with many commands from several sessions, a checkpoint marker entry, and more commands. */
+/**
+ * Returns a script with many commands from several sessions, a checkpoint marker entry, and more commands.
+ */
 function scripted(before: number, after: number): { script: ScriptedLog; marker: Index } {
   const script = new ScriptedLog(simHasher);
   for (let i = 0; i < before; i++) script.addCommand(`word ${i}`, 1 + (i % 7));

@@ -460,7 +460,8 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
     expect(world.outcomes()).toEqual([]);
     expect(world.at(0).checkpointer.status().reports).toHaveLength(4);
-    // A voter added since the checkpoint marker entry does not count, and removing another voter does not help.
+    // A voter added since the checkpoint marker entry does not count, and removing another voter does not
+    // help.
     world.change(configuration(['a', 'b', 'c']));
     await world.sim.runFor(10_000);
     expect(world.outcomes()).toEqual([]);
@@ -494,7 +495,8 @@ describe('a restart', () => {
     await world.sim.runFor(10_000);
     const [marker] = world.markers();
     const node = world.at(2);
-    // The node's checkpoint is not agreed yet, so it replays from the first entry and chunks the resulting state.
+    // The node's checkpoint is not agreed yet, so it replays from the first entry and chunks the resulting
+    // state.
     node.connected = false;
     node.checkpointer.close(new Error('restarted') as never);
     node.begin({ everyEntries: 10 });

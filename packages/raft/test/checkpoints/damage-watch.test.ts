@@ -3,7 +3,10 @@ import { expect, it } from 'vitest';
 import { DamageWatch } from '../../src/checkpoints/damage-watch.ts';
 import { CheckpointerWorld } from './support/checkpointer-world.ts';
 
-/** Returns a watch on a store with one agreed checkpoint of several chunks. The test makes the store's reports itself. */
+/**
+ * Returns a watch on a store with one agreed checkpoint of several chunks. The test makes the store's reports
+ * itself.
+ */
 async function watchCheckpoint() {
   const world = new CheckpointerWorld(1, { everyEntries: 10 });
   for (let i = 0; i < 10; i++) world.command(`${i}`.repeat(2_000));

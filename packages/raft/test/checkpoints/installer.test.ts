@@ -32,7 +32,10 @@ class UpgradedMachine extends ListMachine {
   }
 }
 
-/** Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its write completes. */
+/**
+ * Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its
+ * write completes.
+ */
 class FakeDriver {
   syncSession: { readonly sessionNumber: number } | null = { sessionNumber: SESSION_NUMBER };
   refusal: string | null = null;
@@ -193,7 +196,8 @@ describe('an install', () => {
     }
     expect([...new Set(seen)]).toEqual(['0 0 10', '1 1 10']);
     await sim.runFor(1_000);
-    // The engine considers these entries committed, but they are applied to neither the old state nor the new one.
+    // The engine considers these entries committed, but they are applied to neither the old state nor the new
+    // one.
     behind.applier.advance(world.script.last);
     await sim.runFor(1_000);
     expect(behind.machine.words).toEqual(words);
@@ -327,7 +331,10 @@ describe('an install', () => {
 });
 
 describe('an expected checkpoint', () => {
-  /** Returns the checkpoint's chunks, none of which is stored yet, and a function that delivers a few at a time. */
+  /**
+   * Returns the checkpoint's chunks, none of which is stored yet, and a function that delivers a few at a
+   * time.
+   */
   async function expected() {
     const world = await World.make();
     const { store, installer, sim } = world;
@@ -458,7 +465,8 @@ describe('an entry that an install skips', () => {
     await world.completeWrite();
     await sim.runUntil(() => behind.applier.at.index === last.index, sim.now + 1_000);
     expect(behind.applier.at).toEqual(last);
-    // Code that tracks entries restarts at the installed checkpoint's index, and must not miss any later entry.
+    // Code that tracks entries restarts at the installed checkpoint's index, and must not miss any later
+    // entry.
     expect(world.appliedAtNotification).toBe(world.anchor.at.index);
     expect(behind.machine.items).toEqual(world.ahead.machine.items);
   });

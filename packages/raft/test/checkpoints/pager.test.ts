@@ -4,7 +4,10 @@ import { expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
 
-/** Returns a pager, a function that stores the snapshot at an index, and the indexes that the machine was told of. */
+/**
+ * Returns a pager, a function that stores the snapshot at an index, and the indexes that the machine was told
+ * of.
+ */
 function storingPager(applier = { paused: false }) {
   const deps = {
     paging: { views: { damage: null, open: () => ({}), adopt() {} } },

@@ -167,7 +167,8 @@ describe('log size estimates', () => {
   });
 
   it('give the size of the entries after an index, including those from before a restart', () => {
-    // Entries 11 to 110 have 10,000 bytes each and were applied by an earlier process. Entries 111 to 120 have 100 bytes each.
+    // Entries 11 to 110 have 10,000 bytes each and were applied by an earlier process. Entries 111 to 120
+    // have 100 bytes each.
     const log = { base: cursor(1, 10), bytes: 100 * 10_000 + 10 * 100 };
     const lengths = new LogSizeEstimator();
     expect(lengths.bytesAfter(10 as Index, log)).toBeNull();

@@ -27,7 +27,10 @@ import { loadCheckpoint } from './support/load-checkpoint.ts';
 
 const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1 as Index, doubt: false };
 
-/** A scripted list of entries, a store with two checkpoints of that script, and a log that holds all the entries. */
+/**
+ * A scripted list of entries, a store with two checkpoints of that script, and a log that holds all the
+ * entries.
+ */
 class World {
   readonly sim = new Simulation();
   readonly script: ScriptedLog;

@@ -9,7 +9,10 @@ import { key } from './support/members.ts';
 const ENGINES_PER_SEED = 150;
 const STEPS_PER_ENGINE = 80;
 
-/** Draws a message of any type. Its fields lie near the engine's state, but need not agree with that state or with each other. */
+/**
+ * Draws a message of any type. Its fields lie near the engine's state, but need not agree with that state or
+ * with each other.
+ */
 function drawMessage(random: SimRandom, { engine }: EngineHarness): Message {
   const term = Math.max(1, engine.term + random.pick([-1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]));
   const index = () =>
@@ -93,7 +96,8 @@ it.each(seeds([1, 2], 200))('no sequence of messages violates an invariant, with
         roles.add(harness.engine.role);
       }
     } catch (error) {
-      // A leader that contradicts committed entries, or a second leader, proves that a majority has lost data. That stops a node on purpose.
+      // A leader that contradicts committed entries, or a second leader, proves that a majority has lost
+      // data. That stops a node on purpose.
       if ((error as { code?: string }).code !== 'STORAGE_AHEAD') throw error;
     }
   }

@@ -12,7 +12,10 @@ interface Outcome {
   readonly results: Settlement['results'] | undefined;
 }
 
-/** Returns a replica whose state machine uses `apply`, and the results that callers receive for command 1 of a session. */
+/**
+ * Returns a replica whose state machine uses `apply`, and the results that callers receive for command 1 of a
+ * session.
+ */
 function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const sim = new Simulation();
   const script = new ScriptedLog(simHasher);

@@ -8,7 +8,10 @@ import { configuration, key, nameOf } from '../engine/support/members.ts';
 
 const INSIST_MS = 500;
 
-/** Returns the queue of leader a, which has the voters a to c and the learners x to z, while a change is in progress. */
+/**
+ * Returns the queue of leader a, which has the voters a to c and the learners x to z, while a change is in
+ * progress.
+ */
 function busyLeader(hasReplacement: (name: string, mayReturn: boolean) => boolean = () => true) {
   const sim = new Simulation();
   const view = { configuration: configuration(['a', 'b', 'c'], ['x', 'y', 'z']) };

@@ -14,7 +14,9 @@ interface Refusal {
   readonly asOf?: number;
 }
 
-/** Node d, whose own log does not list it as a member. With `known`, the log lists another incarnation of d. */
+/**
+ * Node d, whose own log does not list it as a member. With `known`, the log lists another incarnation of d.
+ */
 class World {
   readonly sim = new Simulation();
   /** The configuration index that d sent with each request. */

@@ -32,7 +32,9 @@ const configuration: Configuration = {
   learners: [member('n4')],
 };
 
-/** Four nodes, of which n4 is a learner. Messages arrive immediately, unless a link is cut or a lane is full. */
+/**
+ * Four nodes, of which n4 is a learner. Messages arrive immediately, unless a link is cut or a lane is full.
+ */
 class Nodes {
   now = 0;
   readonly sent: string[] = [];

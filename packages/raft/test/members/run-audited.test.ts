@@ -92,7 +92,8 @@ it('the leader audits a node’s own request once, but not an operation from ano
   view.configurationIndex = 7 as Index;
   request(3, false);
   expect(reported).toHaveLength(1);
-  // This request gives a wildcard address, which is useless to peers: a node that dials 0.0.0.0 reaches itself.
+  // This request gives a wildcard address, which is useless to peers: a node that dials 0.0.0.0 reaches
+  // itself.
   view.configurationIndex = 7 as Index;
   request(4, true, { ...member('d'), address: '0.0.0.0:1' });
   expect(reported[1]?.by).toBe('d itself');

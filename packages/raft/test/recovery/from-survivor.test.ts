@@ -211,7 +211,8 @@ describe('a cluster created from one surviving replica', () => {
     expect(to.log.configurations).toEqual([firstEntry]);
     expect(applying.machine.words).toEqual(old.finalState.machine.words);
     expect(captureItems(applying.applier.sessions)).toEqual(captureItems(old.finalState.applier.sessions));
-    // The outcome entry of the old checkpoint is emptied, because it names a root hash that the new cluster does not have.
+    // The outcome entry of the old checkpoint is emptied, because it names a root hash that the new cluster
+    // does not have.
     expect(entries[0]?.kind).toBe(EntryKind.empty);
     expect(to.checkpoints.leased).toEqual([]);
     expect(to.checkpoints.has(newest?.root as never)).toBe(false);

@@ -27,7 +27,10 @@ const configuration: Configuration = {
   learners: [],
 };
 
-/** For each address, the cluster of the node there, or the reason why that node refuses the connection. Other addresses do not respond. */
+/**
+ * For each address, the cluster of the node there, or the reason why that node refuses the connection. Other
+ * addresses do not respond.
+ */
 type Answers = Readonly<Record<string, ClusterId | null | Refusal['code']>>;
 
 /** Returns the members found and the elapsed milliseconds. */

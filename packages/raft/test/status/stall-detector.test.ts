@@ -96,7 +96,8 @@ const PROGRESS: Record<Wait, readonly [work: string, ...steps: Step[]]> = {
   'a checkpoint': ['apply', 'writes a checkpoint'],
   'a failing checkpoint': ['apply'],
   'space for a checkpoint': ['apply'],
-  // During an install, only the machine reads views, to rebuild its database. At other times, queries read them.
+  // During an install, only the machine reads views, to rebuild its database. At other times, queries read
+  // them.
   'an install': ['apply', 'fetches chunks', 'verifies chunks', 'searches its log', 'reads its paged state'],
   'a repair': ['apply', 'fetches chunks', 'verifies chunks', 'searches its log'],
   'a failing repair': ['apply', 'fetches chunks', 'searches its log'],

@@ -27,7 +27,8 @@ export function acceptCommand(
   const sent = rights.authorized('commands', decodeCommand(service, bytes));
   const origin = sentAtIndex === 0 ? rights.origin : { ...rights.origin, sentAtIndex };
   const checked = checkCall(context, origin, 'command', sent, bytes, given);
-  // The handle would report a refusal by `outgoing` only after the client's next write had overtaken this one.
+  // The handle would report a refusal by `outgoing` only after the client's next write had overtaken this
+  // one.
   const command = serviceHooks === null ? checked : serviceHooks.outgoing(checked);
   const { length } = command === sent ? bytes : checkedMachineOf(service).commands.encode(command);
   return { command, bytes: length };
@@ -44,7 +45,10 @@ export function acceptQuery(
   return checkCall(context, rights.origin, 'query', sent, bytes, given);
 }
 
-/** Runs the schema of a defined machine, or records the caller for a service, which runs its schemas together with the handlers. */
+/**
+ * Runs the schema of a defined machine, or records the caller for a service, which runs its schemas together
+ * with the handlers.
+ */
 function checkCall(
   { inputChecker, serviceHooks }: ClientContext,
   origin: CallOrigin,
@@ -59,6 +63,7 @@ function checkCall(
   const call = serviceHooks.fromOutside(kind, sent as DefinedCall, origin, given);
   const hasServiceForm = bytes[0] === 0;
   if (hasServiceForm || serviceHooks.logsWrites) return call;
-  // Until the switch, the clients of a defined machine keep its rules. The checker returns the schema's output, so `given` is dropped.
+  // Until the switch, the clients of a defined machine keep its rules. The checker returns the schema's
+  // output, so `given` is dropped.
   return serviceHooks.fromOutside(kind, inputChecker.checked(kind, sent, given) as DefinedCall, origin, null);
 }

@@ -15,8 +15,8 @@ import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/i
 import { isOverLimit } from './query-limiter.ts';
 
 /**
- * The maximum size of a subscription request, which a node keeps for as long as the subscription lasts. A request names only one
- * collection, lock or queue.
+ * The maximum size of a subscription request, which a node keeps for as long as the subscription lasts. A
+ * request names only one collection, lock or queue.
  */
 const MAX_SUBSCRIPTION_BYTES = 16 * 1024;
 
@@ -25,7 +25,10 @@ const MAX_REASON_LENGTH = 300;
 
 const FEED_TYPES: ReadonlySet<unknown> = new Set(['string', 'hash', 'list', 'set', 'zset']);
 
-/** These errors describe a fault of this node and not of the call. The client repeats the call on another connection. */
+/**
+ * These errors describe a fault of this node and not of the call. The client repeats the call on another
+ * connection.
+ */
 const NODE_FAULT_CODES: ReadonlySet<string> = new Set([
   'GROUP_CLOSED',
   'STOPPED',
@@ -95,7 +98,8 @@ function checkSubscriptionSize({ length }: Uint8Array): void {
 }
 
 /**
- * Encodes a result of the keyspace. A query can name one large value many times, so its result is measured before it is copied.
+ * Encodes a result of the keyspace. A query can name one large value many times, so its result is measured
+ * before it is copied.
  * @throws SmaltiError `ENCODING` if the result is too large.
  */
 export function encodeKvResult(result: KvResult): Uint8Array {

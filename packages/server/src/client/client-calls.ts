@@ -16,20 +16,35 @@ import { LimitedQueries } from './limited-queries.ts';
 import type { QueryOutcome } from './query-limiter.ts';
 import { type ServiceOutcome, ServiceQueries } from './service-queries.ts';
 
-/** A command that needs a newer machine version than the active one waits this long, in case an upgrade is just ending. */
+/**
+ * A command that needs a newer machine version than the active one waits this long, in case an upgrade is
+ * just ending.
+ */
 const VERSION_WAIT_MS = 2_000;
-/** In a new group it waits this long. The connection then ends, and the client resends the command until its own timeout. */
+/**
+ * In a new group it waits this long. The connection then ends, and the client resends the command until its
+ * own timeout.
+ */
 const ACTIVATION_WAIT_MS = 5_000;
-/** The maximum number of reads in flight. It limits the replies that can pile up for a client that has stopped reading its socket. */
+/**
+ * The maximum number of reads in flight. It limits the replies that can pile up for a client that has stopped
+ * reading its socket.
+ */
 const MAX_READS_IN_FLIGHT = 256;
-/** The same limit for a ticket holder's queries of a service. They share one queue with all others, and are charged only after they have run. */
+/**
+ * The same limit for a ticket holder's queries of a service. They share one queue with all others, and are
+ * charged only after they have run.
+ */
 const MAX_LIMITED_SERVICE_READS = 16;
 /** No write starts while this many replies wait for the queries of a service. */
 const MAX_HELD_REPLIES = 1_024;
 /** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
 const READ_ONLY_TEXT = 'the ticket grants no writes, locks or jobs';
-/** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
+/**
+ * The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same
+ * on every node.
+ */
 const SESSION_ERRORS: ReadonlySet<string> = new Set([
   'REJECTED',
   'COMMAND_SKIPPED',
@@ -46,11 +61,13 @@ interface WaitingCall {
 }
 
 /**
- * The commands and queries of one connection. Numbered writes and strong reads go through one handle in the order of their arrival.
+ * The commands and queries of one connection. Numbered writes and strong reads go through one handle in the
+ * order of their arrival.
  *
- * Only the session table decides the outcome of a numbered write, because another node may have submitted a copy of the write. A refused
- * write is therefore replaced by a fill: a log entry that uses up the write's sequence number, or finds the result of that copy. Any other
- * failure ends the connection, and the client resends.
+ * Only the session table decides the outcome of a numbered write, because another node may have submitted a
+ * copy of the write. A refused write is therefore replaced by a fill: a log entry that uses up the write's
+ * sequence number, or finds the result of that copy. Any other failure ends the connection, and the client
+ * resends.
  */
 export class ClientCalls {
   /** The payload bytes of the calls that have not been started. */
@@ -96,8 +113,8 @@ export class ClientCalls {
   }
 
   /**
-   * True while the session table's verdict on a refused write is pending. If the connection ended before the verdict, the write would be
-   * resent and refused for ever.
+   * True while the session table's verdict on a refused write is pending. If the connection ended before the
+   * verdict, the write would be resent and refused for ever.
    */
   get isFilling(): boolean {
     return this.#inFlight.fills > 0;
@@ -137,8 +154,8 @@ export class ClientCalls {
   }
 
   /**
-   * Closes the session if this connection opened it. A session that was opened elsewhere is left to expire: after a close, a delayed
-   * copy of its opening entry could reopen the session and repeat its writes.
+   * Closes the session if this connection opened it. A session that was opened elsewhere is left to expire:
+   * after a close, a delayed copy of its opening entry could reopen the session and repeat its writes.
    */
   goodbye(): void {
     const { writes, fills } = this.#inFlight;
@@ -163,7 +180,8 @@ export class ClientCalls {
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
     let accepted: AcceptedCommand | undefined;
-    // A write that waits is offered many times, but decoded and checked once. The ticket may change meanwhile.
+    // A write that waits is offered many times, but decoded and checked once. The ticket may change
+    // meanwhile.
     const accept = (): AcceptedCommand => {
       if (accepted === undefined)
         accepted = acceptCommand(this.#context, this.#rights, write.command, write.given, write.sentAtIndex);
@@ -187,7 +205,10 @@ export class ClientCalls {
     );
   }
 
-  /** Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call has to wait. */
+  /**
+   * Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call
+   * has to wait.
+   */
   afterWrites(bytes: number, start: () => boolean): void {
     this.#add(this.#orderedCalls, bytes, () => this.#inFlight.writes + this.#inFlight.fills === 0 && start());
   }
@@ -218,7 +239,9 @@ export class ClientCalls {
     });
   }
 
-  /** Copies the commands of new writes that have to wait, because a view would keep its whole frame in memory. */
+  /**
+   * Copies the commands of new writes that have to wait, because a view would keep its whole frame in memory.
+   */
   #copyWaitingCommands(): void {
     const { size } = this.#orderedCalls;
     for (let at = Math.max(0, size - this.#newCallCount); at < size; at++) {
@@ -276,8 +299,8 @@ export class ClientCalls {
   ): boolean {
     const { clock } = this.#context;
     const [gateway, tenant] = [this.#gateway, this.#tenant];
-    // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So force the client to abandon
-    // its session, which it opened with an earlier ticket.
+    // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So
+    // force the client to abandon its session, which it opened with an earlier ticket.
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY_TEXT, { outcome: 'unknown' }));
       return true;
@@ -329,8 +352,8 @@ export class ClientCalls {
   }
 
   #answerWrite(id: number, end: Executed<unknown> | SmaltiError): void {
-    // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
-    // that the write overtook those reads.
+    // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends
+    // the write and notices that the write overtook those reads.
     if (this.#isStopped) return;
     if ('at' in end) this.#answer(id, end.result, end.at, 'unknown');
     else this.#outbox.fail(id, end);
@@ -338,11 +361,14 @@ export class ClientCalls {
 
   #failWrite(id: number, as: CommandId, error: SmaltiError): void {
     if (!isNodeFault(error)) this.#consumeSequence(id, as, error);
-    // End the connection: the write's sequence number may be unused, and later calls have already overtaken the write.
+    // End the connection: the write's sequence number may be unused, and later calls have already overtaken
+    // the write.
     if (isNodeFault(error) || error.code === 'COMMAND_TOO_LARGE') this.#outbox.end(error);
   }
 
-  /** Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied. */
+  /**
+   * Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied.
+   */
   #consumeSequence(id: number, as: CommandId, refusal: SmaltiError): true {
     const outbox = this.#outbox;
     this.#countInFlight('fills', 1);
@@ -406,7 +432,8 @@ export class ClientCalls {
     const { isLimited } = tenant;
     const maxReads = serviceQueries !== null && isLimited ? MAX_LIMITED_SERVICE_READS : MAX_READS_IN_FLIGHT;
     if (this.#outbox.isCongested || this.#inFlight.reads >= maxReads) return false;
-    // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot order a read after a fill.
+    // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot
+    // order a read after a fill.
     if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
     const { maxAgeMs } = read;
     const consistency: Consistency = read.weak ? 'weak' : maxAgeMs == null ? 'strong' : { maxAgeMs };
@@ -418,7 +445,8 @@ export class ClientCalls {
       this.#fail(id, error);
       return true;
     }
-    // The time of a ticket holder's query must be measured, so the query runs in the callback, at the same log position.
+    // The time of a ticket holder's query must be measured, so the query runs in the callback, at the same
+    // log position.
     const runsInCallback = usesKeyspace(service) && (read.conditions || read.paged || isLimited);
     // Many reads are answered in one event loop turn, so their time is reserved before they start.
     const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
@@ -458,7 +486,10 @@ export class ClientCalls {
     return true;
   }
 
-  /** A ticket that overruns its time keeps its connection here, because the client would only take its queries to the next node. */
+  /**
+   * A ticket that overruns its time keeps its connection here, because the client would only take its queries
+   * to the next node.
+   */
   #finishLimitedQuery(id: number, reservedMs: number, outcome: QueryOutcome | ServiceOutcome): void {
     this.#countInFlight('reads', -1);
     this.#tenant.charge(-reservedMs);
@@ -491,9 +522,9 @@ export class ClientCalls {
 }
 
 /**
- * Returns true if the error is the result of the write's log entry: a rejection, a skip, an unreadable result, or a fill. The sequence
- * number is then used, and a second request could find that later results have evicted this one. A refusal by the handle can have the same
- * code, but has no `details.refused`.
+ * Returns true if the error is the result of the write's log entry: a rejection, a skip, an unreadable
+ * result, or a fill. The sequence number is then used, and a second request could find that later results
+ * have evicted this one. A refusal by the handle can have the same code, but has no `details.refused`.
  */
 function isLoggedFailure({ code, outcome, details }: SmaltiError): boolean {
   return 'refused' in details || code === 'OVERTAKEN' || (code === 'ENCODING' && outcome === 'unknown');

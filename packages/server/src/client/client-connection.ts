@@ -28,7 +28,9 @@ import { ClientRights, overloaded } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
 
-/** If this node lags behind the log position that a new client has seen, the node has this long to catch up. */
+/**
+ * If this node lags behind the log position that a new client has seen, the node has this long to catch up.
+ */
 const CATCH_UP_WAIT_MS = 1_000;
 /** Reads and change feeds pause while this many bytes are unsent. */
 const CONGESTED_BYTES = 1024 * 1024;
@@ -37,8 +39,9 @@ const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
 const REPLY_OVERHEAD_BYTES = 32;
 /**
- * While queries block the event loop, a waiting client gets a frame at this interval, because it may leave after 1.5 s of silence. Over TLS
- * only the first frame leaves before the loop runs again, so that frame comes late enough to cover the default limit of a query.
+ * While queries block the event loop, a waiting client gets a frame at this interval, because it may leave
+ * after 1.5 s of silence. Over TLS only the first frame leaves before the loop runs again, so that frame
+ * comes late enough to cover the default limit of a query.
  */
 const KEEP_ALIVE_MS = 800;
 
@@ -61,7 +64,10 @@ export interface ClientPort {
   defer(work: () => void): void;
 }
 
-/** The node's side of one client connection. It does no I/O of its own, and sends its replies in one frame per event loop turn. */
+/**
+ * The node's side of one client connection. It does no I/O of its own, and sends its replies in one frame per
+ * event loop turn.
+ */
 export class ClientConnection implements Outbox {
   readonly #context: ClientContext;
   readonly #socket: ClientPort;
@@ -72,7 +78,10 @@ export class ClientConnection implements Outbox {
   readonly #tenant: Tenant;
   /** The frames that wait because the ticket's subject has used up its time. */
   readonly #waitingFrames = new Fifo<Uint8Array>();
-  /** The requests for the node's own state that wait for time. They keep their order, because they refer to each other. */
+  /**
+   * The requests for the node's own state that wait for time. They keep their order, because they refer to
+   * each other.
+   */
   readonly #deferredRequests = new Fifo<{ readonly request: Request; readonly applied: number }>();
   /** The memory of `#waitingFrames` and `#deferredRequests`. */
   #inputBytes = 0;
@@ -132,7 +141,10 @@ export class ClientConnection implements Outbox {
     this.#serveInput();
   }
 
-  /** Reads the frames and serves the deferred requests for which the ticket's subject has time. The socket is paused while frames wait. */
+  /**
+   * Reads the frames and serves the deferred requests for which the ticket's subject has time. The socket is
+   * paused while frames wait.
+   */
   #serveInput(): void {
     const [tenant, frames] = [this.#tenant, this.#waitingFrames];
     this.#rights.checkExpiry();
@@ -168,12 +180,16 @@ export class ClientConnection implements Outbox {
     this.#receivedAt = this.#context.clock.now();
     this.#tenant.timed(() => decodeClientFrame(frame, serve));
     this.#calls.pump();
-    // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by one call.
+    // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by
+    // one call.
     if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes + FRAME_BYTES))
       throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
   }
 
-  /** The work continues at once when its turn comes, so that its time is charged before the next connection gets a turn. */
+  /**
+   * The work continues at once when its turn comes, so that its time is charged before the next connection
+   * gets a turn.
+   */
   #continueLater(): void {
     this.#resumeTimer ??= this.#tenant.whenReady(() => {
       this.#resumeTimer = null;

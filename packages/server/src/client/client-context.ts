@@ -66,8 +66,9 @@ export function createClientContext(
 }
 
 /**
- * Sends each client a frame when the node has applied an entry of a new term. The leader of a service counts the terms since the last frame
- * before a resent command, and would otherwise blame the command for elections that an idle client has missed.
+ * Sends each client a frame when the node has applied an entry of a new term. The leader of a service counts
+ * the terms since the last frame before a resent command, and would otherwise blame the command for elections
+ * that an idle client has missed.
  */
 async function announceTerms(group: ClientContext['group'], connections: ReadonlySet<Outbox>): Promise<void> {
   let announced = group.status().applied.term;
@@ -79,8 +80,8 @@ async function announceTerms(group: ClientContext['group'], connections: Readonl
 }
 
 /**
- * Returns the error that sends a client to another node, because this node is stopping or its group has ended. It names only the kind of
- * cause, because the client may not have authenticated.
+ * Returns the error that sends a client to another node, because this node is stopping or its group has
+ * ended. It names only the kind of cause, because the client may not have authenticated.
  */
 export function dismissalError({ renewals, group }: ClientContext): SmaltiError {
   const { reason } = renewals.ended;
@@ -105,7 +106,10 @@ export interface Outbox {
   fail(id: number, error: SmaltiError, isOpen?: true): void;
   /** Schedules a frame, even without replies. */
   wake(): void;
-  /** Sends an empty frame at once if the client has waited for long. It is called while a query blocks the event loop. */
+  /**
+   * Sends an empty frame at once if the client has waited for long. It is called while a query blocks the
+   * event loop.
+   */
   keepAlive(now: number): void;
   /** Ends the connection. The client resends its unanswered calls on another one. */
   end(reason: SmaltiError): void;

@@ -25,17 +25,23 @@ const HEAP_SHARE = 1 / 8;
 /** Ticket holders are dropped first, unless the other clients hold more than this fraction of that memory. */
 const MAX_UNLIMITED_FRACTION = 3 / 4;
 
-/** When the node has no capacity for a new client, a socket that has not been welcomed after this time is closed. */
+/**
+ * When the node has no capacity for a new client, a socket that has not been welcomed after this time is
+ * closed.
+ */
 const SLOW_HELLO_MS = 1_000;
 
 /**
- * An idle socket gets a WebSocket ping at this interval, because proxies close it after 30 to 60 seconds. A browser answers the ping even
- * in a hidden tab, whose timers may run only once a minute.
+ * An idle socket gets a WebSocket ping at this interval, because proxies close it after 30 to 60 seconds. A
+ * browser answers the ping even in a hidden tab, whose timers may run only once a minute.
  */
 const PING_MS = 15_000;
 /** A socket is destroyed when this many pings in a row have had no answer. */
 const MAX_UNANSWERED_PINGS = 9;
-/** While a client's frame arrives slowly, the node sends a frame at this interval, because the client's ping is stuck behind its frame. */
+/**
+ * While a client's frame arrives slowly, the node sends a frame at this interval, because the client's ping
+ * is stuck behind its frame.
+ */
 const PROGRESS_FRAME_EVERY_MS = 250;
 
 /** A connection's socket, and the memory that it held when it was last measured. */
@@ -88,7 +94,10 @@ export class ClientEndpoint {
     this.#server.handleUpgrade(request, raw, head, (socket) => this.#serve(socket, raw));
   }
 
-  /** Closes a socket that is not being served, so that a new client can take its place. Returns false if there is none. */
+  /**
+   * Closes a socket that is not being served, so that a new client can take its place. Returns false if there
+   * is none.
+   */
   evictUnserved(): boolean {
     const slowSince = processClock.now() - SLOW_HELLO_MS;
     for (const [connection, { connectedAt }] of this.#clients) {
@@ -157,8 +166,8 @@ export class ClientEndpoint {
   }
 
   /**
-   * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped, and their clients
-   * resend their calls.
+   * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped,
+   * and their clients resend their calls.
    */
   #updateMemoryUse(connection: ClientConnection): void {
     const client = this.#clients.get(connection);
@@ -170,7 +179,10 @@ export class ClientEndpoint {
       this.#drop(this.#pickConnectionToDrop() ?? connection);
   }
 
-  /** Returns the largest connection of the subject that holds the most, unless ticket holders hold only a small part of the memory. */
+  /**
+   * Returns the largest connection of the subject that holds the most, unless ticket holders hold only a
+   * small part of the memory.
+   */
   #pickConnectionToDrop(): ClientConnection | undefined {
     const totals = new Map<string | null, number>();
     for (const [{ subject }, { bytes }] of this.#clients)

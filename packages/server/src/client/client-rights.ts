@@ -72,7 +72,8 @@ export class ClientRights {
   }
 
   /**
-   * Replaces the ticket. The new ticket must have the same principal, because the client session id is derived from the principal.
+   * Replaces the ticket. The new ticket must have the same principal, because the client session id is
+   * derived from the principal.
    * @throws SmaltiError like {@link authenticate}.
    */
   async renew(text: string): Promise<void> {
@@ -139,7 +140,10 @@ export class ClientRights {
     );
   }
 
-  /** Ends the connection if its ticket has expired. Timers can be late, so this check runs before each frame is sent or handled. */
+  /**
+   * Ends the connection if its ticket has expired. Timers can be late, so this check runs before each frame
+   * is sent or handled.
+   */
   checkExpiry(): void {
     if (this.#ticket !== null && !this.#isClosed && /* mark: ticket-life */ this.expiresInMs <= 0)
       this.#outbox.end(ticketExpired());

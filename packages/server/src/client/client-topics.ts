@@ -10,7 +10,9 @@ import { type ClientRights, overloaded } from './client-rights.ts';
 
 /** Messages are dropped while this many bytes of messages are queued for the client. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
-/** A client's publishing waits while this many bytes of its own messages are queued for delivery back to it. */
+/**
+ * A client's publishing waits while this many bytes of its own messages are queued for delivery back to it.
+ */
 const MAX_ECHO_BYTES = 1024 * 1024;
 /** A ticket holder's message is refused once it has waited this long for a member that is falling behind. */
 const MAX_BACKLOG_WAIT_MS = 1_000;
@@ -22,7 +24,9 @@ interface Subscription {
   readonly unsubscribe: () => void;
 }
 
-/** The topics of one connection: its subscriptions, the messages that wait for its socket, and its publishing. */
+/**
+ * The topics of one connection: its subscriptions, the messages that wait for its socket, and its publishing.
+ */
 export class ClientTopics {
   queuedBytes = 0;
   readonly #broker: TopicBroker;
@@ -39,8 +43,8 @@ export class ClientTopics {
   /** The subscriptions whose newest item in the queue is a null payload, which marks missing messages. */
   readonly #laggingIds = new Set<number>();
   /**
-   * The bytes that the client's own messages have added to the queue. Any message that leaves the queue reduces this count, even another
-   * publisher's, so other publishers cannot block this client.
+   * The bytes that the client's own messages have added to the queue. Any message that leaves the queue
+   * reduces this count, even another publisher's, so other publishers cannot block this client.
    */
   #echoBytes = 0;
   /** `waiting` during the wait for the node to become ready, or the error with which that wait failed. */
@@ -106,7 +110,9 @@ export class ClientTopics {
     this.#subscriptions.delete(id);
   }
 
-  /** Sends queued messages until the client's connection is congested, or the ticket holder has no more time. */
+  /**
+   * Sends queued messages until the client's connection is congested, or the ticket holder has no more time.
+   */
   poll(): void {
     while (!this.#outbox.isCongested && this.#rights.tenant.hasTime) {
       const next = this.#queue.shift();

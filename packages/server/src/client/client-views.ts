@@ -46,7 +46,10 @@ import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import { LiveQueries } from './live-queries.ts';
 
-/** The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone would not bound the work. */
+/**
+ * The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone
+ * would not bound the work.
+ */
 const MAX_PAGES_PER_PART = 16;
 const LISTING_OPS: ReadonlySet<string> = new Set(
   operations.filter(({ list }) => list !== undefined).map(({ op }) => op),
@@ -109,8 +112,8 @@ class PagedResult {
 }
 
 /**
- * Serves the requests of one connection that read this node's copy of the state: change feeds, observations, conditions, paged
- * reads and live queries.
+ * Serves the requests of one connection that read this node's copy of the state: change feeds, observations,
+ * conditions, paged reads and live queries.
  */
 export class ClientViews {
   /** True if the last {@link poll} has sent only a part of a collection. */
@@ -142,8 +145,8 @@ export class ClientViews {
   }
 
   /**
-   * A short query can ask for millions of random members. A paged read is spread over several event loop turns, but any other read blocks
-   * the node.
+   * A short query can ask for millions of random members. A paged read is spread over several event loop
+   * turns, but any other read blocks the node.
    * @throws SmaltiError `DENIED`
    */
   checkWork(query: unknown): void {
@@ -200,7 +203,8 @@ export class ClientViews {
     this.#runOrFail(id, () => {
       const cancelled = new AbortController();
       this.#addSubscription(id, 0, { reads: [], close: () => cancelled.abort() });
-      // The wait fails only if it is cancelled, or if the group ends. The end of the group also closes the connection.
+      // The wait fails only if it is cancelled, or if the group ends. The end of the group also closes the
+      // connection.
       this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
         () => this.#outbox.send({ id, answer: { index } }),
         () => {},
@@ -268,10 +272,11 @@ export class ClientViews {
   }
 
   /**
-   * Sends the pending replies of the subscriptions, for as long as the ticket holder has time. Returns the ids of the feeds that have sent
-   * every change.
+   * Sends the pending replies of the subscriptions, for as long as the ticket holder has time. Returns the
+   * ids of the feeds that have sent every change.
    *
-   * @param isContinued visits only the subscriptions for which the last poll had no time. Otherwise a long list would never be finished.
+   * @param isContinued visits only the subscriptions for which the last poll had no time. Otherwise a long
+   * list would never be finished.
    */
   poll(isContinued: boolean): number[] {
     const caughtUp: number[] = [];
@@ -320,7 +325,10 @@ export class ClientViews {
     return result;
   }
 
-  /** Returns a stream of pages if the query has one. Any other query is answered at once, even if its caller has asked for pages. */
+  /**
+   * Returns a stream of pages if the query has one. Any other query is answered at once, even if its caller
+   * has asked for pages.
+   */
   #read(query: KvQuery): ReturnType<KvMachine['read']> {
     if (LISTING_OPS.has(query.op)) return this.#machine.read(query);
     this.checkWork(query);
@@ -357,7 +365,8 @@ export class ClientViews {
         if (content !== null) {
           const { part, bytes } = content.next();
           outbox.send({ id, content: part }, bytes);
-          // The next part follows in another event loop turn, so that a large collection does not block the node.
+          // The next part follows in another event loop turn, so that a large collection does not block the
+          // node.
           this.hasMore ||= part.more;
           if (part.more) return false;
           content.close();
@@ -404,13 +413,15 @@ export class ClientViews {
   }
 
   /**
-   * Counts a snapshot until it is closed, or closes it and returns false if the ticket holder may not keep it.
+   * Counts a snapshot until it is closed, or closes it and returns false if the ticket holder may not keep
+   * it.
    * @param end is called if the snapshot keeps too much old data.
    */
   #pinSnapshot(pages: PagedResult, end: () => void): boolean {
     const [tenant, { service }] = [this.#tenant, this.#context];
     if (pages.source === null || !usesKeyspace(service)) return true;
-    // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is short.
+    // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is
+    // short.
     if ((tenant.uses('snapshots') && gatewayOf(service).isShortOfMemory) || !tenant.claim('snapshots')) {
       pages.close();
       return false;

@@ -4,7 +4,10 @@ import type { Tenant } from '../shares/tenant.ts';
 import type { Outbox } from './client-context.ts';
 import type { DueQuery, QueryLimiter, QueryOutcome } from './query-limiter.ts';
 
-/** After a query has run this long, the connection's next query waits for a pause, in which the node does its other work. */
+/**
+ * After a query has run this long, the connection's next query waits for a pause, in which the node does its
+ * other work.
+ */
 const SLOW_QUERY_MS = 250;
 const QUERY_PAUSE_MS = 50;
 
@@ -16,9 +19,10 @@ interface ConsecutiveReads {
 }
 
 /**
- * The queries of one connection that have a time limit. A query is due once its read barrier has passed, and may then see any later
- * state, except a later write of its own connection. So it waits for the next frame, to run together with the queries of all connections.
- * If such a write is in flight, the query runs in the callback of the last barrier before that write instead.
+ * The queries of one connection that have a time limit. A query is due once its read barrier has passed, and
+ * may then see any later state, except a later write of its own connection. So it waits for the next frame,
+ * to run together with the queries of all connections. If such a write is in flight, the query runs in the
+ * callback of the last barrier before that write instead.
  */
 export class LimitedQueries {
   readonly #limiter: QueryLimiter;
@@ -40,7 +44,10 @@ export class LimitedQueries {
     this.#clock = clock;
   }
 
-  /** True if queries may be waiting for the ticket's share of time. The caller must then call {@link runCharged} when there is time. */
+  /**
+   * True if queries may be waiting for the ticket's share of time. The caller must then call
+   * {@link runCharged} when there is time.
+   */
   get mayLackTime(): boolean {
     return this.#tenant.isLimited && this.#pauseTimer === null && this.#chargedQueries.size > 0;
   }

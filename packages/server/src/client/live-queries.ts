@@ -16,7 +16,9 @@ import { isNodeFault, toCallError } from './call-codec.ts';
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
 import type { ServiceOutcome } from './service-queries.ts';
 
-/** Runs share one queue with all other connections, and their time and their replies count only afterwards. */
+/**
+ * Runs share one queue with all other connections, and their time and their replies count only afterwards.
+ */
 const MAX_RUNS_IN_FLIGHT = 16;
 
 interface LiveQuery {
@@ -43,7 +45,10 @@ interface LiveQueriesDeps {
   cancel(id: number): void;
 }
 
-/** Serves the live queries of one connection. Each sends a linearizable result, and then one changed result whenever its client asks. */
+/**
+ * Serves the live queries of one connection. Each sends a linearizable result, and then one changed result
+ * whenever its client asks.
+ */
 export class LiveQueries {
   readonly #deps: LiveQueriesDeps;
   readonly #share: ReadSetShare;
@@ -165,7 +170,10 @@ export class LiveQueries {
     }
   }
 
-  /** Returns true if the outcome of a run at this log index may be sent. Otherwise it ends the query or the connection. */
+  /**
+   * Returns true if the outcome of a run at this log index may be sent. Otherwise it ends the query or the
+   * connection.
+   */
   #admitRun({ id, tracked }: LiveQuery, index: number): boolean {
     const { outbox, cancel } = this.#deps;
     const refusal = tracked.checkBudget();

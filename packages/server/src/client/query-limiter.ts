@@ -12,9 +12,15 @@ import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/i
 import type { Group } from '@smalti/raft';
 import { readBriefStatus } from '@smalti/raft/internal';
 
-/** Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they could rely on. */
+/**
+ * Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they
+ * could rely on.
+ */
 const DEFAULT_QUERY_LIMIT_MS = 2_000;
-/** The watchdog fires this long after the limit, so that a query that reads a map ends with an ordinary exception. */
+/**
+ * The watchdog fires this long after the limit, so that a query that reads a map ends with an ordinary
+ * exception.
+ */
 const WATCHDOG_GRACE_MS = 100;
 /** Queries that start within this time form a round, which shares one use of the watchdog. */
 const ROUND_MS = 10;
@@ -54,14 +60,18 @@ export interface QueryLimiterDeps {
   readonly watchdog?: Watchdog | undefined;
 }
 
-/** Returns true for the error of a query that ran too long. Unlike other timeouts, it must not send the client to another node. */
+/**
+ * Returns true for the error of a query that ran too long. Unlike other timeouts, it must not send the client
+ * to another node.
+ */
 export function isOverLimit({ details }: SmaltiError): boolean {
   return details.reason === OVER_LIMIT_REASON;
 }
 
 /**
- * Limits the running time of clients' queries of a custom machine. A query blocks the event loop, so a defined machine calls back before
- * each read, to check the deadline and to keep the waiting clients from taking their queries to the next node. A watchdog ends the rest.
+ * Limits the running time of clients' queries of a custom machine. A query blocks the event loop, so a
+ * defined machine calls back before each read, to check the deadline and to keep the waiting clients from
+ * taking their queries to the next node. A watchdog ends the rest.
  */
 export class QueryLimiter {
   /** The open connections that have sent a query. */
@@ -89,7 +99,8 @@ export class QueryLimiter {
     const { inner } = this.#machine;
     this.#isDefinedMachine = inputCheckOf(inner.queries) !== undefined;
     this.#limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
-    // Hand-written code, even a wrapper of a defined machine, may be terminated with half an index or an open transaction.
+    // Hand-written code, even a wrapper of a defined machine, may be terminated with half an index or an open
+    // transaction.
     this.#mayTerminate = givenMs !== undefined || diagnosticsOf(inner) !== undefined;
   }
 
@@ -126,7 +137,10 @@ export class QueryLimiter {
     this.#deps.group.query(rounds, 'weak').catch((error: unknown) => this.fail(rest, error));
   }
 
-  /** Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection half updated. */
+  /**
+   * Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection
+   * half updated.
+   */
   #runRound(queries: readonly DueQuery[], ask: RunQuery): void {
     const { clock, group, logger, watchdog } = this.#deps;
     const at = readBriefStatus(group).applied;

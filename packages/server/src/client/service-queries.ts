@@ -6,10 +6,12 @@ import type { Tenant } from '../shares/tenant.ts';
 export type ServiceOutcome = Parameters<Parameters<QueryHooks['ask']>[1]>[0];
 
 /**
- * Passes the queries of one connection to a service, which limits their time, and charges that time to the ticket.
+ * Passes the queries of one connection to a service, which limits their time, and charges that time to the
+ * ticket.
  *
- * A query reads the state at its barrier, but may run after a later write was applied. The reply to that write then waits for the query's.
- * Otherwise a client that lost its connection between the two would repeat the query, and not notice that it saw the write.
+ * A query reads the state at its barrier, but may run after a later write was applied. The reply to that
+ * write then waits for the query's. Otherwise a client that lost its connection between the two would repeat
+ * the query, and not notice that it saw the write.
  */
 export class ServiceQueries {
   readonly #service: Pick<QueryHooks, 'ask'>;
@@ -28,7 +30,9 @@ export class ServiceQueries {
     return this.#replies.size;
   }
 
-  /** Queues a query of the current state. `done` is called later, once. A weak query delays no other reply. */
+  /**
+   * Queues a query of the current state. `done` is called later, once. A weak query delays no other reply.
+   */
   ask(query: unknown, isWeak: boolean, done: (outcome: ServiceOutcome) => void): void {
     const reply: { send: (() => void) | null } = { send: null };
     if (!isWeak) this.#replies.add(reply);
@@ -44,7 +48,9 @@ export class ServiceQueries {
     );
   }
 
-  /** Withdraws the queries that have not run, because the connection has ended. Their `done` is still called. */
+  /**
+   * Withdraws the queries that have not run, because the connection has ended. Their `done` is still called.
+   */
   stop(): void {
     this.#asker.abort();
   }

@@ -1,4 +1,7 @@
-/** Reads the dashboard from its sources, for tests that run without a build. In a build, `embed-dashboard.js` overwrites this module. */
+/**
+ * Reads the dashboard from its sources, for tests that run without a build. In a build, `embed-dashboard.js`
+ * overwrites this module.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';

@@ -11,7 +11,10 @@ import { MAX_NAME_BYTES, summarizeKey } from './key-pages.ts';
 
 /** The number of entries per page. */
 const ENTRIES_PER_PAGE = 50;
-/** The number of bytes shown of a string value. The next constant is the number shown of each value in a collection. */
+/**
+ * The number of bytes shown of a string value. The next constant is the number shown of each value in a
+ * collection.
+ */
 const MAX_STRING_BYTES = 64 * 1024;
 const MAX_VALUE_BYTES = 1_024;
 
@@ -106,7 +109,10 @@ function sortedSetEntries(machine: KvMachine, key: string, offset: number): Entr
   );
 }
 
-/** Returns the result of a query for a few items. Long values are shared with the state, so they cost nothing until they are encoded. */
+/**
+ * Returns the result of a query for a few items. Long values are shared with the state, so they cost nothing
+ * until they are encoded.
+ */
 function queryPages(machine: KvMachine, query: KvQuery): readonly KvPage[] {
   const found = machine.read(query);
   if (found.kind !== 'stream') return found.kind === 'values' || found.kind === 'scored' ? [found] : [];

@@ -8,7 +8,9 @@ const MAX_EXAMINED_KEYS = 2_000;
 /** The number of keys per scan query. */
 const KEYS_PER_SCAN = 100;
 
-/** A page ends early when its keys or member names total this many bytes, because names are never truncated. */
+/**
+ * A page ends early when its keys or member names total this many bytes, because names are never truncated.
+ */
 export const MAX_NAME_BYTES = 256 * 1024;
 
 export interface KeyQuery {

@@ -9,7 +9,8 @@ import type { HttpEnv } from './raw-path.ts';
 const MAX_WAIT_MS = 10_000;
 
 /**
- * Waits until `isFree` returns true. Then it calls `take`, before any other request can use the tenant's share.
+ * Waits until `isFree` returns true. Then it calls `take`, before any other request can use the tenant's
+ * share.
  * @throws HttpError `OVERLOADED`.
  */
 export async function awaitShare(
@@ -34,8 +35,9 @@ export async function awaitShare(
 }
 
 /**
- * Waits for the subject's share of the resources, and holds the amounts until `work` has settled, even if the client has left by then.
- * With `isCharged`, the request has paid for its time already, and does not wait for the debt that this has caused.
+ * Waits for the subject's share of the resources, and holds the amounts until `work` has settled, even if the
+ * client has left by then. With `isCharged`, the request has paid for its time already, and does not wait for
+ * the debt that this has caused.
  * @throws HttpError `OVERLOADED`.
  */
 export async function withShare<Result>(
@@ -59,7 +61,10 @@ export async function withShare<Result>(
   }
 }
 
-/** Returns the error for a request beyond the share of its subject, and closes the connection after the response. */
+/**
+ * Returns the error for a request beyond the share of its subject, and closes the connection after the
+ * response.
+ */
 export function overloadedError(context: Context<HttpEnv>, text: string): HttpError {
   context.header('connection', 'close');
   return new HttpError(503, 'OVERLOADED', `the ticket's subject ${text}`, 'not-applied');

@@ -11,7 +11,10 @@ import { deriveSessionId } from '../shares/holder-privacy.ts';
 import { badRequest, notReady } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** Returns the request's client session and sequence number, if it has them. A resent request is then applied only once. */
+/**
+ * Returns the request's client session and sequence number, if it has them. A resent request is then applied
+ * only once.
+ */
 export function parseSequence(context: Context<HttpEnv>, service: NodeService): CommandOptions {
   const session = context.req.header('smalti-session');
   if (session === undefined) return {};

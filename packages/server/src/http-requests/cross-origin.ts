@@ -9,11 +9,12 @@ import type { HttpEnv } from './raw-path.ts';
 const READ_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /**
- * Protects writes against DNS rebinding, in which a foreign page points its own host name at this server, so that the browser
- * treats its requests as same-origin. A write that could come from such a page needs the admin token, which the dashboard can send.
+ * Protects writes against DNS rebinding, in which a foreign page points its own host name at this server, so
+ * that the browser treats its requests as same-origin. A write that could come from such a page needs the
+ * admin token, which the dashboard can send.
  *
- * Ordinary cross-origin writes fail their CORS preflight. A page served through a proxy is not affected, because its host has the
- * proxy's port or is not a valid name.
+ * Ordinary cross-origin writes fail their CORS preflight. A page served through a proxy is not affected,
+ * because its host has the proxy's port or is not a valid name.
  */
 export function guardWrites(token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -34,8 +35,9 @@ export function guardWrites(token: string | null): MiddlewareHandler<HttpEnv> {
 }
 
 /**
- * Lets only pages from these origins call a service, and answers their CORS preflights. Any page can send a POST without a preflight, and
- * the browser then adds the password that was entered for the dashboard. A browser names the origin of each POST; other clients send none.
+ * Lets only pages from these origins call a service, and answers their CORS preflights. Any page can send a
+ * POST without a preflight, and the browser then adds the password that was entered for the dashboard. A
+ * browser names the origin of each POST; other clients send none.
  */
 export function guardCalls(allowedOrigins: readonly string[]): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -56,7 +58,10 @@ export function guardCalls(allowedOrigins: readonly string[]): MiddlewareHandler
   };
 }
 
-/** Rejects cross-site browser requests to the dashboard's routes. Other clients send no `sec-fetch-site` header and pass. */
+/**
+ * Rejects cross-site browser requests to the dashboard's routes. Other clients send no `sec-fetch-site`
+ * header and pass.
+ */
 export const sameOriginOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => {
   const site = req.header('sec-fetch-site') ?? 'none';
   if (site !== 'same-origin' && site !== 'none') {
@@ -71,8 +76,9 @@ export const sameOriginOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) 
 };
 
 /**
- * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all keys. A web page can use DNS
- * rebinding to reach a node that has no password, but it does not know the key names. It must not be able to list them.
+ * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all
+ * keys. A web page can use DNS rebinding to reach a node that has no password, but it does not know the key
+ * names. It must not be able to list them.
  */
 export function guardListings(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -88,7 +94,10 @@ export function guardListings(access: Access, token: string | null): MiddlewareH
   };
 }
 
-/** Returns true if `host` could be rebound: it is a DNS name other than localhost, with this server's port rather than a proxy's. */
+/**
+ * Returns true if `host` could be rebound: it is a DNS name other than localhost, with this server's port
+ * rather than a proxy's.
+ */
 function isRebindable(host: string, socket: Socket): boolean {
   const scheme = schemeOf(socket);
   const url = `${scheme}://${host}`;

@@ -9,8 +9,8 @@ import type { HttpEnv } from './raw-path.ts';
 const handles = new WeakMap<Socket, { readonly group: object; readonly handle: object }>();
 
 /**
- * Returns the group handle of the request's connection. Each connection has its own flow-control credit and its own client session. All
- * requests on the connection share them.
+ * Returns the group handle of the request's connection. Each connection has its own flow-control credit and
+ * its own client session. All requests on the connection share them.
  */
 export function handleOf<C, Q, R>(context: Context<HttpEnv>, group: Group<C, Q, R>): GroupHandle<C, Q, R> {
   const { socket } = context.env.incoming;

@@ -6,7 +6,9 @@ export interface HttpErrorDescription {
   readonly advice: string;
 }
 
-/** The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`. */
+/**
+ * The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`.
+ */
 export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescription>> = {
   KEY_NOT_FOUND: { meaning: 'The key does not exist.', advice: '' },
   WRONG_TYPE: {

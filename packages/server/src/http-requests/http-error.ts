@@ -126,8 +126,8 @@ export function sendError(context: Context, error: HttpError): Response {
 }
 
 /**
- * Rejects HEAD on a route that streams. Hono would otherwise run the GET handler and discard the body, which starts a stream that
- * is never read.
+ * Rejects HEAD on a route that streams. Hono would otherwise run the GET handler and discard the body, which
+ * starts a stream that is never read.
  *
  * @throws HttpError 405.
  */

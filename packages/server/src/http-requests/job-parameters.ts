@@ -7,7 +7,10 @@ import type { HttpEnv } from './raw-path.ts';
 
 const MAX_JOB_IDS = 100;
 
-/** Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a path. */
+/**
+ * Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a
+ * path.
+ */
 export function parseName(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {
   const name = binaryParameter(context, parameter);
   if (name === null) throw badRequest(`the parameter ${parameter} is missing: add ?${parameter}=NAME`);

@@ -68,8 +68,9 @@ export function invalidParameter(name: string, text: string, expected: string): 
 }
 
 /**
- * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state. `maxAge` reads the local
- * state if it is known to be at most that many milliseconds old, and is otherwise strong.
+ * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state.
+ * `maxAge` reads the local state if it is known to be at most that many milliseconds old, and is otherwise
+ * strong.
  */
 export function parseConsistency(context: Context<HttpEnv>): Consistency {
   const maxAge = context.req.query('maxAge');

@@ -24,7 +24,10 @@ export interface Resource {
   readonly etag: string | null;
 }
 
-/** Returns the strong entity tag of a value: the first 128 bits of its SHA-256. The tag is the same on every node and in every release. */
+/**
+ * Returns the strong entity tag of a value: the first 128 bits of its SHA-256. The tag is the same on every
+ * node and in every release.
+ */
 export async function computeEtag(latin1: string): Promise<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < latin1.length; at += HASH_SLICE_BYTES) {
@@ -35,7 +38,8 @@ export async function computeEtag(latin1: string): Promise<string> {
 }
 
 /**
- * Returns the preconditions of a request, or null if it has none. In a read, a malformed header matches nothing.
+ * Returns the preconditions of a request, or null if it has none. In a read, a malformed header matches
+ * nothing.
  *
  * @throws HttpError 400 for a malformed header in a write, because ignoring it could overwrite a value.
  */
@@ -54,7 +58,10 @@ function parseTags(context: Context<HttpEnv>, header: 'if-match' | 'if-none-matc
   throw new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
 }
 
-/** Returns the header whose condition is false, or null. The order and the comparisons are those of RFC 9110, section 13. */
+/**
+ * Returns the header whose condition is false, or null. The order and the comparisons are those of RFC 9110,
+ * section 13.
+ */
 export function failedPrecondition(
   { ifMatch, ifNoneMatch }: Preconditions,
   { exists, etag }: Resource,

@@ -6,11 +6,16 @@ import { HttpError } from './http-error.ts';
 /** The Node.js request and response that handlers receive. */
 export interface HttpEnv {
   Bindings: HttpBindings;
-  /** `ticket` is set if the request was authenticated by one, and `tenant` if that ticket has a limited share. */
+  /**
+   * `ticket` is set if the request was authenticated by one, and `tenant` if that ticket has a limited share.
+   */
   Variables: { ticket?: Ticket; tenant?: Tenant };
 }
 
-/** Returns the path as it was sent. URL parsing resolves `..` and even `%2e%2e`, which here can be part of a key. */
+/**
+ * Returns the path as it was sent. URL parsing resolves `..` and even `%2e%2e`, which here can be part of a
+ * key.
+ */
 export function rawPath(request: Request, options?: { env?: HttpBindings | undefined }): string {
   const url = (options?.env?.incoming.url ?? request.url).replace(/^[a-z]+:\/\/[^/?#]*/i, '');
   const end = url.search(/[?#]/);

@@ -2,7 +2,10 @@ import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** An oversized body is read and discarded up to this size, because most clients read no response until they have sent the whole body. */
+/**
+ * An oversized body is read and discarded up to this size, because most clients read no response until they
+ * have sent the whole body.
+ */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
 
 /**

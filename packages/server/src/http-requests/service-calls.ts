@@ -29,7 +29,10 @@ export interface Answer {
   readonly at: Cursor;
 }
 
-/** The status of a failed call, by its reason. A handler's own reasons get 422, because proxies and clients repeat a request after 503. */
+/**
+ * The status of a failed call, by its reason. A handler's own reasons get 422, because proxies and clients
+ * repeat a request after 503.
+ */
 const STATUS_BY_REASON: ReadonlyMap<string, ContentfulStatusCode> = new Map([
   [ServiceReason.invalidInput, 400],
   [ServiceReason.unknownCommand, 404],

@@ -18,9 +18,15 @@ import {
   type Resource,
 } from '../http-requests/preconditions.ts';
 
-/** The maximum number of attempts at a conditional write. The write is evaluated again whenever its key changes before the commit. */
+/**
+ * The maximum number of attempts at a conditional write. The write is evaluated again whenever its key
+ * changes before the commit.
+ */
 const MAX_ATTEMPTS = 100;
-/** A larger value is not copied into the log entry for comparison. A `guard` command detects changes to its key instead. */
+/**
+ * A larger value is not copied into the log entry for comparison. A `guard` command detects changes to its
+ * key instead.
+ */
 const MAX_COMPARED_BYTES = 4 * 1024;
 
 /** The command of a `PUT` or a `DELETE`. */
@@ -30,8 +36,8 @@ export type KeyWrite = Extract<KvPlainCommand, { readonly op: 'set' | 'del' }>;
 export interface ConditionalWriteDeps {
   readonly machine: KvMachine;
   /**
-   * True if the request has a sequence number in a client session. The request must then submit exactly one log entry, and a resent
-   * request gets that entry's result.
+   * True if the request has a sequence number in a client session. The request must then submit exactly one
+   * log entry, and a resent request gets that entry's result.
    */
   readonly isNumbered: boolean;
   /** Resolves when `machine` has every write that was acknowledged before the call. */
@@ -43,8 +49,8 @@ export interface ConditionalWriteDeps {
 }
 
 /**
- * Runs a write if its preconditions hold, atomically, and returns its result. This node evaluates the headers against the current value, and
- * the state machine applies the write only if the key still holds that value.
+ * Runs a write if its preconditions hold, atomically, and returns its result. This node evaluates the headers
+ * against the current value, and the state machine applies the write only if the key still holds that value.
  *
  * @throws HttpError 412 if a precondition is false, or 503 if the key keeps changing.
  */

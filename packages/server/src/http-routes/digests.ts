@@ -22,7 +22,10 @@ const MAX_PENDING = 256;
 /** Digests that are requested without an index use at most 1/`TIME_SHARE_DIVISOR` of the time. */
 const TIME_SHARE_DIVISOR = 10;
 
-/** A custom state machine's snapshot is hashed in batches of this many items, and in time slices of this length. */
+/**
+ * A custom state machine's snapshot is hashed in batches of this many items, and in time slices of this
+ * length.
+ */
 const BATCH_ITEMS = 64;
 const SLICE_MS = 4;
 
@@ -42,8 +45,9 @@ export class Digests {
   }
 
   /**
-   * Returns a digest of the current state, or null if there is no group or the state machine has no snapshots. If digests take long, the
-   * result may be for a slightly older state, which its `index` identifies.
+   * Returns a digest of the current state, or null if there is no group or the state machine has no
+   * snapshots. If digests take long, the result may be for a slightly older state, which its `index`
+   * identifies.
    */
   latest(): Promise<Digest | null> {
     this.#digestInProgress ??= this.#digestCurrentState().finally(() => {
@@ -53,10 +57,11 @@ export class Digests {
   }
 
   /**
-   * Waits until `index` is applied, and returns the digest at exactly that index. A caller that times out can retry: a computation
-   * that has started, or that other callers wait for, continues.
+   * Waits until `index` is applied, and returns the digest at exactly that index. A caller that times out can
+   * retry: a computation that has started, or that other callers wait for, continues.
    *
-   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the state machine has no snapshots.
+   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the state
+   * machine has no snapshots.
    */
   async at(group: AnyGroup, index: number, timeoutMs: number): Promise<Digest> {
     const known = this.#cache.get(index);
@@ -71,7 +76,8 @@ export class Digests {
     const pending = this.#getOrCreatePending(index);
     pending.callers += 1;
     try {
-      // The first caller starts the computation for all callers. After that, the state machine may move past the index.
+      // The first caller starts the computation for all callers. After that, the state machine may move past
+      // the index.
       const begin = () => ({ work: this.#startDigest(index) });
       const work = pending.work ?? (await group.at(index, begin, { timeoutMs })).work;
       return await withTimeout(
@@ -115,7 +121,10 @@ export class Digests {
     if (callers === 0 && work === null) this.#pending.delete(index);
   }
 
-  /** Takes a snapshot of the state and queues the computation of its digest. The state machine must be at exactly `index`. */
+  /**
+   * Takes a snapshot of the state and queues the computation of its digest. The state machine must be at
+   * exactly `index`.
+   */
   #startDigest(index: number): Promise<Digest> {
     const pending = this.#getOrCreatePending(index);
     if (pending.work !== null) return pending.work;
@@ -190,7 +199,10 @@ function withTimeout<T>(work: Promise<T>, until: number, text: string): Promise<
   });
 }
 
-/** The error takes the place of the whole status, so it must carry `trouble`, which names a failed entry, or explains why a repair is waiting. */
+/**
+ * The error takes the place of the whole status, so it must carry `trouble`, which names a failed entry, or
+ * explains why a repair is waiting.
+ */
 function withTrouble(error: SmaltiError, group: AnyGroup): SmaltiError {
   const { code, message, retryable, outcome } = error;
   if (code !== 'DIVERGED' && code !== 'MACHINE_FAILED') return error;

@@ -57,7 +57,8 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
   app.put(`${KEY_PATH_PREFIX}*`, async (context) => {
     const key = parseKey(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
-    // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
+    // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole
+    // value.
     if (context.req.header('content-range') !== undefined) {
       throw badRequest('Content-Range is not supported in a PUT: send the whole value');
     }
@@ -81,7 +82,10 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
   return app;
 }
 
-/** Copies a piece of the value only when the socket can take it, so that many readers of a long value need little memory. */
+/**
+ * Copies a piece of the value only when the socket can take it, so that many readers of a long value need
+ * little memory.
+ */
 function streamInPieces(value: string): ReadableStream<Uint8Array> {
   let at = 0;
   return new ReadableStream({

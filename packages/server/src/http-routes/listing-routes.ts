@@ -22,7 +22,10 @@ import {
   storedSchedulePage,
 } from '../listings/listings.ts';
 
-/** Describes what a listing lacks at older state machine versions. Each text applies to its version and to those before it. */
+/**
+ * Describes what a listing lacks at older state machine versions. Each text applies to its version and to
+ * those before it.
+ */
 type Limitations = readonly (readonly [version: number, text: string])[];
 
 const QUEUE_LIMITATIONS: Limitations = [
@@ -31,8 +34,8 @@ const QUEUE_LIMITATIONS: Limitations = [
 ];
 
 /**
- * `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state, and have the same access checks as the
- * dashboard's list of keys.
+ * `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state,
+ * and have the same access checks as the dashboard's list of keys.
  */
 export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });

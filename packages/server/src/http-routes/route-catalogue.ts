@@ -10,7 +10,10 @@ export interface HttpRoute {
   readonly answer: string;
 }
 
-/** All routes except the dashboard's internal ones. The admin routes come from their own rows, and a test compares the others with the served routes. */
+/**
+ * All routes except the dashboard's internal ones. The admin routes come from their own rows, and a test
+ * compares the others with the served routes.
+ */
 export const HTTP_ROUTES: readonly HttpRoute[] = [
   {
     method: 'GET',

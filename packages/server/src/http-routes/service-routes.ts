@@ -20,7 +20,10 @@ const CALL_KINDS = [
   { kind: 'query', plural: 'queries' },
 ] as const;
 
-/** Returns true for the paths that the callers of a service use. Their routes check the grants of a ticket themselves. */
+/**
+ * Returns true for the paths that the callers of a service use. Their routes check the grants of a ticket
+ * themselves.
+ */
 export function isCallerPath({ machine }: NodeService, path: string): boolean {
   return serviceOf(machine) !== undefined && /^\/(?:commands\/|queries\/|sessions$)/.test(path);
 }

@@ -8,7 +8,9 @@ import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { HANDSHAKE_MS } from '../shares/costs.ts';
 import { SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
 
-/** `/sessions` opens a client session for numbered writes. A ticket holder gets a secret in place of its id. */
+/**
+ * `/sessions` opens a client session for numbered writes. A ticket holder gets a secret in place of its id.
+ */
 export function sessionRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   app.post('/sessions', async (context) => {

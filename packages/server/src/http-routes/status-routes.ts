@@ -91,40 +91,54 @@ interface NodeFacts {
   /** The address at which this node serves the Redis protocol; empty if it does not. */
   readonly resp: string;
   /**
-   * True while the node leads or follows a leader, once it has applied the entries that were committed when it began to do so.
-   * `/readyz` then answers 200, unless `stall` or `unsafe` is set.
+   * True while the node leads or follows a leader, once it has applied the entries that were committed when
+   * it began to do so. `/readyz` then answers 200, unless `stall` or `unsafe` is set.
    */
   readonly online: boolean;
-  /** A warning that names the ports that accept remote clients without a password; null if there are no such ports. */
+  /**
+   * A warning that names the ports that accept remote clients without a password; null if there are no such
+   * ports.
+   */
   readonly exposed: string | null;
-  /** This node's memory: `used` and `limit` in bytes. `full` lists the voters that are out of memory, which causes writes to be refused. */
+  /**
+   * This node's memory: `used` and `limit` in bytes. `full` lists the voters that are out of memory, which
+   * causes writes to be refused.
+   */
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
-  /** The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system, measured every ten seconds; null without a directory. */
+  /**
+   * The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system,
+   * measured every ten seconds; null without a directory.
+   */
   readonly disk: NonNullable<NodeService['disk']> | null;
-  /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
+  /**
+   * The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without
+   * TLS.
+   */
   readonly tls: NonNullable<NodeService['tls']> | null;
   /** The [state of this node's archive](#the-archive-of-one-node). It is null if the node has no archive. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
   /**
-   * The [backups](#backups) of the whole cluster; null if no node has an archive. The field is present only with `?backups=true`, because the
-   * node must ask its peers for it.
+   * The [backups](#backups) of the whole cluster; null if no node has an archive. The field is present only
+   * with `?backups=true`, because the node must ask its peers for it.
    */
   readonly backups?: BackupReport | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
   /**
-   * Null unless a service's tasks are on hold, as after `smalti hold-tasks`. `since` is the group time at which the hold began. Each item
-   * of `warnings` names a member that may ignore the hold if it becomes the leader.
+   * Null unless a service's tasks are on hold, as after `smalti hold-tasks`. `since` is the group time at
+   * which the hold began. Each item of `warnings` names a member that may ignore the hold if it becomes the
+   * leader.
    */
   readonly taskHold: TaskHold | null;
   /**
-   * How many milliseconds group time is ahead of calendar time, as last recorded in the Raft log. It is null while this node knows no such
-   * record. A service records the difference only if it has an archive or a repeating task.
+   * How many milliseconds group time is ahead of calendar time, as last recorded in the Raft log. It is null
+   * while this node knows no such record. A service records the difference only if it has an archive or a
+   * repeating task.
    */
   readonly calendarLeadMs: number | null;
   /**
-   * The hash (`sha256`) of the whole state at the log index `index`. All nodes have the same hash at the same index. It is null with
-   * `?digest=none`, and by default on a node with paging.
+   * The hash (`sha256`) of the whole state at the log index `index`. All nodes have the same hash at the same
+   * index. It is null with `?digest=none`, and by default on a node with paging.
    */
   readonly digest: Digest | null;
 }
@@ -189,7 +203,10 @@ function checkpointView(
   };
 }
 
-/** Converts the state sync status for `/status`: the current session, the last catch-up, the last failure and the totals. */
+/**
+ * Converts the state sync status for `/status`: the current session, the last catch-up, the last failure and
+ * the totals.
+ */
 function syncView(sync: SyncStatus | null): Record<string, unknown> | null {
   if (sync === null) return null;
   const { session, last, failure, totals } = sync;

@@ -98,7 +98,8 @@ export function createApp(
   };
   app.notFound((context) => refuse(context, noSuchPath()));
   app.onError((error, context) => {
-    // The client disconnected during the request. That is not a server error, and the response is never received.
+    // The client disconnected during the request. That is not a server error, and the response is never
+    // received.
     if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
       return sendError(context, clientAborted());
     const answer = toHttpError(error);

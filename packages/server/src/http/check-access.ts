@@ -14,8 +14,9 @@ const ACCEPTED_USER_NAMES: ReadonlySet<string> = new Set(['default', '']);
 const BEARER = /^Bearer /i;
 
 /**
- * Authenticates every request except health checks. The admin token is accepted as a password, because its holder can read all data
- * through a backup anyway. A ticket is accepted only for the keys to which it grants access, and for the calls of a service.
+ * Authenticates every request except health checks. The admin token is accepted as a password, because its
+ * holder can read all data through a backup anyway. A ticket is accepted only for the keys to which it grants
+ * access, and for the calls of a service.
  */
 export function checkAccess(
   service: NodeService,
@@ -55,11 +56,14 @@ export function checkAccess(
   };
 }
 
-/** @throws SmaltiError `DENIED` unless the request is for a single key, and the ticket allows the request's method on that key. */
+/**
+ * @throws SmaltiError `DENIED` unless the request is for a single key, and the ticket allows the request's
+ * method on that key.
+ */
 function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
   const { method, path } = context.req;
-  // A ticket holder may not use client sessions: with the id of another client's session, the ticket holder could read that client's
-  // replies.
+  // A ticket holder may not use client sessions: with the id of another client's session, the ticket holder
+  // could read that client's replies.
   if (!path.startsWith(KEY_PATH_PREFIX) || context.req.header('smalti-session') !== undefined) {
     const text = `a ticket allows only requests for ${KEY_PATH_PREFIX}{key} without a client session, and the calls of a service: send a password instead`;
     throw new HttpError(403, 'DENIED', text, 'not-applied');
@@ -68,8 +72,8 @@ function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
 }
 
 /**
- * Returns a single `WWW-Authenticate` challenge, because Chromium shows no password prompt if the header has two. After a wrong bearer
- * token the dashboard shows its own error, so the browser must not prompt.
+ * Returns a single `WWW-Authenticate` challenge, because Chromium shows no password prompt if the header has
+ * two. After a wrong bearer token the dashboard shows its own error, so the browser must not prompt.
  */
 function authChallengeFor(authorization: string): string {
   return BEARER.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';

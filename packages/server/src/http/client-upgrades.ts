@@ -11,8 +11,9 @@ import { rawErrorResponse } from './raw-response.ts';
 const CLIENT_PATH = '/client';
 
 /**
- * A request that counts as an upgrade only if it is for the client endpoint's path. Node.js would otherwise pass every request with an
- * `Upgrade` header to the upgrade listener, including the HTTP/2 offers that `curl --http2` and Java send with ordinary requests.
+ * A request that counts as an upgrade only if it is for the client endpoint's path. Node.js would otherwise
+ * pass every request with an `Upgrade` header to the upgrade listener, including the HTTP/2 offers that
+ * `curl --http2` and Java send with ordinary requests.
  */
 export class UpgradableRequest extends IncomingMessage {
   declare offersUpgrade: boolean;
@@ -26,7 +27,10 @@ export class UpgradableRequest extends IncomingMessage {
   }
 }
 
-/** Checks the origin of WebSocket requests, and passes them to the client endpoint, whose code is loaded on the first such request. */
+/**
+ * Checks the origin of WebSocket requests, and passes them to the client endpoint, whose code is loaded on
+ * the first such request.
+ */
 export class ClientUpgrades {
   readonly #service: NodeService;
   readonly #logger: Logger;

@@ -6,8 +6,9 @@ import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { rawErrorResponse } from './raw-response.ts';
 
 /**
- * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. Client WebSockets have the same
- * limit, but are counted separately, so that they cannot use up the connections that health probes need.
+ * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. Client
+ * WebSockets have the same limit, but are counted separately, so that they cannot use up the connections that
+ * health probes need.
  */
 export class ConnectionLimit {
   readonly #refusedSockets = new WeakSet<Socket>();

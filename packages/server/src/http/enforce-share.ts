@@ -8,7 +8,10 @@ import { HANDSHAKE_MS, HTTP_REQUEST_MS, transferMs } from '../shares/costs.ts';
 import type { Shares } from '../shares/shares.ts';
 import { Tenant } from '../shares/tenant.ts';
 
-/** Keeps the requests of a ticket holder within the share of the ticket's subject. Each is for one key, or for a service. */
+/**
+ * Keeps the requests of a ticket holder within the share of the ticket's subject. Each is for one key, or for
+ * a service.
+ */
 export function enforceShare(
   service: NodeService,
   shares: Shares,

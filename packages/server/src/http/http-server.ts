@@ -47,7 +47,10 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
 const MAX_HEADER_BYTES = 64 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
-/** Load balancers keep idle connections for 60 s. If the node closed a connection first, a request sent at that moment would get a 502. */
+/**
+ * Load balancers keep idle connections for 60 s. If the node closed a connection first, a request sent at
+ * that moment would get a 502.
+ */
 const KEEP_ALIVE_MS = 75_000;
 /** How often the header and request timeouts are checked. With Node's default, they can fire 30 s late. */
 const TIMEOUT_CHECK_MS = 1_000;
@@ -132,8 +135,8 @@ export class HttpServer {
   }
 
   /**
-   * Stops gracefully. Each connection closes after its current or next response. After a short delay, the server stops accepting and
-   * closes idle connections. Resolves when all have closed, or after `maxMs`.
+   * Stops gracefully. Each connection closes after its current or next response. After a short delay, the
+   * server stops accepting and closes idle connections. Resolves when all have closed, or after `maxMs`.
    */
   async drain(maxMs: number): Promise<void> {
     this.#responseDrain.beginDrain();
@@ -192,8 +195,8 @@ function tlsRequiredResponse(): string {
 }
 
 /**
- * Closes the connections of a stopping server after their responses in flight, which get `connection: close`. Clients then use a new
- * connection for their next request, and no request is cut off midway.
+ * Closes the connections of a stopping server after their responses in flight, which get `connection: close`.
+ * Clients then use a new connection for their next request, and no request is cut off midway.
  */
 class ResponseDrain {
   readonly #inFlight = new Set<ServerResponse>();
@@ -201,8 +204,8 @@ class ResponseDrain {
   #isDraining = false;
 
   /**
-   * Registers a request before it starts. Returns false if an earlier response closes the connection, in which case the request must not
-   * run.
+   * Registers a request before it starts. Returns false if an earlier response closes the connection, in
+   * which case the request must not run.
    */
   register(response: ServerResponse): boolean {
     if (this.#closingSockets.has(response.req.socket)) return false;

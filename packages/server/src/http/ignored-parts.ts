@@ -15,8 +15,8 @@ const CALL_PARAMETERS: ReadonlyMap<string, readonly string[]> = new Map([
 const CALL_OR_KEY_PATH = /^\/(?:kv|(?:admin\/)?(?:commands|queries))\//;
 
 /**
- * Logs one warning for each part of a request that callers expect to work, but that has no effect. A refusal would break released
- * programs. The warnings quote nothing from the request, which may be confidential.
+ * Logs one warning for each part of a request that callers expect to work, but that has no effect. A refusal
+ * would break released programs. The warnings quote nothing from the request, which may be confidential.
  */
 export function warnOfIgnoredParts(logger: Logger): MiddlewareHandler<HttpEnv> {
   const logged = new Set<string>();

@@ -9,10 +9,14 @@ const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = n
   ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'timed out waiting for the complete request']],
 ]);
 
-/** Responds to requests that Node.js itself rejects, using the same JSON error format as for all other requests. */
+/**
+ * Responds to requests that Node.js itself rejects, using the same JSON error format as for all other
+ * requests.
+ */
 export function refuseMalformed(server: Server): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // Send nothing if the client is gone, or if a response is in progress, which a second response would corrupt.
+    // Send nothing if the client is gone, or if a response is in progress, which a second response would
+    // corrupt.
     if (error.code === 'ECONNRESET' || !socket.writable || hasResponseStarted(socket)) {
       socket.destroy();
       return;

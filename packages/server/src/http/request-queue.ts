@@ -7,8 +7,8 @@ const MAX_WAITING = 64;
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
 /**
- * Runs the pipelined requests of a connection one at a time. Responses are sent in order anyway, and running the requests
- * concurrently would buffer all responses for a client that does not read.
+ * Runs the pipelined requests of a connection one at a time. Responses are sent in order anyway, and running
+ * the requests concurrently would buffer all responses for a client that does not read.
  */
 export function serializeRequests(listener: Listener): Listener {
   /** The queued requests of each connection that has a request in flight. */

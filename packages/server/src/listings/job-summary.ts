@@ -73,7 +73,10 @@ export function toExcerpt(stored: string, maxBytes: number): Excerpt {
   }
 }
 
-/** Joins the stacks of a `JobError` and of its nested errors. Any client can store an error, so its shape is not trusted. */
+/**
+ * Joins the stacks of a `JobError` and of its nested errors. Any client can store an error, so its shape is
+ * not trusted.
+ */
 function joinStacks(error: unknown): string | null {
   const pending = [error];
   const texts: string[] = [];

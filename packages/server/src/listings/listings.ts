@@ -26,7 +26,10 @@ import { jobSummary, toExcerpt } from './job-summary.ts';
 import { nameFields, queueSummary } from './queue-summary.ts';
 import { scheduleFacts } from './schedule-summary.ts';
 
-/* Each function reads one page of the local state, with work that does not depend on the number of jobs or keys. Names and cursors are latin1. */
+/*
+ * Each function reads one page of the local state, with work that does not depend on the number of jobs or
+ * keys. Names and cursors are latin1.
+ */
 
 /** How many bytes of a job's data are shown: in a list, and when a single job is requested. */
 const LIST_EXCERPT_BYTES = 2_048;
@@ -35,7 +38,10 @@ const ATTENTION_QUEUES_PER_PAGE = 10;
 
 export type Page<Whole extends Listing> = Omit<Whole, 'node' | 'time' | 'notices'>;
 
-/** The state that a page shows. A function reads all of it before it awaits `workers`, so that the page matches `time`. */
+/**
+ * The state that a page shows. A function reads all of it before it awaits `workers`, so that the page
+ * matches `time`.
+ */
 export interface PageSource {
   readonly machine: KvMachine;
   /** The current calendar time, and how far group time is ahead of it. */
@@ -55,7 +61,10 @@ export async function queuePage(from: PageSource, after: string | null): Promise
   return { queues: views.map((view) => queueSummary(view, from.leadMs, workers)), next };
 }
 
-/** Returns the queues that have dead jobs or are paused. The first page of the dashboard polls this, so the members are not asked for workers. */
+/**
+ * Returns the queues that have dead jobs or are paused. The first page of the dashboard polls this, so the
+ * members are not asked for workers.
+ */
 export function problemQueuePage({ machine, leadMs }: PageSource, after: string | null): Page<QueueListing> {
   const { names, next } = machine.queuesNeedingAttention(after, ATTENTION_QUEUES_PER_PAGE);
   return {
@@ -82,7 +91,9 @@ export async function schedulePage(
   return { schedules, next };
 }
 
-/** Returns up to `count` stored schedules of a queue after the id `after`, or else the one with the id `only`. */
+/**
+ * Returns up to `count` stored schedules of a queue after the id `after`, or else the one with the id `only`.
+ */
 export function storedSchedulePage(
   { machine, time, leadMs }: PageSource,
   name: string,

@@ -14,9 +14,10 @@ export interface MemoryHolder {
 const WARNING_INTERVAL_MS = 60_000;
 
 /**
- * Limits the total memory of all connections: incomplete and unanswered requests, transactions, and unread replies. Each
- * connection has its own limits, but thousands of them could still fill the heap. Over the limit, the largest connection is
- * closed, as in Redis. It gets no error reply, which would wrongly suggest that its commands in flight were not applied.
+ * Limits the total memory of all connections: incomplete and unanswered requests, transactions, and unread
+ * replies. Each connection has its own limits, but thousands of them could still fill the heap. Over the
+ * limit, the largest connection is closed, as in Redis. It gets no error reply, which would wrongly suggest
+ * that its commands in flight were not applied.
  */
 export class ClientMemory {
   readonly #limit: number;

@@ -10,9 +10,9 @@ import { unsupportedCommand } from './execution/unsupported.ts';
 import { failure } from './protocol/reply.ts';
 
 /**
- * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands to any node that the
- * browser can reach. Every request that a page can make starts with `POST` or has a `Host:` header before any line that the page
- * controls.
+ * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands
+ * to any node that the browser can reach. Every request that a page can make starts with `POST` or has a
+ * `Host:` header before any line that the page controls.
  */
 const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 
@@ -34,7 +34,8 @@ function startCommand(call: ClientCall, name: string): string | null {
   if (command === undefined) {
     const http = refuseHttp(call, name);
     if (http !== null) return http;
-    // Redis returns NOAUTH here for the commands that it knows, and it knows many commands that are unknown to Smalti.
+    // Redis returns NOAUTH here for the commands that it knows, and it knows many commands that are unknown
+    // to Smalti.
     if (!call.connection.authenticated) return NO_AUTH;
     return refuseCommand(call, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
   }
@@ -66,7 +67,10 @@ function unknownCommand(words: readonly string[]): string {
   return `ERR unknown command '${(words[0] ?? '').slice(0, 128)}', with args beginning with: ${args}`;
 }
 
-/** Closes the connection if the request is a line of HTTP, as Redis does. Returns the error reply, or null for other requests. */
+/**
+ * Closes the connection if the request is a line of HTTP, as Redis does. Returns the error reply, or null for
+ * other requests.
+ */
 function refuseHttp(call: Call, name: string): string | null {
   if (!HTTP_WORDS.has(name)) return null;
   const { server, client, service } = call.connection;

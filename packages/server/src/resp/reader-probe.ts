@@ -2,14 +2,18 @@ import type { Socket } from 'node:net';
 import { sleep } from '@smalti/platform-node/internal';
 
 /**
- * The bytes that are sent one at a time. The first makes a closed client reset the connection, so that a later write fails. Behind a TCP
- * proxy, that takes two more. The reply to a pop has no data in these bytes, so a client that fails the probe has got no element.
+ * The bytes that are sent one at a time. The first makes a closed client reset the connection, so that a
+ * later write fails. Behind a TCP proxy, that takes two more. The reply to a pop has no data in these bytes,
+ * so a client that fails the probe has got no element.
  */
 const PROBE_BYTES = 4;
 /** The pause between those bytes, in milliseconds. The pauses together must cover a round trip. */
 const PROBE_PAUSE_MS = 30;
 
-/** Finds out whether a client that has ended its input still reads. TCP shows that only by resetting the connection when data arrives. */
+/**
+ * Finds out whether a client that has ended its input still reads. TCP shows that only by resetting the
+ * connection when data arrives.
+ */
 export class ReaderProbe {
   /** True while the probe sends. Nothing else may be written to the socket then. */
   isRunning = false;
@@ -29,7 +33,10 @@ export class ReaderProbe {
     return this.#undoCallbacks.length > 0;
   }
 
-  /** Calls `undo` if the connection closes before the client has passed the probe. The function that was added last is called first. */
+  /**
+   * Calls `undo` if the connection closes before the client has passed the probe. The function that was added
+   * last is called first.
+   */
   unlessReading(undo: () => void): void {
     if (!this.#hasPassed) this.#undoCallbacks.push(undo);
   }

@@ -6,13 +6,19 @@ import { isFailure, nullArray, type Reply, type StreamedReply } from './protocol
 import { WORD_OVERHEAD_BYTES } from './protocol/resp-parser.ts';
 
 /**
- * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode much more than this in one
- * event loop turn.
+ * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode
+ * much more than this in one event loop turn.
  */
 const MAX_BACKLOG_BYTES = 512 * 1024;
-/** The nominal size charged for each streamed reply that waits. This charge bounds the number of snapshots that a connection holds. */
+/**
+ * The nominal size charged for each streamed reply that waits. This charge bounds the number of snapshots
+ * that a connection holds.
+ */
 const STREAM_CHARGE_BYTES = 64 * 1024;
-/** A longer reply is not counted as an error, because inspecting it would copy the values that it shares with the state. */
+/**
+ * A longer reply is not counted as an error, because inspecting it would copy the values that it shares with
+ * the state.
+ */
 const MAX_INSPECTED_BYTES = 1_024;
 /** The memory that a queued message takes besides its bytes. */
 const MESSAGE_OVERHEAD_BYTES = 128;
@@ -24,7 +30,10 @@ export interface ReplyQueueOwner {
   replied(): void;
   /** Stops reading requests after the current one. */
   hangUp(): void;
-  /** Closes the connection if the reply's snapshot keeps too much old data, until the returned function is called. */
+  /**
+   * Closes the connection if the reply's snapshot keeps too much old data, until the returned function is
+   * called.
+   */
   watchSnapshot(reply: StreamedReply): () => void;
 }
 
@@ -62,8 +71,8 @@ export class ReplyQueue {
   }
 
   /**
-   * The memory of unanswered requests and of queued push messages. Queued replies are not counted, because they mostly share their
-   * values with the state.
+   * The memory of unanswered requests and of queued push messages. Queued replies are not counted, because
+   * they mostly share their values with the state.
    */
   get held(): number {
     return this.#heldBytes + this.#pushedBytes + (this.nextStream?.memory ?? 0);
@@ -94,15 +103,20 @@ export class ReplyQueue {
     this.#blockedRequest?.stop(reason);
   }
 
-  /** Makes the blocked request reply now. It replies with `error`, or as if it had timed out if `error` is null. */
+  /**
+   * Makes the blocked request reply now. It replies with `error`, or as if it had timed out if `error` is
+   * null.
+   */
   unblock(error: string | null): void {
     if (this.#blockedRequest !== null) this.#blockedRequest.slot.timeoutError = error;
     this.stop('unblocked');
   }
 
   /**
-   * Appends a push message, which answers no request. It goes ahead of a blocked request, which is always the last one.
-   * @param isLastDeferred is true if the last request has not started yet. The message then goes ahead of that request too.
+   * Appends a push message, which answers no request. It goes ahead of a blocked request, which is always the
+   * last one.
+   * @param isLastDeferred is true if the last request has not started yet. The message then goes ahead of
+   * that request too.
    */
   push(message: string, isLastDeferred: boolean): void {
     const slot = new ReplySlot(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
@@ -131,7 +145,10 @@ export class ReplyQueue {
     return slot;
   }
 
-  /** Returns the next piece of {@link nextStream}. After the last one, {@link take} goes on with the replies behind it. */
+  /**
+   * Returns the next piece of {@link nextStream}. After the last one, {@link take} goes on with the replies
+   * behind it.
+   */
   takePiece(): string {
     const slot = this.#slots[this.#head];
     if (slot?.stream == null) return '';
@@ -154,7 +171,10 @@ export class ReplyQueue {
     stream.release();
   }
 
-  /** Removes and concatenates the replies that are ready, until the text has `enough` bytes. It is empty if none is ready. */
+  /**
+   * Removes and concatenates the replies that are ready, until the text has `enough` bytes. It is empty if
+   * none is ready.
+   */
   take(enough: number): string {
     let text = '';
     while (text.length < enough) {
@@ -205,8 +225,8 @@ class ReplySlot implements ClientCall {
   command: RespCommand | null = null;
   accepted = false;
   /**
-   * The start time of the request on the monotonic clock. It is null once the request blocks, because time spent blocked does not make a
-   * command slow.
+   * The start time of the request on the monotonic clock. It is null once the request blocks, because time
+   * spent blocked does not make a command slow.
    */
   #startedAt: number | null;
   /** The error from `CLIENT UNBLOCK`, which is sent in place of the timeout reply. */
@@ -275,8 +295,8 @@ class ReplySlot implements ClientCall {
   }
 
   /**
-   * Returns true if a refusal must close the connection. An unauthenticated client is exempt: all its commands fail, and it may
-   * still log in.
+   * Returns true if a refusal must close the connection. An unauthenticated client is exempt: all its
+   * commands fail, and it may still log in.
    */
   #closesIfRefused(): boolean {
     return this.connection.authenticated && endsWhenRefused(this.words, this.connection.transaction.open);

@@ -24,16 +24,17 @@ const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
 /**
- * A client whose replies have filled the socket for this long may be writing its whole pipeline first, as redis-py does. Its requests are then buffered,
- * within the limit of `ClientMemory`, because otherwise both sides would wait for ever.
+ * A client whose replies have filled the socket for this long may be writing its whole pipeline first, as
+ * redis-py does. Its requests are then buffered, within the limit of `ClientMemory`, because otherwise both
+ * sides would wait for ever.
  */
 const READ_AHEAD_AFTER_MS = 1_000;
 /** A client is disconnected when this many bytes of push messages wait for it. */
 export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 /**
- * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too many are in flight
- * or the socket's write buffer is full, except for {@link READ_AHEAD_AFTER_MS}.
+ * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too
+ * many are in flight or the socket's write buffer is full, except for {@link READ_AHEAD_AFTER_MS}.
  */
 export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ClientLink {
   readonly state: ConnectionState;
@@ -67,7 +68,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** A request that waits for the log to open. Later requests wait behind it. */
   #deferredCall: ClientCall | null = null;
   #isAwaitingLog = false;
-  /** A request that changes the protocol version. It waits until the earlier replies are encoded, and later requests wait behind it. */
+  /**
+   * A request that changes the protocol version. It waits until the earlier replies are encoded, and later
+   * requests wait behind it.
+   */
   #protocolSwitch: ClientCall | null = null;
   /** The number of calls of {@link pause} that have not been resumed. */
   #pauseCount = 0;
@@ -151,8 +155,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   /**
-   * Keeps serving, and closes the connection right after a reply that leaves nothing in flight, before the client can send more. A
-   * request that arrives anyway is not started, so the client can safely resend it to another node.
+   * Keeps serving, and closes the connection right after a reply that leaves nothing in flight, before the
+   * client can send more. A request that arrives anyway is not started, so the client can safely resend it to
+   * another node.
    */
   leave(): void {
     this.#isDraining = true;
@@ -165,7 +170,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.replied();
   }
 
-  /** Like {@link close}, but lets a transaction end first. A client would resend it on its next connection, without the `WATCH`. */
+  /**
+   * Like {@link close}, but lets a transaction end first. A client would resend it on its next connection,
+   * without the `WATCH`.
+   */
   closeAfterTransaction(): void {
     this.#closesAfterTransaction = true;
     this.#replies.stop('unblocked');
@@ -305,8 +313,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   };
 
   /**
-   * The snapshot of a streamed reply keeps overwritten and deleted data in memory, so a client must not be allowed to hold the snapshot
-   * indefinitely.
+   * The snapshot of a streamed reply keeps overwritten and deleted data in memory, so a client must not be
+   * allowed to hold the snapshot indefinitely.
    */
   #closeStalled(): void {
     this.#logger.warn('closed a Redis connection: the client stopped reading a large reply', {
@@ -386,7 +394,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     return this.#replies.add(words);
   }
 
-  /** Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed out. */
+  /**
+   * Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed
+   * out.
+   */
   #awaitGroup(call: ClientCall): void {
     this.#deferredCall = call;
     this.#isAwaitingLog = true;
@@ -396,12 +407,18 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     });
   }
 
-  /** Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or transaction. */
+  /**
+   * Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or
+   * transaction.
+   */
   #isDrainedAndIdle(): boolean {
     return this.#hasRepliedInDrain && this.#parser.isBetweenRequests && !this.state.transaction.hasBegun;
   }
 
-  /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
+  /**
+   * While a request blocks or is in a write batch shared with other clients, later requests are buffered but
+   * not started.
+   */
   #isBlocked(): boolean {
     return (
       this.#replies.isBlocked ||

@@ -35,7 +35,10 @@ import { failure } from './protocol/reply.ts';
 import { RespConnection } from './resp-connection.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 
-/** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
+/**
+ * How long a stopping server keeps serving a client that is idle or always has requests in flight, in
+ * milliseconds.
+ */
 const DRAIN_GRACE_MS = 100;
 
 /** The reply to a remote client in protected mode, modelled on Redis's. */
@@ -208,8 +211,8 @@ export class RespServer implements ServerState {
   }
 
   /**
-   * Stops accepting connections, serves the existing ones briefly, and closes each once it has nothing in flight. Resolves when all
-   * have closed, or after `maxMs`.
+   * Stops accepting connections, serves the existing ones briefly, and closes each once it has nothing in
+   * flight. Resolves when all have closed, or after `maxMs`.
    */
   async drain(maxMs: number): Promise<void> {
     this.#closePromise ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
@@ -234,7 +237,10 @@ export class RespServer implements ServerState {
     this.sentinel.close();
   }
 
-  /** The commands in flight are answered first, if only by their timeout, because a client would resend them and apply them twice. */
+  /**
+   * The commands in flight are answered first, if only by their timeout, because a client would resend them
+   * and apply them twice.
+   */
   #evacuate(why: string): readonly RespConnection[] {
     const leaving = [...this.#connections].filter(
       ({ state }) => state.purpose !== 'sentinel' && !state.readonly,

@@ -9,9 +9,9 @@ export interface Flushable {
 const MAX_EAGER_CONNECTIONS = 4;
 
 /**
- * Flushes the connections passed to `schedule` at the end of the event loop's turn, so that each sends that turn's replies in one write.
- * With many clients, the delay lets their next commands go to the group first. With only a few, the group has little else to do, so
- * their replies are flushed in a microtask.
+ * Flushes the connections passed to `schedule` at the end of the event loop's turn, so that each sends that
+ * turn's replies in one write. With many clients, the delay lets their next commands go to the group first.
+ * With only a few, the group has little else to do, so their replies are flushed in a microtask.
  */
 export class TurnFlusher {
   #dueConnections: Flushable[] = [];

@@ -7,13 +7,14 @@ import { PRELUDE } from './prelude.ts';
 import { encodedReplySize, HEAD_BYTES, Tag, writeReply, writeWord } from './reply-bytes.ts';
 
 /**
- * The interpreter calls its host each time a script has used this much fuel (a measure of executed instructions). Using this much fuel
- * takes about a millisecond.
+ * The interpreter calls its host each time a script has used this much fuel (a measure of executed
+ * instructions). Using this much fuel takes about a millisecond.
  */
 export const FUEL_PER_SLICE = 100_000;
 /**
- * The size of the C stack that replaces the WebAssembly module's own, which has only 64 KiB and no overflow guard. The replacement is
- * large enough that the native stack overflows first, and that overflow throws an exception.
+ * The size of the C stack that replaces the WebAssembly module's own, which has only 64 KiB and no overflow
+ * guard. The replacement is large enough that the native stack overflows first, and that overflow throws an
+ * exception.
  */
 const STACK_BYTES = 8 * 1024 * 1024;
 /** The argument of `exit` when the fuel has run out. */
@@ -21,7 +22,10 @@ const OUT_OF_FUEL = -1;
 /** V8 copies a substring up to this length. A longer one refers to its parent, and is slow to compare. */
 const MAX_COPIED_LENGTH = 12;
 
-/** The space for the local variables of a paused script. They take less space than on the native stack, which has about 1 MiB. */
+/**
+ * The space for the local variables of a paused script. They take less space than on the native stack, which
+ * has about 1 MiB.
+ */
 const PAUSED_STACK_BYTES = 4 * 1024 * 1024;
 
 /** The calls that a running script makes. An exception ends the script: Lua cannot catch it. */
@@ -57,7 +61,10 @@ interface WasmExports {
   setThrew(threw: number, value: number): void;
   emscripten_stack_get_current(): number;
   _emscripten_stack_restore(pointer: number): void;
-  /** Only the pausable module has these. `frames` points to the start and the end of the space for local variables. */
+  /**
+   * Only the pausable module has these. `frames` points to the start and the end of the space for local
+   * variables.
+   */
   asyncify_start_unwind(frames: number): void;
   asyncify_stop_unwind(): void;
   asyncify_start_rewind(frames: number): void;
@@ -80,7 +87,10 @@ declare const WebAssembly: {
   Instance: new (module: object, imports: object) => { readonly exports: WasmExports };
 };
 
-/** Unwinds the WebAssembly stack for a Lua error, as `longjmp` does. It is not an `Error`, because a stack trace would be slow. */
+/**
+ * Unwinds the WebAssembly stack for a Lua error, as `longjmp` does. It is not an `Error`, because a stack
+ * trace would be slow.
+ */
 const LONG_JUMP = Symbol('longjmp');
 
 const compiledModules = new Map<string, object>();
@@ -88,8 +98,8 @@ const compiledModules = new Map<string, object>();
 const IDLE_HOST: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, usedSlice() {} };
 
 /**
- * One instance of Redis's Lua 5.1, in a fixed amount of WebAssembly memory. It can reach only its {@link LuaHost}: every system call throws. After
- * a method has thrown, the instance must not be used again.
+ * One instance of Redis's Lua 5.1, in a fixed amount of WebAssembly memory. It can reach only its
+ * {@link LuaHost}: every system call throws. After a method has thrown, the instance must not be used again.
  */
 export class Interpreter {
   readonly #wasm: WasmExports;
@@ -100,8 +110,9 @@ export class Interpreter {
   readonly #pausedStackPointer: number = 0;
   #host = IDLE_HOST;
   /**
-   * A script pauses by returning from all WebAssembly functions (`unwinding`), and continues by calling them again (`rewinding`). That is
-   * possible only while it is `running`, and not while an import has called back into the module.
+   * A script pauses by returning from all WebAssembly functions (`unwinding`), and continues by calling them
+   * again (`rewinding`). That is possible only while it is `running`, and not while an import has called back
+   * into the module.
    */
   #state: 'unpausable' | 'running' | 'unwinding' | 'rewinding' = 'unpausable';
   /** The stack pointers of the protected calls that a pause has unwound, outermost last. */
@@ -133,8 +144,8 @@ export class Interpreter {
       const end = this.#memory.writeUInt32LE(this.#pausedStackPointer + 8, this.#pausedStackPointer);
       this.#memory.writeUInt32LE(this.#pausedStackPointer + PAUSED_STACK_BYTES, end);
     }
-    // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch the error that it
-    // raises.
+    // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can
+    // catch the error that it raises.
     wasm.set_compat(0);
     wasm.set_limits(2 ** 32 - 1, 0, 0);
     if (wasm.init() !== 0) throw new Error('the Lua interpreter did not start');
@@ -273,7 +284,9 @@ export class Interpreter {
     return pointer;
   }
 
-  /** Reads the words of a command. Short words are sliced from one string, which saves a native call for each. */
+  /**
+   * Reads the words of a command. Short words are sliced from one string, which saves a native call for each.
+   */
   #wordsAt(pointer: number, bytes: number): string[] {
     const memory = this.#memory;
     const all = memory.toString('latin1', pointer, pointer + bytes);

@@ -12,17 +12,26 @@ import { failure } from '../resp/protocol/reply.ts';
 import { FUEL_PER_SLICE, Interpreter, type LuaHost } from './interpreter.ts';
 import { ScriptClient } from './script-client.ts';
 
-/** A script gets this much fuel for each millisecond of its time limit. A Lua instruction takes one or two units. */
+/**
+ * A script gets this much fuel for each millisecond of its time limit. A Lua instruction takes one or two
+ * units.
+ */
 const FUEL_PER_MS = 200_000;
 /**
- * The time limit is not checked until a script has used this much fuel (a measure of executed instructions), which takes about 10 ms. A
- * pause of the process therefore cannot stop a short script.
+ * The time limit is not checked until a script has used this much fuel (a measure of executed instructions),
+ * which takes about 10 ms. A pause of the process therefore cannot stop a short script.
  */
 const UNTIMED_FUEL = 1_000_000;
-/** The interpreter is replaced when its compiled scripts exceed this many bytes. Each script counts as its source plus 1 KiB. */
+/**
+ * The interpreter is replaced when its compiled scripts exceed this many bytes. Each script counts as its
+ * source plus 1 KiB.
+ */
 const MAX_COMPILED_BYTES = 4 * 1024 * 1024;
 const COMPILED_OVERHEAD_BYTES = 1024;
-/** The maximum number of messages that one script writes to the node's log, and the maximum characters in each. */
+/**
+ * The maximum number of messages that one script writes to the node's log, and the maximum characters in
+ * each.
+ */
 const MAX_LOG_MESSAGES = 100;
 const MAX_LOG_LENGTH = 1024;
 
@@ -35,8 +44,8 @@ export class LuaEngine implements ScriptEngine {
   readonly #isSliceOver: (() => boolean) | null;
   #interpreter: Interpreter | null;
   /**
-   * The shebang flags of each compiled script; null if it has no shebang. The replicated script cache, not this map, decides whether a
-   * script exists.
+   * The shebang flags of each compiled script; null if it has no shebang. The replicated script cache, not
+   * this map, decides whether a script exists.
    */
   readonly #compiledScripts = new Map<string, readonly string[] | null>();
   #compiledBytes = 0;
@@ -160,8 +169,8 @@ function toReply({ sha, source }: Script, result: string): string {
 }
 
 /**
- * Splits off a first line such as `#!lua flags=no-writes`, or returns Redis's error for it. The line break is kept, so that line numbers
- * stay correct.
+ * Splits off a first line such as `#!lua flags=no-writes`, or returns Redis's error for it. The line break is
+ * kept, so that line numbers stay correct.
  */
 function parseShebang(source: string): { code: string; flags: readonly string[] | null } | string {
   if (!source.startsWith('#!')) return { code: source, flags: null };
@@ -180,8 +189,8 @@ function parseShebang(source: string): { code: string; flags: readonly string[] 
 }
 
 /**
- * Lua drops the frame of a function that ends in `return redis.call(...)`, so the line of an error in that call is unknown. The error is
- * reported at the first line with such a tail call.
+ * Lua drops the frame of a function that ends in `return redis.call(...)`, so the line of an error in that
+ * call is unknown. The error is reported at the first line with such a tail call.
  */
 function lineOfTailCall(source: string): number {
   return source.slice(0, Math.max(0, source.search(/return\s+redis\./))).split('\n').length;

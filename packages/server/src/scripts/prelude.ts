@@ -1,11 +1,12 @@
 import { CALL_AGAIN_ERROR } from '../resp/execution/scan-index.ts';
 
 /**
- * The Lua code that runs once in each interpreter, before its globals become read-only. It provides the `redis` table of Redis 7.0, keeps
- * compiled scripts, and converts their results to RESP3.
+ * The Lua code that runs once in each interpreter, before its globals become read-only. It provides the
+ * `redis` table of Redis 7.0, keeps compiled scripts, and converts their results to RESP3.
  *
- * `__redis__compile(sha)` compiles `ARGV[1]`, and returns an error message or nothing. `__redis__run(sha)` returns a RESP3 reply, or
- * `E<line> <message>` if the script raised an error. The line is 0 if a tail call has hidden it.
+ * `__redis__compile(sha)` compiles `ARGV[1]`, and returns an error message or nothing. `__redis__run(sha)`
+ * returns a RESP3 reply, or `E<line> <message>` if the script raised an error. The line is 0 if a tail call
+ * has hidden it.
  */
 export const PRELUDE = String.raw`
 local type, select, rawget, next, unpack, tostring, tonumber = type, select, rawget, next, unpack, tostring, tonumber

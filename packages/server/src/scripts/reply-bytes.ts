@@ -1,6 +1,7 @@
 /*
- * The reply format of lua-redis-wasm, from which the interpreter builds Lua values. A value is a tag, a 32-bit length or count, and its
- * bytes. A RESP reply is a latin1 string, which is converted straight into the interpreter's memory.
+ * The reply format of lua-redis-wasm, from which the interpreter builds Lua values. A value is a tag, a
+ * 32-bit length or count, and its bytes. A RESP reply is a latin1 string, which is converted straight into
+ * the interpreter's memory.
  */
 
 /** The tags of the format. */

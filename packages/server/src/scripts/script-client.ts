@@ -11,16 +11,16 @@ import { failure, type Protocol, type StreamedReply } from '../resp/protocol/rep
 const NOT_ALLOWED_ERROR = failure('ERR This Redis command is not allowed from script');
 
 /**
- * The time limit is not checked during this many initial calls, so that a pause of the process cannot stop a short script. The work
- * limit still bounds these calls.
+ * The time limit is not checked during this many initial calls, so that a pause of the process cannot stop a
+ * short script. The work limit still bounds these calls.
  */
 const UNTIMED_CALLS = 64;
 /** A script can pause after this many pieces of a streamed reply. */
 const PIECES_PER_CALL = 4;
 
 /**
- * Besides the commands that read or write keys, scripts may call these commands. All other commands need a client's connection or a
- * server.
+ * Besides the commands that read or write keys, scripts may call these commands. All other commands need a
+ * client's connection or a server.
  */
 const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
   'ping',
@@ -32,7 +32,10 @@ const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
   'spublish',
 ]);
 
-/** The commands that scripts may call, by their names in lower and in upper case. Only other spellings need converting. */
+/**
+ * The commands that scripts may call, by their names in lower and in upper case. Only other spellings need
+ * converting.
+ */
 const ALLOWED_COMMANDS: ReadonlyMap<string, RespCommand> = new Map(
   [...TABLE]
     .filter(([, command]) => isAllowed(command))
@@ -54,7 +57,10 @@ type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {
   };
 };
 
-/** Runs the commands that one script calls, on the leader's fork of the state, with the same code that serves clients. */
+/**
+ * Runs the commands that one script calls, on the leader's fork of the state, with the same code that serves
+ * clients.
+ */
 export class ScriptClient {
   readonly #host: ScriptHost;
   readonly #readOnly: boolean;
@@ -150,7 +156,9 @@ export class ScriptClient {
 
 function ignore(): void {}
 
-/** Returns true for a stream read with the option BLOCK. The names of a group and a consumer are not options. */
+/**
+ * Returns true for a stream read with the option BLOCK. The names of a group and a consumer are not options.
+ */
 function asksToBlock(words: readonly string[]): boolean {
   for (let at = 1; at < words.length; at++) {
     const option = words[at]?.toLowerCase();

@@ -1,4 +1,7 @@
-/* The time that is charged to a ticket holder for work that is not measured, because other code or other nodes do it. */
+/*
+ * The time that is charged to a ticket holder for work that is not measured, because other code or other
+ * nodes do it.
+ */
 
 /** Validating a ticket, or opening a client session. */
 export const HANDSHAKE_MS = 1;
@@ -15,5 +18,8 @@ export function transferMs(bytes: number): number {
   return CALL_MS + bytes / BYTES_PER_MS;
 }
 
-/** Delays a subject for each job id that it has looked up in vain, so that it cannot search for the jobs of others. */
+/**
+ * Delays a subject for each job id that it has looked up in vain, so that it cannot search for the jobs of
+ * others.
+ */
 export const UNKNOWN_JOB_MS = 0.5;

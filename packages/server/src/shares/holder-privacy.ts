@@ -1,4 +1,5 @@
-// These functions keep the replies of other holders, and the internals of a service, from the holder of a ticket.
+// These functions keep the replies of other holders, and the internals of a service, from the holder of a
+// ticket.
 import { createHash } from 'node:crypto';
 import { RejectCommand, SmaltiError } from '@smalti/core';
 import { type ClientSessionId, toClientSessionId } from '@smalti/core/client-session';
@@ -7,8 +8,8 @@ import { ServiceReason } from '@smalti/core/internal';
 export const SESSION_SECRET_BYTES = 32;
 
 /**
- * Returns the session id for a secret. A client presents a secret and never an id, because ids appear in logs and errors. The secret
- * is useless with another holder's ticket.
+ * Returns the session id for a secret. A client presents a secret and never an id, because ids appear in logs
+ * and errors. The secret is useless with another holder's ticket.
  *
  * @param principal is empty for a client without a ticket.
  */
@@ -21,7 +22,10 @@ export function deriveSessionId(
   return toClientSessionId(hash.update(secret).digest('hex').slice(0, 32));
 }
 
-/** Removes the text of an exception from the error of a service's call, because it may quote any data. Other errors are returned as they are. */
+/**
+ * Removes the text of an exception from the error of a service's call, because it may quote any data. Other
+ * errors are returned as they are.
+ */
 export function hideException(error: SmaltiError): SmaltiError {
   const { code, outcome, retryable, cause } = error;
   if (!(cause instanceof RejectCommand) || cause.reason !== ServiceReason.exception) return error;

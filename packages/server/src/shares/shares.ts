@@ -9,7 +9,10 @@ const POOL_LIMITS = {
   connections: 0.9,
   httpConnections: 0.9,
   subscriptions: 100_000,
-  /** The size of the requests that subscriptions keep. It is half of what a node allows for the names of topics. */
+  /**
+   * The size of the requests that subscriptions keep. It is half of what a node allows for the names of
+   * topics.
+   */
   subscriptionBytes: 12 * MIB,
   /** The keys and ranges that live queries have read. It is half of what a node allows for them. */
   readSetBytes: processHeap.limit / 16,
@@ -21,7 +24,10 @@ const POOL_LIMITS = {
   renewals: 2_048,
   /** The values that HTTP requests are sending or receiving. */
   bodyBytes: 32 * MIB,
-  /** The HTTP queries of a service in flight. They share one queue with all others, and are charged only after they have run. */
+  /**
+   * The HTTP queries of a service in flight. They share one queue with all others, and are charged only after
+   * they have run.
+   */
   httpQueries: 32,
 };
 
@@ -31,16 +37,25 @@ export type Resource = keyof typeof POOL_LIMITS;
 const POOL_TIME_FRACTION = 1 / 2;
 /** A subject may use this much time at once, and so may all subjects together. */
 export const BURST_MS = 100;
-/** A subject that has recently used less time than this goes first: for it, the burst of all subjects is twice as large. */
+/**
+ * A subject that has recently used less time than this goes first: for it, the burst of all subjects is twice
+ * as large.
+ */
 const LIGHT_USE_MS = 5;
 const SMALL_FRAME_INTERVAL_MS = 2;
 /** While callers wait for time or for a resource, they are checked at this interval. */
 export const POLL_MS = 5;
 
-/** The table of client sessions is bounded, so a flood of new sessions would evict those in use. These are the limits of a node. */
+/**
+ * The table of client sessions is bounded, so a flood of new sessions would evict those in use. These are the
+ * limits of a node.
+ */
 const SESSION_BURST = 10_000;
 const SESSION_INTERVAL_MS = 10;
-/** With the default share, one subject opens 1,000 sessions at once, and then two a second. That cannot fill the table from 15 nodes. */
+/**
+ * With the default share, one subject opens 1,000 sessions at once, and then two a second. That cannot fill
+ * the table from 15 nodes.
+ */
 const SUBJECT_SESSION_BURST = 2_000;
 const SUBJECT_SESSION_INTERVAL_MS = 250;
 
@@ -124,8 +139,9 @@ export function mapResources(amountOf: (resource: Resource) => number): Record<R
 }
 
 /**
- * Divides a node's resources. All ticket holders together get a part of each, so that the rest remains for members and for clients with a
- * password. One subject gets a share of that part. A subject's account outlasts its connections, so reconnecting does not reset it.
+ * Divides a node's resources. All ticket holders together get a part of each, so that the rest remains for
+ * members and for clients with a password. One subject gets a share of that part. A subject's account
+ * outlasts its connections, so reconnecting does not reset it.
  */
 export class Shares {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
@@ -213,7 +229,10 @@ export class Shares {
     return { cancel: () => void account.waiting.delete(wake) };
   }
 
-  /** The subjects that have used the least time go first. A caller that waits again goes to the end of its subject's queue. */
+  /**
+   * The subjects that have used the least time go first. A caller that waits again goes to the end of its
+   * subject's queue.
+   */
   #wakeWaiting(): void {
     const now = this.clock.now();
     for (const account of [...this.#waitingAccounts].sort((a, b) => a.time.used(now) - b.time.used(now))) {

@@ -11,13 +11,19 @@ import {
   type Shares,
 } from './shares.ts';
 
-/** Work that was underestimated when it was started is abandoned once it has held the event loop for this long. */
+/**
+ * Work that was underestimated when it was started is abandoned once it has held the event loop for this
+ * long.
+ */
 const MAX_TURN_MS = 250;
 /** A frame of at most this size may carry a ping or a lease renewal. */
 const SMALL_FRAME_BYTES = 1_024;
 const SMALL_FRAME_BURST = 100;
 
-/** One connection's use of its subject's share. A connection without a limited ticket has no share, and is never held back. */
+/**
+ * One connection's use of its subject's share. A connection without a limited ticket has no share, and is
+ * never held back.
+ */
 export class Tenant implements Evictable {
   readonly used = mapResources(() => 0);
   readonly #shares: Shares;
@@ -51,8 +57,8 @@ export class Tenant implements Evictable {
   }
 
   /**
-   * Returns true if a frame of this size may be read now. Frames carry pings and lease renewals, so they are read whatever other subjects
-   * do, and a bounded number of small ones even while the subject is in debt.
+   * Returns true if a frame of this size may be read now. Frames carry pings and lease renewals, so they are
+   * read whatever other subjects do, and a bounded number of small ones even while the subject is in debt.
    */
   mayReadFrame(bytes: number): boolean {
     if (this.#account === null || !this.isInDebt) return true;
@@ -77,23 +83,30 @@ export class Tenant implements Evictable {
     for (const [resource, amount] of used) this.add(resource, amount);
   }
 
-  /** Must be called when the connection has ended. What it still uses remains charged until it is released. */
+  /**
+   * Must be called when the connection has ended. What it still uses remains charged until it is released.
+   */
   leave(): void {
     this.#account?.tenants.delete(this);
   }
 
-  /** Returns true if a resource that callers wait for is below its limits. The last caller may exceed them, so large calls get their turn. */
+  /**
+   * Returns true if a resource that callers wait for is below its limits. The last caller may exceed them, so
+   * large calls get their turn.
+   */
   hasCapacity(resource: Resource): boolean {
     const [account, { pool }] = [this.#account, this.#shares];
     if (account === null) return true;
-    // A subject that uses none of the resource must not wait for ever behind those that take it again at once.
+    // A subject that uses none of the resource must not wait for ever behind those that take it again at
+    // once.
     const poolLimit = (account.used[resource] === 0 ? 2 : 1) * pool.limits[resource];
     return account.used[resource] < account.limits[resource] && pool.used[resource] < poolLimit;
   }
 
   /**
-   * Takes a resource that is held for long. If the ticket holders have used it up, connections of the subject with the most are evicted.
-   * Returns false if this subject is over its share, or would have the most itself.
+   * Takes a resource that is held for long. If the ticket holders have used it up, connections of the subject
+   * with the most are evicted. Returns false if this subject is over its share, or would have the most
+   * itself.
    */
   claim(resource: Resource, amount = 1): boolean {
     const [account, { pool }] = [this.#account, this.#shares];
@@ -136,7 +149,10 @@ export class Tenant implements Evictable {
     this.#shares.pool.used[resource] += amount;
   }
 
-  /** Charges time that is used elsewhere or later, as when all replicas apply a command. A negative `ms` is a refund. */
+  /**
+   * Charges time that is used elsewhere or later, as when all replicas apply a command. A negative `ms` is a
+   * refund.
+   */
   charge(ms: number): void {
     if (this.#account === null) return;
     const now = this.#shares.clock.now();

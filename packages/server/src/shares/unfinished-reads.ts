@@ -33,8 +33,9 @@ interface Read {
 }
 
 /**
- * Bounds the old data that the unfinished reads of all clients keep in memory. A read keeps the version of the data at which it began, and
- * the heap shows that only after a garbage collection. So the writes are counted instead, and reads are ended before the memory is full.
+ * Bounds the old data that the unfinished reads of all clients keep in memory. A read keeps the version of
+ * the data at which it began, and the heap shows that only after a garbage collection. So the writes are
+ * counted instead, and reads are ended before the memory is full.
  */
 export class UnfinishedReads {
   readonly #machine: Pick<KvMachine, 'reportReplacedTo'>;
@@ -82,7 +83,10 @@ export class UnfinishedReads {
     if (!wasDue && this.#uncheckedBytes >= CHECK_EVERY_BYTES) queueMicrotask(() => this.#enforceLimit());
   };
 
-  /** Ends the reads of the client that keeps the most, those with the most old data first, until the rest are within the limit. */
+  /**
+   * Ends the reads of the client that keeps the most, those with the most old data first, until the rest are
+   * within the limit.
+   */
   #enforceLimit(): void {
     this.#uncheckedBytes = 0;
     const subjects = [...this.#subjectsByDb.values()].flatMap((each) => [...each.values()]);
@@ -97,7 +101,9 @@ export class UnfinishedReads {
   }
 }
 
-/** Reads of the same data share it, so together they keep no more than was replaced since the oldest began. */
+/**
+ * Reads of the same data share it, so together they keep no more than was replaced since the oldest began.
+ */
 function retainedBy({ replaced, reads }: Subject): number {
   const [oldest] = reads;
   return Math.min(

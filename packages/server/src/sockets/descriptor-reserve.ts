@@ -2,16 +2,20 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import { performance } from '@smalti/platform-node/internal';
 
-/** The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `RESERVED_SHARE` of the process's limit. */
+/**
+ * The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `RESERVED_SHARE` of
+ * the process's limit.
+ */
 const MAX_RESERVED_DESCRIPTORS = 128;
 const RESERVED_SHARE = 1 / 4;
 /** The minimum interval between warnings about refused clients, in milliseconds. */
 const WARNING_INTERVAL_MS = 60_000;
 
 /**
- * Determines how much of the descriptor reserve a connection may use. Redis clients, whose connections are long-lived, get none of it.
- * The first quarter of the reserve is for sending refusals to Redis clients. The second is for HTTP, so that an operator can still
- * inspect the node. The third is for refusing HTTP clients with an error. No client gets the last quarter.
+ * Determines how much of the descriptor reserve a connection may use. Redis clients, whose connections are
+ * long-lived, get none of it. The first quarter of the reserve is for sending refusals to Redis clients. The
+ * second is for HTTP, so that an operator can still inspect the node. The third is for refusing HTTP clients
+ * with an error. No client gets the last quarter.
  */
 export type ClientKind = 'redis' | 'refused redis' | 'http' | 'refused http';
 const OFF_LIMITS_SHARE: Readonly<Record<ClientKind, number>> = {
@@ -21,7 +25,10 @@ const OFF_LIMITS_SHARE: Readonly<Record<ClientKind, number>> = {
   'refused http': 1 / 4,
 };
 
-/** Reserves file descriptors for the node's log, checkpoints and peers. A node without free descriptors cannot write. */
+/**
+ * Reserves file descriptors for the node's log, checkpoints and peers. A node without free descriptors cannot
+ * write.
+ */
 export class DescriptorReserve {
   readonly #logger: Logger;
   readonly #limit: number;
@@ -35,7 +42,10 @@ export class DescriptorReserve {
     this.#now = now;
   }
 
-  /** Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not use. */
+  /**
+   * Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not
+   * use.
+   */
   isTouchedBy(socket: Socket, kind: ClientKind): boolean {
     const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * RESERVED_SHARE) * OFF_LIMITS_SHARE[kind];
     if (descriptorOf(socket) < this.#limit - kept) return false;
@@ -54,8 +64,8 @@ export class DescriptorReserve {
 }
 
 /**
- * Returns the socket's descriptor, or -1 if it has none, as on Windows. The OS assigns the lowest free descriptor, so all lower ones are
- * in use.
+ * Returns the socket's descriptor, or -1 if it has none, as on Windows. The OS assigns the lowest free
+ * descriptor, so all lower ones are in use.
  */
 function descriptorOf(socket: Socket): number {
   return (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;

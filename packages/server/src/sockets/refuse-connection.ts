@@ -7,7 +7,8 @@ const CLOSE_DELAY_MS = 200;
 /**
  * Sends a refusal in the client's protocol, and closes the connection.
  *
- * @param atOnce is true if the descriptor is needed immediately. A client that has already sent data may then miss the refusal.
+ * @param atOnce is true if the descriptor is needed immediately. A client that has already sent data may then
+ * miss the refusal.
  */
 export function refuseConnection(socket: Socket, words: string, atOnce: boolean): void {
   socket.on('error', () => {});

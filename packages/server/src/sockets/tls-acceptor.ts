@@ -15,7 +15,10 @@ export interface TlsAcceptorDeps {
   serve(socket: Socket): void;
   /** The reply, in the port's protocol, to a plaintext client when TLS is required. */
   readonly refusal: string;
-  /** How long to wait for the first byte, in milliseconds. A silent client counts as plaintext, because a TLS client sends first. */
+  /**
+   * How long to wait for the first byte, in milliseconds. A silent client counts as plaintext, because a TLS
+   * client sends first.
+   */
   readonly firstByteTimeoutMs?: number;
 }
 

@@ -80,8 +80,9 @@ function* variantsOf(value: unknown): Generator<unknown> {
 }
 
 /**
- * Returns a function that decodes a value, or returns null if the value is refused. The function fails the test if the result depends on
- * uninitialized memory. It also fails the test if the encoder parses a string as a bigint, which takes seconds for a long string.
+ * Returns a function that decodes a value, or returns null if the value is refused. The function fails the
+ * test if the result depends on uninitialized memory. It also fails the test if the encoder parses a string
+ * as a bigint, which takes seconds for a long string.
  */
 function strictly<T>(decode: (bytes: Uint8Array) => T): (value: unknown) => T | null {
   let [filler, parsed] = [0, 0];

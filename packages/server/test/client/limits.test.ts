@@ -29,7 +29,9 @@ const times = <T>(length: number, create: () => T): T[] => Array.from({ length }
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Returns a client that has stopped reading its socket, so that the node starts none of the client's queries. */
+/**
+ * Returns a client that has stopped reading its socket, so that the node starts none of the client's queries.
+ */
 async function congestedClient(): Promise<RawClient> {
   const client = await RawClient.connect();
   client.unsentBytes = 2 * MIB;
@@ -120,7 +122,8 @@ it('a call that waits does not refer to its frame', async () => {
 it('a connection that ends sends no reply to a write, because it has dropped the reply to an earlier read', async () => {
   const client = await RawClient.connect();
   await client.openSession();
-  // The last write is refused, and that pending refusal keeps the connection open until the first write has been applied.
+  // The last write is refused, and that pending refusal keeps the connection open until the first write has
+  // been applied.
   const requests = [get('a'), set('overtaking'), { op: 'unknown' }].map((each) => client.requestOf(each));
   const refused = client.send(...requests);
   client.send({ hello: {} });

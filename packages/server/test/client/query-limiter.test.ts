@@ -20,7 +20,10 @@ const DEFINED = { ...WRAPPER, [DIAGNOSTICS]: {} };
 const AT = { index: 5, term: 1 };
 const answer = (byte: number) => ({ bytes: Uint8Array.of(byte), at: AT });
 
-/** Sets up a node with default settings. Its machine answers with the length of the query's name, always in the same buffer. */
+/**
+ * Sets up a node with default settings. Its machine answers with the length of the query's name, always in
+ * the same buffer.
+ */
 function createNode(machine: object) {
   const buffer = new Uint8Array(1);
   const checkedMachine = {

@@ -12,7 +12,10 @@ import fc from 'fast-check';
 export type Row = (typeof operations)[number];
 export type Operation = KvCommand | KvQuery;
 
-/** The keys of {@link machineWith}. Randomly generated operations use them for every string, including members and values. */
+/**
+ * The keys of {@link machineWith}. Randomly generated operations use them for every string, including members
+ * and values.
+ */
 export const NAMES = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
 export const TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const;
 
@@ -28,8 +31,8 @@ function narrowTo64Bits(value: unknown): unknown {
 }
 
 /**
- * Returns seeded, valid operations for one row of the operation table. The row's own field decoders build the operations from a reader
- * that returns random values, so a new row needs no sample here.
+ * Returns seeded, valid operations for one row of the operation table. The row's own field decoders build the
+ * operations from a reader that returns random values, so a new row needs no sample here.
  */
 export function randomOperations(row: Row, count: number, names = NAMES): Operation[] {
   const random = fc.sample(fc.noBias(fc.nat()), { seed: row.number, numRuns: 1_009 });

@@ -25,8 +25,8 @@ function everyRightOn(pattern: string): TicketGrants {
 }
 
 /**
- * Random operations for every row of the operation table. They use only the names k0 to k7. The read barrier names no key, and is always
- * allowed.
+ * Random operations for every row of the operation table. They use only the names k0 to k7. The read barrier
+ * names no key, and is always allowed.
  */
 const RANDOM_OPERATIONS = operations
   .filter(({ op }) => op !== 'effects')

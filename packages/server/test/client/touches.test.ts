@@ -17,7 +17,10 @@ import {
 type Database = Parameters<Row['run']>[0];
 type Use = readonly [right: 'read' | 'write' | 'system' | 'all', key: string];
 
-/** The right that each member of `Database` needs on its first arguments. Any other member can reach every key. */
+/**
+ * The right that each member of `Database` needs on its first arguments. Any other member can reach every
+ * key.
+ */
 const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
   ...Object.fromEntries(
     ['read', 'text', 'item', 'expiry', 'memoryOf', 'typeOf'].map((name) => [name, ['read']]),
@@ -30,8 +33,8 @@ const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
   copy: ['read', 'write'],
 };
 /**
- * The system keys of the fencing token counter, the guards (change detectors for watched keys), the calendar, and the indexes of
- * alarms and stored schedules. No result shows their data.
+ * The system keys of the fencing token counter, the guards (change detectors for watched keys), the calendar,
+ * and the indexes of alarms and stored schedules. No result shows their data.
  */
 const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY, '#alarms', '#schedules', '#schedulesweep'];
 
@@ -55,7 +58,8 @@ function recording(database: Database, uses: Use[], isSystem = false): Database 
 
 function covers(touches: Touches, [needed, key]: Use): boolean {
   if (touches === 'all' || (needed === 'system' && SHARED_SYSTEM_KEYS.includes(key))) return true;
-  // The keys of batches do not contain their names, so a separate test checks that a name reaches only its own runs.
+  // The keys of batches do not contain their names, so a separate test checks that a name reaches only its
+  // own runs.
   if (needed === 'system' && key.startsWith('#batch')) return touches.some(([right]) => right === 'batch');
   return touches.some(([right, name]) =>
     right === 'read' || right === 'write'
@@ -65,8 +69,8 @@ function covers(touches: Touches, [needed, key]: Use): boolean {
 }
 
 /**
- * These operations reach keys that they do not name. A script's effects cannot be generated randomly, and the gateway never accepts them
- * from a client.
+ * These operations reach keys that they do not name. A script's effects cannot be generated randomly, and the
+ * gateway never accepts them from a client.
  */
 const UNSCOPED = operations.filter(({ op }) => op === 'effects');
 const ROWS = operations.filter((row) => !UNSCOPED.includes(row));

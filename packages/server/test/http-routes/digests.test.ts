@@ -6,7 +6,10 @@ const LONG_MS = 10_000;
 
 let group: FakeGroup;
 let digests: Digests;
-/** One function for each state snapshot that was taken. Calling it lets the digest of that snapshot be computed. */
+/**
+ * One function for each state snapshot that was taken. Calling it lets the digest of that snapshot be
+ * computed.
+ */
 let captures: (() => void)[];
 
 beforeEach(() => {

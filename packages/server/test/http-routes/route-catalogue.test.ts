@@ -7,7 +7,8 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 it('every path that is served is in the catalogue, and no other', () => {
   const { routes } = createApp(fakeService(new FakeGroup()), silentLogger, DEFAULT_HTTP_LIMITS);
-  // Ignore the routes registered for all methods: they are only middleware, and fallbacks for unsupported methods.
+  // Ignore the routes registered for all methods: they are only middleware, and fallbacks for unsupported
+  // methods.
   const served = routes
     .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
     .map(({ method, path }) => `${method} ${path}`);

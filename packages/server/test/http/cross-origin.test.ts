@@ -33,7 +33,8 @@ describe('a page in a browser', () => {
     ['PUT', '/kv/a', { host: 'evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
     ['DELETE', '/kv/a', { host: 'Evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
     ['POST', '/sessions', { host: 'evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
-    // A browser sends this CORS preflight before any non-simple cross-origin request, and stops if it is refused.
+    // A browser sends this CORS preflight before any non-simple cross-origin request, and stops if it is
+    // refused.
     ['OPTIONS', '/kv/a', { host: '127.0.0.1:PORT', origin: 'http://evil.example' }, 405],
     // These cases are non-browser clients, and web pages that are served through a proxy.
     ['PUT', '/kv/a', { host: 'node1.example:PORT' }, 204],

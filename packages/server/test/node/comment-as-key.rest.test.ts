@@ -37,7 +37,9 @@ async function newLocation(name: string, contact?: NodeLocation): Promise<NodeLo
   return contact === undefined ? own : { ...own, join: [contact.listen], preference: 'observer' };
 }
 
-/** Starts a node that treats every line of the key file as a key, even a comment, as releases up to 0.2.0 do. */
+/**
+ * Starts a node that treats every line of the key file as a key, even a comment, as releases up to 0.2.0 do.
+ */
 async function startWithKeys(at: NodeLocation, ...lines: string[]): Promise<Member> {
   const keys = lines.map((line) => Buffer.from(line));
   const node = await KvNode.start(memberSettings({ ...at, key: KEY }), keys, silentLogger, {
@@ -82,7 +84,8 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
   const joined = await open(second, `${COMMENT}\n${KEY}\n`);
   expect(joined).toMatchObject({ cluster, warning: undefined });
 
-  // If the group id is given, neither the comment nor the old key is needed. The second node still connects with the old key.
+  // If the group id is given, neither the comment nor the old key is needed. The second node still connects
+  // with the old key.
   await upgraded.member.close();
   const rotating = await open(first, `${NEW_KEY}\n${KEY}`, { group });
   expect(rotating).toMatchObject({ cluster, warning: undefined });
@@ -92,7 +95,8 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
   await rotating.member.close();
   expect(await open(first, NEW_KEY, { group })).toMatchObject({ cluster, warning: undefined });
 
-  // A node that joined stores its log under an id derived from its own first key, and the error names that id.
+  // A node that joined stores its log under an id derived from its own first key, and the error names that
+  // id.
   const refusal = await open(second, NEW_KEY, { group }).then(String, String);
   const stored = /set group (\w{64})/.exec(refusal)?.[1] ?? '';
   expect(await open(second, NEW_KEY, { group: stored })).toMatchObject({ cluster });

@@ -1,4 +1,7 @@
-/* Ends each blocking command at each of its steps, by a disconnect and by its timeout, alone and beside other clients. */
+/*
+ * Ends each blocking command at each of its steps, by a disconnect and by its timeout, alone and beside other
+ * clients.
+ */
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -56,7 +59,10 @@ const COMMANDS: readonly Blocking[] = [
   },
 ];
 
-/** Sends one command on a connection of its own. Resolves with the reply, or with nothing if the signal has closed the connection first. */
+/**
+ * Sends one command on a connection of its own. Resolves with the reply, or with nothing if the signal has
+ * closed the connection first.
+ */
 function ask(server: RespServer, line: string, { signal, timeoutMs }: Partial<Limits> = {}): Promise<string> {
   const ms = timeoutMs === undefined ? 0 : Math.max(1, Math.ceil(timeoutMs));
   const words = line
@@ -88,7 +94,8 @@ function ask(server: RespServer, line: string, { signal, timeoutMs }: Partial<Li
     });
     server.serve(socket as unknown as Socket);
     socket.emit('data', Buffer.from(request(...words)));
-    // A reply that is being written when its connection closes is lost, as in Redis. So the close follows this turn's writes.
+    // A reply that is being written when its connection closes is lost, as in Redis. So the close follows
+    // this turn's writes.
     const unsubscribe = onAbort([signal], () => void turn().then(() => close('')));
   });
 }
@@ -122,7 +129,8 @@ async function run(command: Blocking, neighbours: readonly Neighbour[], trial: T
     const number = pushed.push(`item${pushed.length}`);
     return ask(remote, command.push.replace('NUMBER', String(number)).replace('ITEM', `item${number - 1}`));
   };
-  // There is one item for each neighbour, so the victim replaces an item that it gets. A stream keeps what the victim was sent.
+  // There is one item for each neighbour, so the victim replaces an item that it gets. A stream keeps what
+  // the victim was sent.
   const provide = async (): Promise<void> => {
     if (command.setup !== undefined) await ask(remote, command.setup);
     await sleep(PUSHED_AT_MS);

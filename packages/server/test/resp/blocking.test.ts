@@ -151,7 +151,10 @@ describe('a client blocked on an element', () => {
   });
 });
 
-/** Sends the lines in one pipeline, and returns the replies that arrive before that to a final PING, without quotes and array heads. */
+/**
+ * Sends the lines in one pipeline, and returns the replies that arrive before that to a final PING, without
+ * quotes and array heads.
+ */
 async function exchange(client: RawClient, lines = ''): Promise<string[]> {
   const calls = lines.split('; ').filter(Boolean);
   const replies = await client.exchange(calls.map((line) => request(...line.split(' '))));
@@ -238,7 +241,10 @@ function shiftClock(ms: number) {
   return vi.spyOn(performance, 'now').mockImplementation(() => now() + ms);
 }
 
-/** Closes a client while its pop is in flight. It has read every earlier reply, so the server sees only the end of its input. */
+/**
+ * Closes a client while its pop is in flight. It has read every earlier reply, so the server sees only the
+ * end of its input.
+ */
 async function sendAndClose(select: string, pops: string): Promise<void> {
   // The request seems to arrive in the future, so its result is in time even on a slow machine.
   const clock = shiftClock(WAIT_TIMEOUT_MS);
@@ -293,7 +299,10 @@ describe.each([
     await client.rest();
   });
 
-  /** Ends the client's input while the pop is in flight, and applies the pop only after the client has waited long. */
+  /**
+   * Ends the client's input while the pop is in flight, and applies the pop only after the client has waited
+   * long.
+   */
   async function giveUp(afterPop = () => {}): Promise<void> {
     const [client, submit] = [connect(), vi.spyOn(group, 'submit')];
     group.held = true;

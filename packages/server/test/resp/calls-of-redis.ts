@@ -1,6 +1,6 @@
 /*
- * Calls whose replies are compared with those of Redis, one per line. They run in order on an empty server, and include invalid
- * arguments.
+ * Calls whose replies are compared with those of Redis, one per line. They run in order on an empty server,
+ * and include invalid arguments.
  */
 
 export const stringCalls = splitLines(`
@@ -802,7 +802,9 @@ export const commonCalls = splitLines(`
   FLUSHALL
 `);
 
-/** Arguments that Redis checks only if the key exists, unusual numbers, and commands that inspect the server. */
+/**
+ * Arguments that Redis checks only if the key exists, unusual numbers, and commands that inspect the server.
+ */
 export const edgeCalls = splitLines(`
   GETEX none EX 0
   GETEX none EX x

@@ -37,8 +37,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The commands that are exempt from this check. Session commands send other commands. Scripts go through the log even if they only read.
- * `SMOVE` has the flags that Redis gives it, although it can create a key.
+ * The commands that are exempt from this check. Session commands send other commands. Scripts go through the
+ * log even if they only read. `SMOVE` has the flags that Redis gives it, although it can create a key.
  */
 const EXCEPTIONS = ['smalti.session', 'smalti.exec', 'smove', 'eval_ro', 'evalsha_ro'];
 

@@ -1,4 +1,7 @@
-/* The expected replies and events were compared with those of Redis 7.4.7. The default run has only Redis 7.0, which lacks these commands. */
+/*
+ * The expected replies and events were compared with those of Redis 7.4.7. The default run has only Redis
+ * 7.0, which lacks these commands.
+ */
 import { silentLogger } from '@smalti/core';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it } from 'vitest';

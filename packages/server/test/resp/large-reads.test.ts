@@ -47,7 +47,10 @@ function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Asks for a reply of 1,000 pages and 1 GB, reads none of it, and returns when the server has stopped computing pages. */
+/**
+ * Asks for a reply of 1,000 pages and 1 GB, reads none of it, and returns when the server has stopped
+ * computing pages.
+ */
 async function stall(): Promise<{ pages: number; released: () => number }> {
   fillList(Array<string>(1_000).fill('v'.repeat(1_000_000)));
   const { pages: original } = KvStream.prototype;

@@ -41,7 +41,10 @@ function connect(at = port): RawClient {
 
 const exchange = (client: RawClient, ...lines: readonly string[]) => client.exchange(lines.map(encode));
 
-/** Runs each step on the connection that it names: a, b or c. Returns the replies, and the messages that each step has caused on a and b. */
+/**
+ * Runs each step on the connection that it names: a, b or c. Returns the replies, and the messages that each
+ * step has caused on a and b.
+ */
 async function transcript(at: number, protocol: 2 | 3, steps: readonly string[]): Promise<string[]> {
   const clients = { a: connect(at), b: connect(at), c: connect(at) };
   for (const client of Object.values(clients)) await exchange(client, `HELLO ${protocol}`);
@@ -121,7 +124,8 @@ describe('publish and subscribe behave as in Redis', needs('redisServer'), () =>
     ['no kind of channel', 'A', randomCalls(2, 20)],
   ];
   it.for(cases)('in the keyspace notifications of %s', async ([, flags, all]) => {
-    // If a key is set with an expiry in the past, Redis removes it when it is next used, whereas Smalti removes it at once.
+    // If a key is set with an expiry in the past, Redis removes it when it is next used, whereas Smalti
+    // removes it at once.
     const lines = all.filter((line) => !/^(?:MULTI|EXEC|DISCARD)| BLOCK |^SET .* EXAT 1$/i.test(line));
     const expected = await notifications(portOf(redis), flags, lines);
     expect(await notifications(port, flags, lines)).toEqual(expected);

@@ -41,7 +41,10 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Sends the commands, which semicolons separate, as one pipeline to an empty server. Returns the replies, without what names the server. */
+/**
+ * Sends the commands, which semicolons separate, as one pipeline to an empty server. Returns the replies,
+ * without what names the server.
+ */
 async function send(commands: string, at = port): Promise<string> {
   const raw = new RawClient(at);
   raw.send(`FLUSHALL; ${commands}; QUIT;`.replace(/; ?/g, '\r\n'));

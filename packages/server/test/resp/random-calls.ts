@@ -1,6 +1,7 @@
 /**
- * Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of things. For streams, T is a time,
- * D an ID, G a group and C a consumer. For bits, O is an offset, W a type and B an integer.
+ * Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of
+ * things. For streams, T is a time, D an ID, G a group and C a consumer. For bits, O is an offset, W a type
+ * and B an integer.
  */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   string: splitTemplates(`

@@ -33,8 +33,8 @@ afterAll(async () => {
 });
 
 /**
- * The commands whose replies are unordered, which RESP2 does not mark. The value is the number of consecutive items that belong
- * together.
+ * The commands whose replies are unordered, which RESP2 does not mark. The value is the number of consecutive
+ * items that belong together.
  */
 const UNORDERED: Readonly<Record<string, 1 | 2>> = {
   HGETALL: 2,
@@ -54,7 +54,9 @@ function withoutTimes(line: string, reply: string): string {
   return reply.replace(/:\d{13}/g, ':time').replace(/(idle|radix-tree-\w+)(\W+)\d+/g, '$1$2');
 }
 
-/** Returns the reply to each line on an empty server. `''` is an empty argument, and `_` stands for a space. */
+/**
+ * Returns the reply to each line on an empty server. `''` is an empty argument, and `_` stands for a space.
+ */
 async function answers(at: number, protocol: 2 | 3, lines: readonly string[]): Promise<readonly string[]> {
   const client = new RawClient(at);
   const words = lines.map((line) =>
@@ -86,10 +88,16 @@ describe('replies match those of Redis', needs('redisServer'), () => {
 });
 
 describe('replies inside MULTI match those of Redis', needs('redisServer'), () => {
-  /** Scans need a leader that runs scripts, and the other commands control transactions or the connection themselves. */
+  /**
+   * Scans need a leader that runs scripts, and the other commands control transactions or the connection
+   * themselves.
+   */
   const LEFT_OUT = /^(?:[HSZ]?SCAN|KEYS|RANDOMKEY|MULTI|EXEC|DISCARD|WATCH|RESET|QUIT)\b/i;
 
-  /** Returns the replies to each line and to its `EXEC`. The transaction's array is taken off, so that unordered replies can be sorted. */
+  /**
+   * Returns the replies to each line and to its `EXEC`. The transaction's array is taken off, so that
+   * unordered replies can be sorted.
+   */
   async function queued(at: number, protocol: 2 | 3, lines: readonly string[]): Promise<string[]> {
     const replies = await answers(
       at,

@@ -6,7 +6,10 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';
 
-/** Keeps the window full for a leader that takes `costMs` for each script, and returns the longest wait and the final window size. */
+/**
+ * Keeps the window full for a leader that takes `costMs` for each script, and returns the longest wait and
+ * the final window size.
+ */
 function saturate(costMs: number): { maxWaitMs: number; inFlight: number } {
   let [now, maxWaitMs] = [0, 0];
   const window = new ScriptWindow(() => now);

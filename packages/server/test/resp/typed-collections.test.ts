@@ -7,7 +7,10 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';
 
-/* A Redis client can read what the typed collections write, and vice versa. Both are compared with a plain JavaScript model. */
+/*
+ * A Redis client can read what the typed collections write, and vice versa. Both are compared with a plain
+ * JavaScript model.
+ */
 
 const group = new FakeGroup();
 let server: RespServer;

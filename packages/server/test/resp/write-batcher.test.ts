@@ -29,7 +29,9 @@ describe('the commands that clients send in one turn', () => {
     now = 1_000;
   });
 
-  /** Returns clients that have waited for their replies often enough for their writes to be batched together. */
+  /**
+   * Returns clients that have waited for their replies often enough for their writes to be batched together.
+   */
   function clients(count: number, limits = DEFAULT_RESP_LIMITS): readonly ConnectionBatcher[] {
     alone = 0;
     const scheduler = { endOfTurn: (work: () => void) => void endOfTurn.push(work), nextTurn: setImmediate };

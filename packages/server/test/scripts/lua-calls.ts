@@ -31,7 +31,10 @@ const call =
   (...parameters: Code[]): Generator =>
   (name) =>
     args(...parameters).map((list) => `${name}(${list})`);
-/** Makes an expression of statements, in which `F` stands for the function. `all` collects the results of a call. */
+/**
+ * Makes an expression of statements, in which `F` stands for the function. `all` collects the results of a
+ * call.
+ */
 const block =
   (...bodies: Code[]): Generator =>
   (name) =>
@@ -184,7 +187,9 @@ const mathCalls: Generators = {
   'math.randomseed': block(lua`return all(F(${args(numeric)})), math.random(), math.random(1e9)`),
 };
 
-/** The results of these functions may differ in their last bits, because redis-server uses another C library. */
+/**
+ * The results of these functions may differ in their last bits, because redis-server uses another C library.
+ */
 export const APPROXIMATE = /^math\.(a?(cos|sin|tan)[h2]?|exp|log|log10|pow)$|^operator \^$/;
 
 const bitCalls: Generators = {
@@ -289,7 +294,9 @@ const packed = either(
   quoted(lua`${fc.constantFrom(...'\x81\x92\xa2\xc1\xc4\xd4\xd9\xda\xdb\xdc\xdd\xde\xdf')}${bytes(8)}`),
 );
 const offset = either('0', intIn(-1, 3), intIn(0, 20));
-/** The error for an offset beyond 32 bits quotes a different number, so only the fact of an error is compared. */
+/**
+ * The error for an offset beyond 32 bits quotes a different number, so only the fact of an error is compared.
+ */
 const withOffsets =
   (...offsets: Code[]): Generator =>
   (name) =>
@@ -376,7 +383,10 @@ function reply(depth: number): Code {
   return either(leaf, list(inner), lua`{${oneWord('map set')} = {${several(lua`[${key}] = ${inner}`, 3)}}}`);
 }
 
-/** Whole scripts that end in a reply or an error. An error that is a table needs an `err`, or redis-server 7.0 crashes. */
+/**
+ * Whole scripts that end in a reply or an error. An error that is a table needs an `err`, or redis-server 7.0
+ * crashes.
+ */
 export const WHOLE_SCRIPTS: Code = either(
   lua`redis.setresp(${intIn(2, 3)}) return ${reply(2)}`,
   lua`return {${several(reply(0), 8)}}`,

@@ -25,8 +25,8 @@ const MAX_RELATIVE_ERROR = 4 * Number.EPSILON;
 const NEWER_FUNCTIONS = ['cjson.decode_array_with_array_mt'];
 
 /**
- * Defines `try`, which describes the results or the error of a function in one string. It leaves out addresses, the sign of a NaN, and a
- * field that Redis adds to errors for its statistics.
+ * Defines `try`, which describes the results or the error of a function in one string. It leaves out
+ * addresses, the sign of a NaN, and a field that Redis adds to errors for its statistics.
  */
 const HARNESS = `
 local function all(...) return {n = select('#', ...), ...} end
@@ -80,7 +80,10 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Returns the replies to the scripts. `SCRIPT FLUSH` undoes the settings that earlier scripts have left in redis-server. */
+/**
+ * Returns the replies to the scripts. `SCRIPT FLUSH` undoes the settings that earlier scripts have left in
+ * redis-server.
+ */
 async function evaluate(at: number, scripts: readonly string[], protocol = 2): Promise<string[]> {
   const client = new RawClient(at);
   const calls = scripts.map((script) => request('EVAL', script, '0'));

@@ -62,8 +62,8 @@ const asInt = (value: number): number => (Math.abs(value) < 2 ** 63 ? value | 0 
 export const number: Code = numbers.map(literal);
 export const intIn = (min: number, max: number): Code => between(min, max).map(String);
 /**
- * A number of any size whose lower 32 bits are small. Other counts would make redis-server allocate gigabytes, loop for minutes or
- * overflow a buffer.
+ * A number of any size whose lower 32 bits are small. Other counts would make redis-server allocate
+ * gigabytes, loop for minutes or overflow a buffer.
  */
 export const count: Code = numbers.filter((value) => Math.abs(asInt(value)) < 300).map(literal);
 

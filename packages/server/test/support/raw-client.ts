@@ -2,7 +2,10 @@ import { connect, type Socket } from 'node:net';
 import { encodeCommand } from '@smalti/config/resp-client';
 import { readReplies } from './replies.ts';
 
-/** A socket that collects what it receives. Unlike `RespClient`, it can send malformed requests, and returns the exact bytes of replies. */
+/**
+ * A socket that collects what it receives. Unlike `RespClient`, it can send malformed requests, and returns
+ * the exact bytes of replies.
+ */
 export class RawClient {
   readonly socket: Socket;
   received = '';
@@ -50,13 +53,18 @@ export class RawClient {
     return this.received;
   }
 
-  /** Sends inline commands in one pipeline, followed by `QUIT`, and returns the replies before that to `QUIT`. */
+  /**
+   * Sends inline commands in one pipeline, followed by `QUIT`, and returns the replies before that to `QUIT`.
+   */
   async sendAndQuit(lines: readonly string[]): Promise<string> {
     this.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
     return (await this.rest()).replace(/\+OK\r\n$/, '');
   }
 
-  /** Sends encoded requests in one pipeline, followed by `PING`, and returns all that arrives before the reply to `PING`. */
+  /**
+   * Sends encoded requests in one pipeline, followed by `PING`, and returns all that arrives before the reply
+   * to `PING`.
+   */
   async exchange(requests: readonly string[]): Promise<string[]> {
     this.send([...requests, encodeCommand('PING', 'the-end')].join(''));
     let text = '';

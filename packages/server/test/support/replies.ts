@@ -6,7 +6,9 @@ export function readReplies(text: string): string[] {
   return replies;
 }
 
-/** Sorts a reply's items in groups of `width`. RESP2 needs this, because it does not mark unordered replies. */
+/**
+ * Sorts a reply's items in groups of `width`. RESP2 needs this, because it does not mark unordered replies.
+ */
 export function sortItems(reply: string, width: 1 | 2): string {
   const [head = '', ...items] = reply.split('\n');
   return [head, ...groupItems(items, width)].join('\n');

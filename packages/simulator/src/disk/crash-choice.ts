@@ -18,8 +18,8 @@ export interface CrashItem {
 }
 
 /**
- * Decides which unsynced state survives a power loss. For each unsynced item, `options` is the number of possible outcomes. They are numbered
- * from 0 (the state at the last sync) to `options - 1` (the newest).
+ * Decides which unsynced state survives a power loss. For each unsynced item, `options` is the number of
+ * possible outcomes. They are numbered from 0 (the state at the last sync) to `options - 1` (the newest).
  */
 export type CrashChoice = (
   | { /** Decides each item randomly. */ readonly random: SimRandom }
@@ -29,7 +29,10 @@ export type CrashChoice = (
       readonly choose: (item: CrashItem, options: number) => number;
     }
 ) & {
-  /** Also tears sectors, so that one starts with new contents and ends with the previous ones. By default sectors are atomic. */
+  /**
+   * Also tears sectors, so that one starts with new contents and ends with the previous ones. By default
+   * sectors are atomic.
+   */
   readonly tornSectors?: boolean;
 };
 

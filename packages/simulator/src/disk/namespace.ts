@@ -23,7 +23,10 @@ interface NameChange {
   readonly inode: Inode;
 }
 
-/** The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its directories are synced. */
+/**
+ * The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its
+ * directories are synced.
+ */
 export class Namespace {
   root = new Folder();
   #unsyncedChanges: NameChange[] = [];
@@ -99,7 +102,10 @@ export class Namespace {
     });
   }
 
-  /** Applies a power loss: `choose` keeps or drops each unsynced directory change, and each file's unsynced data. */
+  /**
+   * Applies a power loss: `choose` keeps or drops each unsynced directory change, and each file's unsynced
+   * data.
+   */
   crash(choose: Chooser): void {
     for (const change of this.#unsyncedChanges) {
       if (choose({ kind: 'name', path: change.path }, 2) === 1) makeDurable(change);
@@ -159,7 +165,10 @@ export class Namespace {
   }
 }
 
-/** Makes a change durable to the extent that it still applies, because the earlier changes that it depends on may have been lost. */
+/**
+ * Makes a change durable to the extent that it still applies, because the earlier changes that it depends on
+ * may have been lost.
+ */
 function makeDurable({ appears, disappears, inode }: NameChange): void {
   if (disappears !== undefined && disappears.folder.durable.get(disappears.name) === inode) {
     disappears.folder.durable.delete(disappears.name);

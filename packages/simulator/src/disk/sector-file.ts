@@ -32,8 +32,8 @@ interface LengthChange {
 const ZEROS = new Uint8Array(SECTOR_BYTES);
 
 /**
- * The contents of one file: its durable state and every unsynced change, by sector. It is synchronous and injects no faults.
- * Sector contents are immutable, so that clones can share them.
+ * The contents of one file: its durable state and every unsynced change, by sector. It is synchronous and
+ * injects no faults. Sector contents are immutable, so that clones can share them.
  */
 export class SectorFile {
   #durableSectors = new Map<number, Uint8Array>();
@@ -144,7 +144,10 @@ export class SectorFile {
     }
   }
 
-  /** Applies a power loss: the length and each sector take one of the values they have had since the last sync. */
+  /**
+   * Applies a power loss: the length and each sector take one of the values they have had since the last
+   * sync.
+   */
   crash(path: string, choose: Chooser): void {
     const { length, id: cutsKept } = this.#chooseLength(path, choose);
     for (const [sector, versions] of this.#unsyncedSectors) {

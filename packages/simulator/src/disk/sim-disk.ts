@@ -22,7 +22,10 @@ export interface DiskHost {
   schedule(delayMs: number, label: string, run: () => void): Scheduled;
 }
 
-/** A process that uses a disk, normally a `SimProcess`. Callbacks run in that process. A dead process can no longer affect the disk. */
+/**
+ * A process that uses a disk, normally a `SimProcess`. Callbacks run in that process. A dead process can no
+ * longer affect the disk.
+ */
 export interface DiskUser {
   /** True until the process has ended. */
   readonly alive: boolean;
@@ -38,16 +41,22 @@ export interface SimDiskOptions {
   readonly name?: string;
   /** The source of randomness for latencies, and for which sectors of a failed write reach the disk. */
   readonly random?: SimRandom;
-  /** Returns an operation's duration in milliseconds. The default is random: 0.1 to 1 for a sync, and 0.01 to 0.1 otherwise. */
+  /**
+   * Returns an operation's duration in milliseconds. The default is random: 0.1 to 1 for a sync, and 0.01 to
+   * 0.1 otherwise.
+   */
   readonly latency?: (operation: DiskOperation) => number;
   /** The number of bytes that the disk can hold, counted in allocated blocks. The default is unlimited. */
   readonly capacity?: number;
   /**
-   * Models a copy-on-write file system such as btrfs: overwrites temporarily need free space, and so does each new directory
-   * entry. The default is false.
+   * Models a copy-on-write file system such as btrfs: overwrites temporarily need free space, and so does
+   * each new directory entry. The default is false.
    */
   readonly copyOnWrite?: boolean;
-  /** Makes file syncs succeed without making anything durable, to check that a test detects data loss. The default is false. */
+  /**
+   * Makes file syncs succeed without making anything durable, to check that a test detects data loss. The
+   * default is false.
+   */
   readonly ignoreSync?: boolean;
   /** Like `ignoreSync`, but for directory syncs. The default is false. */
   readonly ignoreDirectorySync?: boolean;
@@ -74,13 +83,13 @@ export interface Submission<T> {
 }
 
 /**
- * A simulated disk with an exact crash model. A write reaches the cache when it completes. A sync makes durable only the writes
- * that had completed when it was submitted. A directory entry is durable once its directory is synced. A power loss keeps or
- * drops each unsynced 512-byte sector, file length and directory change, and each operation in flight, as its {@link CrashChoice}
- * decides.
+ * A simulated disk with an exact crash model. A write reaches the cache when it completes. A sync makes
+ * durable only the writes that had completed when it was submitted. A directory entry is durable once its
+ * directory is synced. A power loss keeps or drops each unsynced 512-byte sector, file length and directory
+ * change, and each operation in flight, as its {@link CrashChoice} decides.
  *
- * When this class is used directly as a `Disk`, it acts on behalf of a built-in process that dies on `crash`. A node's code should use
- * `node.ports.disk` instead, which belongs to the node's process.
+ * When this class is used directly as a `Disk`, it acts on behalf of a built-in process that dies on `crash`.
+ * A node's code should use `node.ports.disk` instead, which belongs to the node's process.
  */
 export class SimDisk implements Disk {
   readonly location: string;
@@ -149,16 +158,18 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes. The listener
-   * may crash the node, or crash this disk if the disk belongs to no node. If it does so at the `submitted` stage, the crash treats the
-   * operation as in flight.
+   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function
+   * that unsubscribes. The listener may crash the node, or crash this disk if the disk belongs to no node. If
+   * it does so at the `submitted` stage, the crash treats the operation as in flight.
    */
   onOperation(listener: (operation: DiskOperation, stage: DiskStage) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Makes a future operation fail. The data covered by a failed sync is not made durable by any later sync. */
+  /**
+   * Makes a future operation fail. The data covered by a failed sync is not made durable by any later sync.
+   */
   fail(fault: PlannedFault): void {
     this.#faults.plan(fault);
   }
@@ -201,8 +212,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Simulates the death of a process without a power loss. Its handles and locks are released, and the cache survives. Each of
-   * its operations in flight randomly takes effect or not.
+   * Simulates the death of a process without a power loss. Its handles and locks are released, and the cache
+   * survives. Each of its operations in flight randomly takes effect or not.
    */
   kill(process: DiskUser): void {
     for (const { effect } of this.#takePending(({ user }) => user === process)) {
@@ -227,7 +238,10 @@ export class SimDisk implements Disk {
     this.#namespace = copy.#namespace.clone();
   }
 
-  /** Misdirects the next write by `byBytes` within its file (backwards if negative). The write still reports success. */
+  /**
+   * Misdirects the next write by `byBytes` within its file (backwards if negative). The write still reports
+   * success.
+   */
   misdirect(byBytes: number): void {
     this.#nextWriteShift = byBytes;
   }
@@ -265,7 +279,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Returns an independent copy of this disk, including unsynced changes. No process is using the copy. Operations in flight are not copied.
+   * Returns an independent copy of this disk, including unsynced changes. No process is using the copy.
+   * Operations in flight are not copied.
    */
   clone(host: DiskHost = this.#host, options: SimDiskOptions = {}): SimDisk {
     const copy = new SimDisk(host, {
@@ -280,16 +295,16 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with `missing` if the file to open
-   * does not exist, and with `exists` if the file to create already exists.
+   * Opens an existing file or creates a new one, according to `mode`, and passes it to `done`. It fails with
+   * `missing` if the file to open does not exist, and with `exists` if the file to create already exists.
    */
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     this.#defaultView.open(path, mode, done);
   }
 
   /**
-   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable after `syncDirectory` of its
-   * parent.
+   * Creates a folder in an existing parent, or fails with `exists` if the name is taken. Its name is durable
+   * after `syncDirectory` of its parent.
    */
   makeDirectory(path: string, done: DiskCallback): void {
     this.#defaultView.makeDirectory(path, done);
@@ -398,8 +413,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * @internal Performs a read at once, in no simulated time. Listeners and planned faults treat it as any other read, unless its process
-   * is dead.
+   * @internal Performs a read at once, in no simulated time. Listeners and planned faults treat it as any
+   * other read, unless its process is dead.
    * @throws DiskError.
    */
   readNow(
@@ -466,7 +481,9 @@ export class SimDisk implements Disk {
   }
 }
 
-/** Applies an interrupted operation, ignoring disk errors: an interrupted operation may have failed anyway. */
+/**
+ * Applies an interrupted operation, ignoring disk errors: an interrupted operation may have failed anyway.
+ */
 function applyIgnoringErrors(effect: () => void): void {
   try {
     effect();

@@ -1,8 +1,8 @@
 import { type Operation, returnTimeOf } from './operation.ts';
 
 /**
- * The call and return events of completed operations, in time order. It is a linked list, so an operation can be removed and
- * restored in constant time. Positions are numbered from 1, and 0 marks the end.
+ * The call and return events of completed operations, in time order. It is a linked list, so an operation can
+ * be removed and restored in constant time. Positions are numbered from 1, and 0 marks the end.
  */
 export class EventList {
   readonly #operationAt: Int32Array;
@@ -17,7 +17,8 @@ export class EventList {
       { at: operation.call, returns: false, number },
       { at: returnTimeOf(operation), returns: true, number },
     ]);
-    // At equal times, calls come before returns, so an operation that starts just as another returns counts as concurrent with it.
+    // At equal times, calls come before returns, so an operation that starts just as another returns counts
+    // as concurrent with it.
     events.sort((a, b) => a.at - b.at || Number(a.returns) - Number(b.returns) || a.number - b.number);
     const places = events.length + 1;
     this.#operationAt = new Int32Array(places);
@@ -53,7 +54,10 @@ export class EventList {
     return this.#callAt[operation] as number;
   }
 
-  /** Returns the first remaining return event. Operations called after it cannot be linearized next. The list must not be empty. */
+  /**
+   * Returns the first remaining return event. Operations called after it cannot be linearized next. The list
+   * must not be empty.
+   */
   firstReturn(): number {
     let place = this.first;
     while (!this.isReturn(place)) place = this.next(place);

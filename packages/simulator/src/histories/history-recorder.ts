@@ -5,9 +5,14 @@ import type { Operation } from './operation.ts';
 export interface OperationHandle<Output> {
   /** Records the operation's result. */
   ok(output: Output): void;
-  /** Records that the operation was definitely not applied and never will be. It is dropped from the history. */
+  /**
+   * Records that the operation was definitely not applied and never will be. It is dropped from the history.
+   */
   failed(): void;
-  /** Records an unknown outcome, as after a timeout. The operation may take effect at any later time, or never. */
+  /**
+   * Records an unknown outcome, as after a timeout. The operation may take effect at any later time, or
+   * never.
+   */
   unknown(): void;
 }
 
@@ -21,8 +26,9 @@ interface RecordedOperation<Input, Output> {
 }
 
 /**
- * Records client operations for the linearizability checker. All clients of a history must share one recorder. It orders events
- * by when they are recorded, so sequential operations stay sequential even if the clock has not advanced.
+ * Records client operations for the linearizability checker. All clients of a history must share one
+ * recorder. It orders events by when they are recorded, so sequential operations stay sequential even if the
+ * clock has not advanced.
  */
 export class HistoryRecorder<Input, Output> {
   readonly #clock: Pick<Clock, 'now'>;
@@ -56,7 +62,10 @@ export class HistoryRecorder<Input, Output> {
     };
   }
 
-  /** Returns the operations so far, in call order. An operation without a result is *open*: it may take effect at any later time, or never. */
+  /**
+   * Returns the operations so far, in call order. An operation without a result is *open*: it may take effect
+   * at any later time, or never.
+   */
   history(): Operation<Input, Output>[] {
     return this.#operations
       .filter(({ settled }) => settled !== 'failed')

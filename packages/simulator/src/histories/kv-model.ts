@@ -10,7 +10,10 @@ export type KvInput =
   | { readonly op: 'set'; readonly key: string; readonly value: string }
   /** Returns whether the key existed. */
   | { readonly op: 'delete'; readonly key: string }
-  /** Sets the value (or deletes the key, for null) if the current value is `expected`. Returns whether the value matched. */
+  /**
+   * Sets the value (or deletes the key, for null) if the current value is `expected`. Returns whether the
+   * value matched.
+   */
   | {
       readonly op: 'cas';
       readonly key: string;
@@ -19,7 +22,10 @@ export type KvInput =
     }
   /** Returns the new length, in UTF-16 code units. */
   | { readonly op: 'append'; readonly key: string; readonly value: string }
-  /** Returns the new number. A missing key counts as 0, and a value that is not a safe integer is left unchanged. */
+  /**
+   * Returns the new number. A missing key counts as 0, and a value that is not a safe integer is left
+   * unchanged.
+   */
   | { readonly op: 'incr'; readonly key: string; readonly by: number }
   /** Returns the values, in the order of the keys. */
   | { readonly op: 'mget'; readonly keys: readonly string[] }
@@ -91,7 +97,8 @@ export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
 
   mayServe(state, operation) {
     const { input, output } = operation;
-    // With several keys, do not prune: an operation on one key may become linearizable only after a change to another key.
+    // With several keys, do not prune: an operation on one key may become linearizable only after a change to
+    // another key.
     if (state.size > 1) return true;
     switch (input.op) {
       case 'get':
@@ -121,7 +128,10 @@ function sameOrUnknown(output: KvOutput | undefined, right: KvOutput): boolean {
   return output.length === right.length && right.every((value, i) => output[i] === value);
 }
 
-/** Returns true if `value` equals `other`, or might become it through any number of `append` and `incr` operations. */
+/**
+ * Returns true if `value` equals `other`, or might become it through any number of `append` and `incr`
+ * operations.
+ */
 function mayBecome(value: string | undefined, other: KvOutput): boolean {
   if (value === undefined || typeof other !== 'string') return value === undefined || other === null;
   return other.startsWith(value) || (/^-?\d*$/.test(value) && /^-?\d/.test(other));

@@ -7,9 +7,14 @@ import type { SequentialModel } from './sequential-model.ts';
 /** A partition of a history that is not linearizable, with the longest valid order that was found. */
 export interface Violation<Input, Output> {
   readonly outcome: 'violation';
-  /** The partition's sorted keys, or none if the model has no keys. Other partitions may have violations too. */
+  /**
+   * The partition's sorted keys, or none if the model has no keys. Other partitions may have violations too.
+   */
   readonly keys: readonly string[];
-  /** The longest valid order. It includes every operation that returned before {@link stuck} did, and possibly more. */
+  /**
+   * The longest valid order. It includes every operation that returned before {@link stuck} did, and possibly
+   * more.
+   */
   readonly placed: readonly Operation<Input, Output>[];
   /** The operation that no valid order can include. Operations that returned later are irrelevant. */
   readonly stuck: Operation<Input, Output>;
@@ -24,21 +29,27 @@ export interface Violation<Input, Output> {
 export type LinearizabilityVerdict<Input, Output> =
   | { readonly outcome: 'linearizable'; readonly steps: number }
   | Violation<Input, Output>
-  /** The search reached its `budget` of steps on the partition with these keys, and found no violation in the other partitions. */
+  /**
+   * The search reached its `budget` of steps on the partition with these keys, and found no violation in the
+   * other partitions.
+   */
   | { readonly outcome: 'unknown'; readonly keys: readonly string[]; readonly steps: number };
 
 /** The options of {@link checkLinearizability}. */
 export interface LinearizabilityOptions {
-  /** The maximum number of search steps for each partition. The default is 1,000,000, which takes a few seconds at most. */
+  /**
+   * The maximum number of search steps for each partition. The default is 1,000,000, which takes a few
+   * seconds at most.
+   */
   readonly budget?: number;
 }
 
 const DEFAULT_STEP_BUDGET = 1_000_000;
 
 /**
- * Checks whether a history is linearizable: whether each operation can be given one instant between its call and its return, such that the
- * model allows the resulting order. Two operations count as concurrent even if one is called at exactly the time at which the other returns.
- * The order of `history` does not matter.
+ * Checks whether a history is linearizable: whether each operation can be given one instant between its call
+ * and its return, such that the model allows the resulting order. Two operations count as concurrent even if
+ * one is called at exactly the time at which the other returns. The order of `history` does not matter.
  *
  * @throws InvariantError if an operation returned before it was called, or has an output but never returned.
  */

@@ -3,8 +3,9 @@ import { invariant } from '@smalti/core';
 /**
  * One operation, as its client observed it.
  *
- * An operation that never returned is *open*. Its outcome is unknown: it may take effect at any time after its call, even after
- * all other operations, or never. Operations that definitely had no effect do not belong in a history.
+ * An operation that never returned is *open*. Its outcome is unknown: it may take effect at any time after
+ * its call, even after all other operations, or never. Operations that definitely had no effect do not belong
+ * in a history.
  */
 export interface Operation<Input, Output> {
   /** Identifies the client in explanations. The check itself does not use it. */
@@ -14,7 +15,10 @@ export interface Operation<Input, Output> {
   readonly output?: Output | undefined;
   /** The time of the call. It must be finite, and may be in any unit that the whole history shares. */
   readonly call: number;
-  /** The time at which the client received the result, not before `call`. Absent or infinite for an open operation. */
+  /**
+   * The time at which the client received the result, not before `call`. Absent or infinite for an open
+   * operation.
+   */
   readonly return?: number | undefined;
 }
 

@@ -22,8 +22,8 @@ export type SearchResult<State, Input, Output> =
   | { readonly found: 'no order'; readonly steps: number; readonly progress: Progress<State, Input, Output> };
 
 /**
- * The candidates for the next operation. A completed operation is given by its number, and an open one by the bitwise complement of its
- * number.
+ * The candidates for the next operation. A completed operation is given by its number, and an open one by the
+ * bitwise complement of its number.
  */
 interface Choices {
   readonly list: readonly number[];
@@ -42,15 +42,16 @@ interface Placement<State> {
 }
 
 /**
- * Searches for an order of operations that is consistent with real time and with a model, using the algorithm of Wing and Gong
- * with Lowe's memoization. It places one candidate at a time until all completed operations are placed, and backtracks at dead
- * ends.
+ * Searches for an order of operations that is consistent with real time and with a model, using the algorithm
+ * of Wing and Gong with Lowe's memoization. It places one candidate at a time until all completed operations
+ * are placed, and backtracks at dead ends.
  *
- * Open operations need not be placed. Four pruning rules, none of which loses a valid order, keep the search cheap even with dozens of open
- * operations:
+ * Open operations need not be placed. Four pruning rules, none of which loses a valid order, keep the search
+ * cheap even with dozens of open operations:
  * - Using more open operations is never better than using a subset of them.
  * - Equivalent open operations are used in call order.
- * - An open operation is used as late as possible, and not at all if the next operation gives the same state without it.
+ * - An open operation is used as late as possible, and not at all if the next operation gives the same state
+ *   without it.
  * - The model may declare that no later operation can need a given open operation.
  *
  * In addition, a read-only operation is placed as soon as it fits.
@@ -72,8 +73,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   #furthestReturn = 0;
 
   /**
-   * The search may exceed `budget` only slightly. The budget counts steps. A step is one call of the model, or one comparison with a
-   * memoized entry.
+   * The search may exceed `budget` only slightly. The budget counts steps. A step is one call of the model,
+   * or one comparison with a memoized entry.
    */
   constructor(
     model: SequentialModel<State, Input, Output>,
@@ -113,7 +114,10 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return { found: 'order', steps: this.#steps };
   }
 
-  /** Places a read-only operation that the model accepts in the current state. Placing it later could never be better. */
+  /**
+   * Places a read-only operation that the model accepts in the current state. Placing it later could never be
+   * better.
+   */
   #placeReadOnly(): boolean {
     for (const number of this.#events.callable()) {
       const operation = this.#operationFor(number);
@@ -126,8 +130,9 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Returns the candidates, most promising first. If the model does not yet accept the operation that returns earliest, the candidates
-   * that make it acceptable come first. Then come completed operations in return order, and then open ones.
+   * Returns the candidates, most promising first. If the model does not yet accept the operation that returns
+   * earliest, the candidates that make it acceptable come first. Then come completed operations in return
+   * order, and then open ones.
    */
   #rankCandidates(): number[] {
     const stuck = this.#events.operationAt(this.#events.firstReturn());
@@ -177,8 +182,9 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Returns true if the last placement was an open operation that is pointless just before `choice`. It is pointless if the same state
-   * `key` results without it, or with the two operations swapped. If two open operations commute, the one called first goes first.
+   * Returns true if the last placement was an open operation that is pointless just before `choice`. It is
+   * pointless if the same state `key` results without it, or with the two operations swapped. If two open
+   * operations commute, the one called first goes first.
    */
   #lastWasTooEarly(choice: number, key: string): boolean {
     const last = this.#placements.at(-1);
@@ -203,7 +209,10 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     });
   }
 
-  /** Backtracks to the latest placement that had alternatives, and returns them. Returns `undefined` if there is none. */
+  /**
+   * Backtracks to the latest placement that had alternatives, and returns them. Returns `undefined` if there
+   * is none.
+   */
   #backtrack(): Choices | undefined {
     while (this.#placements.length > 0) {
       const { among } = this.#pop();
@@ -241,8 +250,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Records this dead end if it is the furthest so far. A dead end is further if its first remaining return event is later, or if that
-   * event is the same and more operations are placed.
+   * Records this dead end if it is the furthest so far. A dead end is further if its first remaining return
+   * event is later, or if that event is the same and more operations are placed.
    */
   #noteProgress(): void {
     const firstReturn = this.#events.firstReturn();

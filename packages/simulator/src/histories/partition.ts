@@ -11,8 +11,8 @@ export interface HistoryPart<Input, Output> {
 }
 
 /**
- * Splits a history into partitions with disjoint keys. Linearizability is a local property, so the history is linearizable if
- * each partition is. Keys that one operation touches together are in the same partition.
+ * Splits a history into partitions with disjoint keys. Linearizability is a local property, so the history is
+ * linearizable if each partition is. Keys that one operation touches together are in the same partition.
  */
 export function partitionHistory<State extends NonNullable<unknown>, Input, Output>(
   model: SequentialModel<State, Input, Output>,

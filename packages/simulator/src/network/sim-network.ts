@@ -2,7 +2,9 @@ import { invariant } from '@smalti/core';
 import type { Scheduled, Simulation } from '../time/simulation.ts';
 import type { Medium } from './medium.ts';
 
-/** The behaviour of the network. It can be changed at any time, for the whole network or for one direction. */
+/**
+ * The behaviour of the network. It can be changed at any time, for the whole network or for one direction.
+ */
 export interface LinkConditions {
   /** The latency of each message in milliseconds, sampled from [min, max). */
   readonly delay: readonly [min: number, max: number];
@@ -61,7 +63,10 @@ interface Direction {
   epoch: number;
   /** True if a reset check is scheduled. */
   resetting: boolean;
-  /** The point at which the connection will be reset, as a fraction of the next message's transit time. Null for no reset. */
+  /**
+   * The point at which the connection will be reset, as a fraction of the next message's transit time. Null
+   * for no reset.
+   */
   resetAt: number | null;
   lanes: Map<string, LaneState>;
 }
@@ -69,8 +74,9 @@ interface Direction {
 /**
  * The network between the nodes of a simulation, with latency, bandwidth, one-way and two-way cuts, and loss.
  *
- * Like TCP, it never leaves a gap in a stream. A message sent across a cut is lost, and so is every later message in that direction until the
- * connection is reset. The reset happens after `detectionMs`. A cut that heals before any message is lost has no effect.
+ * Like TCP, it never leaves a gap in a stream. A message sent across a cut is lost, and so is every later
+ * message in that direction until the connection is reset. The reset happens after `detectionMs`. A cut that
+ * heals before any message is lost has no effect.
  */
 export class SimNetwork implements Medium {
   /** The time until a connection is reset after a loss or a cut, in milliseconds. */
@@ -97,8 +103,8 @@ export class SimNetwork implements Medium {
   }
 
   /**
-   * Overrides the conditions of one direction. An empty object removes the override. If the bandwidth increases, queued messages
-   * arrive sooner.
+   * Overrides the conditions of one direction. An empty object removes the override. If the bandwidth
+   * increases, queued messages arrive sooner.
    */
   setDirection(from: string, to: string, conditions: Partial<LinkConditions>): void {
     const direction = this.#ensureDirection(from, to);
@@ -227,8 +233,8 @@ export class SimNetwork implements Medium {
   }
 
   /**
-   * Partitions the network, so that nodes reach only those in their own group. Unlisted nodes form one more group. This replaces
-   * any earlier partition, and does not affect individual cuts.
+   * Partitions the network, so that nodes reach only those in their own group. Unlisted nodes form one more
+   * group. This replaces any earlier partition, and does not affect individual cuts.
    */
   partition(groups: readonly (readonly string[])[]): void {
     const member = new Map<string, number>();
@@ -260,8 +266,8 @@ export class SimNetwork implements Medium {
   }
 
   /**
-   * Resets the connection while the next message in this direction is in flight. `at` is the fraction of that message's transit time after
-   * which the reset happens, from 0 to below 1. The whole message is lost.
+   * Resets the connection while the next message in this direction is in flight. `at` is the fraction of that
+   * message's transit time after which the reset happens, from 0 to below 1. The whole message is lost.
    */
   resetInFrame(from: string, to: string, at: number): void {
     invariant(at >= 0 && at < 1, `a reset at ${at} of a frame`);

@@ -6,7 +6,10 @@ import type { SimRandom } from '../random/sim-random.ts';
 import type { Simulation } from '../time/simulation.ts';
 import { SimProcess } from './sim-process.ts';
 
-/** The offset and drift by which a node's wall clock deviates from the true time. Both fields may be changed at any time. */
+/**
+ * The offset and drift by which a node's wall clock deviates from the true time. Both fields may be changed
+ * at any time.
+ */
 export interface WallClock {
   /** The milliseconds by which the clock is ahead, or behind if negative. */
   offset: number;
@@ -35,8 +38,8 @@ export interface SimPorts {
 }
 
 /**
- * A simulated host with a disk and one process. Pass {@link ports} to the code under test. After a restart there are new ports, and
- * those of the old process do nothing.
+ * A simulated host with a disk and one process. Pass {@link ports} to the code under test. After a restart
+ * there are new ports, and those of the old process do nothing.
  */
 export class SimNode {
   /** Identifies the node in the simulation. */
@@ -90,7 +93,10 @@ export class SimNode {
     return this.#ports.random;
   }
 
-  /** Pauses the process like SIGSTOP. Timers, disk callbacks and deliveries are held back, but the disk keeps working. */
+  /**
+   * Pauses the process like SIGSTOP. Timers, disk callbacks and deliveries are held back, but the disk keeps
+   * working.
+   */
   pause(): void {
     this.#process.pause();
   }

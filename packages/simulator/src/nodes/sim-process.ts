@@ -5,8 +5,8 @@ import type { WallClock } from './sim-node.ts';
 const NOT_SCHEDULED: Timer = Object.freeze({ cancel: () => {} });
 
 /**
- * One lifetime of a node's process. All its events go through `post` or `run`. They are queued in order while the process is
- * paused, and dropped once it is dead.
+ * One lifetime of a node's process. All its events go through `post` or `run`. They are queued in order while
+ * the process is paused, and dropped once it is dead.
  */
 export class SimProcess {
   /** The name of the node on which the process runs. */
@@ -42,7 +42,10 @@ export class SimProcess {
     return this.#paused;
   }
 
-  /** Schedules work in this process after `delayMs`. The work waits while the process is paused, and is dropped if the process dies. */
+  /**
+   * Schedules work in this process after `delayMs`. The work waits while the process is paused, and is
+   * dropped if the process dies.
+   */
   post(delayMs: number, label: string, run: () => void): Scheduled {
     return this.#post(delayMs, `${this.node} ${label}`, run);
   }
@@ -68,7 +71,10 @@ export class SimProcess {
     };
   }
 
-  /** Runs work in this process within the current event. The work waits if the process is paused, and is dropped if the process is dead. */
+  /**
+   * Runs work in this process within the current event. The work waits if the process is paused, and is
+   * dropped if the process is dead.
+   */
   run(label: string, work: () => void): void {
     if (!this.#alive) return;
     if (this.#paused) this.#pausedWork.push({ label: `${this.node} ${label}`, run: work });

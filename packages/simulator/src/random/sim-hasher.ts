@@ -20,7 +20,10 @@ const { process: host } = globalThis as {
 const nativeCrypto = host?.getBuiltinModule?.('crypto');
 const nativeCrc32 = host?.getBuiltinModule?.('zlib')?.crc32;
 
-/** This stateless `Hasher` uses the runtime's native hashes if it has them, and plain JavaScript otherwise. The results are the same. */
+/**
+ * This stateless `Hasher` uses the runtime's native hashes if it has them, and plain JavaScript otherwise.
+ * The results are the same.
+ */
 export const simHasher: Hasher = Object.freeze({
   crc32: declareBorrower((bytes: Uint8Array, seed = 0): number => {
     if (nativeCrc32 && bytes.length > MAX_JS_CRC_BYTES) return nativeCrc32(bytes, seed >>> 0);

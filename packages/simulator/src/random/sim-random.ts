@@ -1,8 +1,8 @@
 import { invariant, type Random } from '@smalti/core';
 
 /**
- * A seeded random generator: the same seed gives the same sequence on every machine. It uses sfc32, which has 128 bits of state
- * and passes the usual statistical tests. It is predictable, so use it only in tests.
+ * A seeded random generator: the same seed gives the same sequence on every machine. It uses sfc32, which has
+ * 128 bits of state and passes the usual statistical tests. It is predictable, so use it only in tests.
  */
 export class SimRandom implements Random {
   #a: number;
@@ -75,7 +75,9 @@ export class SimRandom implements Random {
     return list;
   }
 
-  /** Derives an independent generator, so that one component's use of randomness does not affect another's. */
+  /**
+   * Derives an independent generator, so that one component's use of randomness does not affect another's.
+   */
   fork(name: string): SimRandom {
     return new SimRandom(`${this.uint32()}/${this.uint32()}/${name}`);
   }

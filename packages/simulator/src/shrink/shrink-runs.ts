@@ -21,7 +21,10 @@ export class ShrinkRuns<Item> {
     return this.#isBudgetSpent;
   }
 
-  /** Returns whether the items reproduce the failure. Once the budget is exhausted, untried lists count as passing. */
+  /**
+   * Returns whether the items reproduce the failure. Once the budget is exhausted, untried lists count as
+   * passing.
+   */
   async fails(items: readonly Item[]): Promise<boolean> {
     const key = items.map((item) => this.#idOf(item)).join();
     const known = this.#results.get(key);

@@ -3,11 +3,14 @@ import { ShrinkRuns } from './shrink-runs.ts';
 /** The options of {@link shrink}. */
 export interface ShrinkOptions<Item> {
   /**
-   * Runs the items, which keep their original order, and returns whether the failure occurred. It must be deterministic, but need
-   * not be monotonic. If it throws, shrinking stops.
+   * Runs the items, which keep their original order, and returns whether the failure occurred. It must be
+   * deterministic, but need not be monotonic. If it throws, shrinking stops.
    */
   readonly fails: (items: readonly Item[]) => Promise<boolean>;
-  /** The time of the failure, and a function that returns each item's time. Items after the failure are dropped first. */
+  /**
+   * The time of the failure, and a function that returns each item's time. Items after the failure are
+   * dropped first.
+   */
   readonly failure?: {
     /** The time at which the original run failed. */
     readonly at: number;
@@ -15,8 +18,8 @@ export interface ShrinkOptions<Item> {
     readonly timeOf: (item: Item) => number;
   };
   /**
-   * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must terminate. This function is called
-   * once per item.
+   * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must
+   * terminate. This function is called once per item.
    */
   readonly simpler?: (item: Item) => readonly Item[];
   /** The maximum number of calls to `fails`. The default is 1,000. */
@@ -25,7 +28,9 @@ export interface ShrinkOptions<Item> {
 
 /** The result of shrinking. */
 export interface Shrunk<Item> {
-  /** Items that reproduce the failure, in their original order. Some may have been replaced by simpler ones. */
+  /**
+   * Items that reproduce the failure, in their original order. Some may have been replaced by simpler ones.
+   */
   readonly items: readonly Item[];
   /** True if no single item can be removed or simplified. False if `maxRuns` was reached first. */
   readonly minimal: boolean;
@@ -36,9 +41,9 @@ export interface Shrunk<Item> {
 const DEFAULT_MAX_RUNS = 1000;
 
 /**
- * Minimizes a list of items that causes a failure. It trims the tail, then removes ever smaller ranges with the ddmin algorithm
- * of Zeller and Hildebrandt until every item is needed, and then simplifies the items. It is deterministic, and never runs the
- * same list twice.
+ * Minimizes a list of items that causes a failure. It trims the tail, then removes ever smaller ranges with
+ * the ddmin algorithm of Zeller and Hildebrandt until every item is needed, and then simplifies the items. It
+ * is deterministic, and never runs the same list twice.
  *
  * @throws Error if the original items do not fail, or `maxRuns` is less than 1.
  */
@@ -64,7 +69,10 @@ export async function shrink<Item>(
   return { items: best, minimal: !runs.usedUp, runs: runs.count };
 }
 
-/** Finds a failing prefix by binary search. It is the shortest one if every extension of a failing prefix also fails. */
+/**
+ * Finds a failing prefix by binary search. It is the shortest one if every extension of a failing prefix also
+ * fails.
+ */
 async function cutTail<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Promise<readonly Item[]> {
   let passing = -1;
   let failing = items.length;
@@ -86,8 +94,8 @@ async function ddmin<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Prom
     const ranges = cuts.slice(1).map((end, i) => [cuts[i] as number, end] as const);
     const part = (from: number, to: number): readonly Item[] => best.slice(from, to);
     const rest = (from: number, to: number): readonly Item[] => best.toSpliced(from, to - from);
-    // Do not try each part alone if there are only one or two parts: a single part is the whole list, and with two parts, each is the
-    // other's complement.
+    // Do not try each part alone if there are only one or two parts: a single part is the whole list, and
+    // with two parts, each is the other's complement.
     const alone =
       parts > 2
         ? await firstFailing(
@@ -110,7 +118,10 @@ async function ddmin<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Prom
   return best;
 }
 
-/** Replaces items with simpler ones for as long as the failure remains. Returns the same array if nothing was replaced. */
+/**
+ * Replaces items with simpler ones for as long as the failure remains. Returns the same array if nothing was
+ * replaced.
+ */
 async function simplify<Item>(
   items: readonly Item[],
   simpler: (item: Item) => readonly Item[],

@@ -13,7 +13,10 @@ interface Waiter {
   readonly giveUp: (error: Error) => void;
 }
 
-/** Once no events are left, microtasks are drained this many more times, so that a long promise chain can still finish. */
+/**
+ * Once no events are left, microtasks are drained this many more times, so that a long promise chain can
+ * still finish.
+ */
 const FINAL_MICROTASK_ROUNDS = 16;
 
 /** The promises being awaited on virtual time. One loop drives them all, so that waits can overlap. */

@@ -4,8 +4,8 @@ export class Digest {
   #hashB = 0x01000193;
 
   /**
-   * Adds a string. Pass any further pieces of the string in `end`: hashing the pieces separately is cheaper than concatenating them
-   * first.
+   * Adds a string. Pass any further pieces of the string in `end`: hashing the pieces separately is cheaper
+   * than concatenating them first.
    */
   add(text: string, ...end: readonly string[]): void {
     this.#mix(text);

@@ -10,11 +10,14 @@ import { EventQueue, type QueuedEvent } from './event-queue.ts';
 export interface SimulationOptions {
   /** The same program with the same seed produces the same run. The default is 1. */
   readonly seed?: number | string;
-  /** The time that a wall clock without error shows at the start, in milliseconds since 1970. The default is 2030-01-01. */
+  /**
+   * The time that a wall clock without error shows at the start, in milliseconds since 1970. The default is
+   * 2030-01-01.
+   */
   readonly wallStart?: number;
   /**
-   * The number of microtask turns that `run`, `runUntil` and `settle` allow between two events. A longer promise chain continues
-   * after the next event, at the same point in every run. The default is 32.
+   * The number of microtask turns that `run`, `runUntil` and `settle` allow between two events. A longer
+   * promise chain continues after the next event, at the same point in every run. The default is 32.
    */
   readonly microtaskTurns?: number;
   /** Sets the initial conditions of the simulated network. */
@@ -32,12 +35,13 @@ const WALL_START = Date.UTC(2030, 0, 1);
 const RESOLVED = Promise.resolve();
 
 /**
- * A deterministic simulation: an event queue in virtual time, a network and nodes. Nothing waits for real time; `run` jumps from
- * one event to the next. Two runs of the same program with the same seed have the same events and equal {@link digest}s.
+ * A deterministic simulation: an event queue in virtual time, a network and nodes. Nothing waits for real
+ * time; `run` jumps from one event to the next. Two runs of the same program with the same seed have the same
+ * events and equal {@link digest}s.
  *
- * Drive callback-only code with `step`, `runSync`, `runUntilSync` and `call`. Code that uses promises needs microtasks between
- * events, so `await` one of `run`, `runUntil` and `complete`. Do not await anything else that takes real time, or the run is no
- * longer deterministic.
+ * Drive callback-only code with `step`, `runSync`, `runUntilSync` and `call`. Code that uses promises needs
+ * microtasks between events, so `await` one of `run`, `runUntil` and `complete`. Do not await anything else
+ * that takes real time, or the run is no longer deterministic.
  *
  * @example
  * ```ts
@@ -126,8 +130,8 @@ export class Simulation {
   }
 
   /**
-   * Runs `work` at the end of the current event, in call order. If called outside an event, for example by a test or a promise
-   * continuation, it runs in a new event at the current time.
+   * Runs `work` at the end of the current event, in call order. If called outside an event, for example by a
+   * test or a promise continuation, it runs in a new event at the current time.
    */
   endOfTurn(work: () => void): void {
     if (!this.#isRunning && this.#endOfTurnQueue.length === 0) this.schedule(0, 'turn', () => {});
@@ -163,7 +167,10 @@ export class Simulation {
     for (let i = 0; i < this.#microtaskTurns; i++) await RESOLVED;
   }
 
-  /** Runs all events up to and including the virtual time `untilMs`, with microtasks between them, and advances the time to `untilMs`. */
+  /**
+   * Runs all events up to and including the virtual time `untilMs`, with microtasks between them, and
+   * advances the time to `untilMs`.
+   */
   async run(untilMs: number): Promise<void> {
     await this.settle();
     while (this.nextAt <= untilMs) {
@@ -179,8 +186,8 @@ export class Simulation {
   }
 
   /**
-   * Runs until `predicate` holds, checking it after each event. Returns true once it holds, and false if it does not hold within `limitMs` of
-   * virtual time, or if the events run out first.
+   * Runs until `predicate` holds, checking it after each event. Returns true once it holds, and false if it
+   * does not hold within `limitMs` of virtual time, or if the events run out first.
    */
   async runUntil(predicate: () => boolean, limitMs: number): Promise<boolean> {
     const end = this.#now + limitMs;
@@ -194,10 +201,11 @@ export class Simulation {
   }
 
   /**
-   * Runs until `work` settles, and returns its result. Calls of this method may overlap, and then share one run of the events.
+   * Runs until `work` settles, and returns its result. Calls of this method may overlap, and then share one
+   * run of the events.
    *
-   * @throws Error if `work` does not settle within `limitMs` of virtual time (one minute by default), or no events are left. A
-   * rejection of `work` is passed on.
+   * @throws Error if `work` does not settle within `limitMs` of virtual time (one minute by default), or no
+   * events are left. A rejection of `work` is passed on.
    */
   complete<T>(work: Promise<T>, limitMs = 60_000): Promise<T> {
     return this.#awaitedPromises.complete(work, limitMs);
@@ -223,7 +231,8 @@ export class Simulation {
    * Starts a callback-style operation, and runs until it calls back.
    *
    * @returns the value passed to the callback.
-   * @throws the error passed to the callback, or an Error if there is no callback within `limitMs` (one minute by default).
+   * @throws the error passed to the callback, or an Error if there is no callback within `limitMs` (one
+   * minute by default).
    */
   call<T>(submit: (done: (error: Error | null, value: T) => void) => void, limitMs = 60_000): T {
     const answers: { error: Error | null; value: T }[] = [];

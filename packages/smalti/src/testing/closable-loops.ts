@@ -25,16 +25,23 @@ const FACTORY_METHODS = ['map', 'cell', 'set', 'vec', 'priorityQueue', 'queue', 
 type Method = (...args: unknown[]) => unknown;
 
 /**
- * Ends the workers, schedules, elections and streams of all processes when a test cluster closes. A killed process cannot end them itself,
- * because its timers and calls are gone. Other pending calls are left alone: rejecting one that a test has abandoned would fail that test.
+ * Ends the workers, schedules, elections and streams of all processes when a test cluster closes. A killed
+ * process cannot end them itself, because its timers and calls are gone. Other pending calls are left alone:
+ * rejecting one that a test has abandoned would fail that test.
  */
 export class ClosableLoops {
-  /** If set, handlers run as code of their process. That adds frames to the stack traces which failed jobs store. */
+  /**
+   * If set, handlers run as code of their process. That adds frames to the stack traces which failed jobs
+   * store.
+   */
   context: ProcessContext | null = null;
   readonly #closers = new Set<() => void>();
   #isClosed = false;
 
-  /** Makes the loops and streams that are started through a process's API end at {@link close}, and its handlers run as that process. */
+  /**
+   * Makes the loops and streams that are started through a process's API end at {@link close}, and its
+   * handlers run as that process.
+   */
   track<Api extends object>(api: Api, process: SimProcess): Api {
     mapResults(api, FACTORY_METHODS, (made) => this.#trackMethods(made as object, process));
     const { group } = api as { readonly group?: { readonly when: object } };
@@ -105,7 +112,10 @@ function mapResults(owner: object, names: readonly string[], map: (result: unkno
   wrapMethods(owner, names, (method, args) => map(method(...args)));
 }
 
-/** Makes the calls of those of the named methods that `owner` has go through `around`. The object keeps its identity and private fields. */
+/**
+ * Makes the calls of those of the named methods that `owner` has go through `around`. The object keeps its
+ * identity and private fields.
+ */
 function wrapMethods(
   owner: object,
   names: readonly string[],

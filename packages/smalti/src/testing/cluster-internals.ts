@@ -10,5 +10,8 @@ export interface ClusterInternals {
   readonly workerIds: Set<string>;
 }
 
-/** The internals of each test cluster, for `explore`. They are not members of the cluster, because their types need those of Node.js. */
+/**
+ * The internals of each test cluster, for `explore`. They are not members of the cluster, because their types
+ * need those of Node.js.
+ */
 export const CLUSTER_INTERNALS = new WeakMap<object, ClusterInternals>();

@@ -1,12 +1,15 @@
 import type { SmaltiError } from '@smalti/core';
 import type { ClusterInternals } from './cluster-internals.ts';
 
-/** The comparison waits this many virtual milliseconds for nodes that are paused, cut off or without a leader. */
+/**
+ * The comparison waits this many virtual milliseconds for nodes that are paused, cut off or without a leader.
+ */
 const COMPARISON_TIMEOUT_MS = 5_000;
 
 /**
- * Takes a checkpoint, and throws if the running nodes compute different ones. A checkpoint covers the state and the stored results of
- * commands. Nothing is compared without a leader, or if the machine has no snapshots. The caller must drive the clock.
+ * Takes a checkpoint, and throws if the running nodes compute different ones. A checkpoint covers the state
+ * and the stored results of commands. Nothing is compared without a leader, or if the machine has no
+ * snapshots. The caller must drive the clock.
  */
 export async function compareReplicas({ time, nodes }: ClusterInternals): Promise<void> {
   const groups = nodes.flatMap(({ process }) => {

@@ -2,7 +2,10 @@ import { SmaltiError } from '@smalti/core';
 import type { SimProcess } from '@smalti/simulator';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Makes the reads and writes of one simulated process move the virtual clock while they wait, and holds them back while it is paused. */
+/**
+ * Makes the reads and writes of one simulated process move the virtual clock while they wait, and holds them
+ * back while it is paused.
+ */
 export class DrivenCalls {
   hasEnded = false;
   readonly #time: VirtualTime;
@@ -26,7 +29,10 @@ export class DrivenCalls {
     };
   }
 
-  /** Runs the `close` of the process, and moves the clock until it has ended, even if the clock is already moving. */
+  /**
+   * Runs the `close` of the process, and moves the clock until it has ended, even if the clock is already
+   * moving.
+   */
   close(close: () => Promise<void>): Promise<void> {
     const result = this.#time.whenResumed(this.#process, close);
     return this.#time.drive(result, this.#whenProcessDies(result), this.#process);

@@ -28,13 +28,16 @@ import { Timeline } from './timeline.ts';
 export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logger' | 'now'> {
   /** How many seeds to run, counting from 1; or a list of seeds, such as `[7]` to replay one. */
   readonly seeds: number | readonly number[];
-  /** The number of clients that `onEachClient` starts, 1 to 100. They are named `w1`, `w2` and so on. Default 3. */
+  /**
+   * The number of clients that `onEachClient` starts, 1 to 100. They are named `w1`, `w2` and so on.
+   * Default 3.
+   */
   readonly clients?: number;
   /** The wall clock at the start. Default: 1 January 2030, so that a seed replays on any day. */
   readonly now?: number | Date;
   /**
-   * A seed fails if its scenario takes more than this many virtual milliseconds. If a paused process makes `injectFaults` last longer than
-   * requested, the extra time does not count. Default: one hour.
+   * A seed fails if its scenario takes more than this many virtual milliseconds. If a paused process makes
+   * `injectFaults` last longer than requested, the extra time does not count. Default: one hour.
    */
   readonly timeoutMs?: number;
 }
@@ -44,8 +47,8 @@ export interface WorkerContext {
   /** The name of the node or client. */
   readonly id: string;
   /**
-   * Simulates work that takes time, and does not resolve while the process is paused. Unlike `cluster.sleep`, it never resolves once the
-   * process has crashed.
+   * Simulates work that takes time, and does not resolve while the process is paused. Unlike `cluster.sleep`,
+   * it never resolves once the process has crashed.
    */
   sleep(ms: number): Promise<void>;
   /** Adds a line to the timeline, with the name of the node or client. */
@@ -58,28 +61,33 @@ export interface Exploration<Node = Smalti> {
   readonly seed: number;
   /** The cluster of this run. Its clock moves whenever the scenario waits. */
   readonly cluster: TestCluster<Node>;
-  /** Calls `start` for each node now, and again whenever that node has restarted. If `start` throws or rejects, the seed fails. */
+  /**
+   * Calls `start` for each node now, and again whenever that node has restarted. If `start` throws or
+   * rejects, the seed fails.
+   */
   onEachNode(start: (node: Node, context: WorkerContext) => unknown): void;
   /**
-   * Works like `onEachNode` for clients, whose number the option `clients` sets. The first call starts them, and `start` is called when a
-   * client has connected. Unlike the clients of `cluster.connect`, these clients are crashed, restarted and cut off by `injectFaults`.
+   * Works like `onEachNode` for clients, whose number the option `clients` sets. The first call starts them,
+   * and `start` is called when a client has connected. Unlike the clients of `cluster.connect`, these clients
+   * are crashed, restarted and cut off by `injectFaults`.
    */
   onEachClient(start: (client: ClientOf<Node>, context: WorkerContext) => unknown): void;
   /**
-   * Injects faults for `ms` virtual milliseconds, by default a minute. Resolves when all processes run again, and a majority follows a
-   * leader. The leases of crashed holders may not have ended by then.
+   * Injects faults for `ms` virtual milliseconds, by default a minute. Resolves when all processes run again,
+   * and a majority follows a leader. The leases of crashed holders may not have ended by then.
    *
-   * - Crashes, pauses, partitions and cuts of single links begin at random times, and each lasts up to 45 seconds. Several processes can be
-   *   down at once.
-   * - Some crashes happen just before a write, or between the write's commit and its result. So even a handler that takes no virtual
-   *   time can be interrupted.
-   * - A process that holds a lock or a job can be paused at any sleep, read or write. The pause lasts until 5 to 25 seconds after the lease
-   *   has ended, but ends at the latest a minute after `ms` has passed. So pass an `ms` above your longest lease.
-   * - No fault begins while a retried job is close to its limit of `attempts` or `maxLostLeases`. So faults alone do not move a job with
-   *   the default limits to the dead-letter queue.
+   * - Crashes, pauses, partitions and cuts of single links begin at random times, and each lasts up to 45
+   *   seconds. Several processes can be down at once.
+   * - Some crashes happen just before a write, or between the write's commit and its result. So even a
+   *   handler that takes no virtual time can be interrupted.
+   * - A process that holds a lock or a job can be paused at any sleep, read or write. The pause lasts until 5
+   *   to 25 seconds after the lease has ended, but ends at the latest a minute after `ms` has passed. So pass
+   *   an `ms` above your longest lease.
+   * - No fault begins while a retried job is close to its limit of `attempts` or `maxLostLeases`. So faults
+   *   alone do not move a job with the default limits to the dead-letter queue.
    *
-   * To read or write meanwhile, use a client from `cluster.connect()`, and await this promise afterwards. Such a client never crashes, and
-   * is paused only while it holds a lock or a job.
+   * To read or write meanwhile, use a client from `cluster.connect()`, and await this promise afterwards.
+   * Such a client never crashes, and is paused only while it holds a lock or a job.
    */
   injectFaults(ms?: number): Promise<void>;
   /** Adds a line to the timeline. */
@@ -138,8 +146,8 @@ export class ExploreError extends Error {
 }
 
 /**
- * Runs a scenario once for each seed, each time on a new test cluster that runs a service. The seed determines the faults and the `random`
- * of a handler's context, but not `Math.random`.
+ * Runs a scenario once for each seed, each time on a new test cluster that runs a service. The seed
+ * determines the faults and the `random` of a handler's context, but not `Math.random`.
  */
 export function explore<Commands, Queries>(
   options: ExploreOptions & { readonly machine: ServiceDefinition<Commands, Queries> },
@@ -156,17 +164,19 @@ export function explore<Command, Query, Result>(
   scenario: Scenario<MachineMember<Command, Query, Result>>,
 ): Promise<void>;
 /**
- * Runs a scenario once for each seed, each time on a new test cluster. The seed determines the faults and everything that the cluster does,
- * so a run replays exactly, unless the scenario uses real time, randomness or I/O. The clock moves whenever the scenario waits.
+ * Runs a scenario once for each seed, each time on a new test cluster. The seed determines the faults and
+ * everything that the cluster does, so a run replays exactly, unless the scenario uses real time, randomness
+ * or I/O. The clock moves whenever the scenario waits.
  *
- * A replay needs the same version of Smalti, and can differ if a plugin, such as a shared archive, keeps data from earlier runs. If no run
- * calls `injectFaults`, the call fails with `BAD_OPTION`.
+ * A replay needs the same version of Smalti, and can differ if a plugin, such as a shared archive, keeps data
+ * from earlier runs. If no run calls `injectFaults`, the call fails with `BAD_OPTION`.
  *
- * With a custom machine that has snapshots, `explore` takes a checkpoint after the scenario, and fails the seed if the running replicas
- * differ in their state or in the stored results of commands. That comparison needs a leader.
+ * With a custom machine that has snapshots, `explore` takes a checkpoint after the scenario, and fails the
+ * seed if the running replicas differ in their state or in the stored results of commands. That comparison
+ * needs a leader.
  *
- * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or
- *   SmaltiError `BAD_OPTION` if an option is invalid.
+ * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom
+ *   machine differ at the end; or SmaltiError `BAD_OPTION` if an option is invalid.
  * @example
  * ```ts
  * import { explore } from 'smalti/testing';
@@ -224,7 +234,9 @@ class SeedRun {
   #failRun: (error: unknown) => void = () => {};
   /** The processes whose start has completed. Any other process gets its workers when it does. */
   readonly #startedProcesses = new WeakSet<SimProcess>();
-  /** The time by which pauses have prolonged the periods of faults, and which the timeout has yet to wait for. */
+  /**
+   * The time by which pauses have prolonged the periods of faults, and which the timeout has yet to wait for.
+   */
   #overrunMs = 0;
   #hasEnded = false;
 
@@ -320,7 +332,10 @@ class SeedRun {
     this.timeline.event('the faults are over');
   }
 
-  /** Starts a client of `onEachClient`. Like a supervisor, it tries again for as long as the client reaches no node. */
+  /**
+   * Starts a client of `onEachClient`. Like a supervisor, it tries again for as long as the client reaches no
+   * node.
+   */
   async #connectWorker(id: string): Promise<void> {
     if (this.#hasEnded) return;
     this.#internals.workerIds.add(id);
@@ -330,7 +345,10 @@ class SeedRun {
     });
   }
 
-  /** Makes every start of a process, by a fault or by the scenario, start its workers, and exposes the sleeps of processes to faults. */
+  /**
+   * Makes every start of a process, by a fault or by the scenario, start its workers, and exposes the sleeps
+   * of processes to faults.
+   */
   #attachCluster(): void {
     const cluster = this.#cluster;
     const { nodes, clients, workerIds } = this.#internals;

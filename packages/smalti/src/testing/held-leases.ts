@@ -10,7 +10,10 @@ import {
 } from '@smalti/keyspace/wire';
 import type { SimProcess, Simulation } from '@smalti/simulator';
 
-/** A job is at risk once this few lost leases or failures would move it to the dead-letter queue. Faults in progress can still cost it one. */
+/**
+ * A job is at risk once this few lost leases or failures would move it to the dead-letter queue. Faults in
+ * progress can still cost it one.
+ */
 const SPARE_ATTEMPTS = 2;
 
 /** A lock or a job that a process holds. */
@@ -50,7 +53,10 @@ export class HeldLeases {
     return leases.filter(({ endsAt }) => endsAt > this.#simulation.now);
   }
 
-  /** The work under a lock is over when its release is sent. A job, in contrast, can run again until its end is committed. */
+  /**
+   * The work under a lock is over when its release is sent. A job, in contrast, can run again until its end
+   * is committed.
+   */
   sending(process: SimProcess, command: KvCommand): void {
     if (command.op === 'release') this.#leases.get(process)?.delete(keyOf(command.name, command.holder));
   }
@@ -121,7 +127,10 @@ function keyOf(name: string, holderOrJob: string): string {
   return JSON.stringify([name, holderOrJob]);
 }
 
-/** A first attempt is never close to its limit: a program that allows no retry should see what a fault does to it. */
+/**
+ * A first attempt is never close to its limit: a program that allows no retry should see what a fault does to
+ * it.
+ */
 function isNearLimit(count: number, limit: number): boolean {
   return count >= Math.max(1, limit - SPARE_ATTEMPTS);
 }

@@ -6,20 +6,28 @@ import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /*
- * A skip suspends every host at once, as if they were virtual machines: the wall clocks move, while the monotonic clocks and their timers
- * stand still. Heartbeats, elections and lease renewals therefore notice nothing. Group time follows the wall clocks, and the leader logs
- * that jump, so that leases are extended by it. The product does all of this by its ordinary rules for clocks that jump.
+ * A skip suspends every host at once, as if they were virtual machines: the wall clocks move, while the
+ * monotonic clocks and their timers stand still. Heartbeats, elections and lease renewals therefore notice
+ * nothing. Group time follows the wall clocks, and the leader logs that jump, so that leases are extended by
+ * it. The product does all of this by its ordinary rules for clocks that jump.
  *
- * This file decides when that is the same as waiting: nothing may be due within the skip, and every lease must have a live holder.
+ * This file decides when that is the same as waiting: nothing may be due within the skip, and every lease
+ * must have a live holder.
  */
 
 /** The interval between checks for idleness. */
 const CHECK_INTERVAL_MS = 5_000;
 /** The cluster must not have changed for this long, so that retries and reconnections have ended. */
 const MIN_QUIET_MS = 15_000;
-/** The same while a node is down. The autopilot replaces a voter after a minute of silence, which does not count skipped time. */
+/**
+ * The same while a node is down. The autopilot replaces a voter after a minute of silence, which does not
+ * count skipped time.
+ */
 const MIN_DEGRADED_QUIET_MS = 65_000;
-/** A skip ends this long before the next event. In that time, clients learn the new time, and schedules are declared again. */
+/**
+ * A skip ends this long before the next event. In that time, clients learn the new time, and schedules are
+ * declared again.
+ */
 const WARM_UP_MS = 25_000;
 /** The registration of a lock's waiter lapses in a skip, and is renewed within a minute. */
 const WAITERS_WARM_UP_MS = 65_000;
@@ -45,9 +53,15 @@ export class IdleSkipper {
   #checkAt = 0;
   /** The first outlook with the current signature, and the monotonic time at which it was seen. */
   #quietPeriod: { readonly outlook: Outlook; readonly since: number } | null = null;
-  /** The remaining steps of a skip. Each runs when the events that the previous step caused have run, all at one instant. */
+  /**
+   * The remaining steps of a skip. Each runs when the events that the previous step caused have run, all at
+   * one instant.
+   */
   #skipSteps: (() => void)[] = [];
-  /** The time that was skipped since the log entry with this timestamp. The next entry will extend the leases by it. */
+  /**
+   * The time that was skipped since the log entry with this timestamp. The next entry will extend the leases
+   * by it.
+   */
   #unloggedSkip = { after: 0, ms: 0 };
 
   constructor(time: VirtualTime, nodes: readonly TestNode[]) {
@@ -55,7 +69,10 @@ export class IdleSkipper {
     this.#nodes = nodes;
   }
 
-  /** Called when no event is due, before the clock moves. Returns true if it has done a step of a skip, so that the clock must wait. */
+  /**
+   * Called when no event is due, before the clock moves. Returns true if it has done a step of a skip, so
+   * that the clock must wait.
+   */
   step(): boolean {
     if (this.#skipSteps.length === 0) this.#planSkip();
     const step = this.#skipSteps.shift();
@@ -70,8 +87,9 @@ export class IdleSkipper {
     this.#checkAt = now + CHECK_INTERVAL_MS;
     const leader = this.#healthyLeader();
     if (leader === null || this.#skippableMs(leader) === 0) return;
-    // A node compares its clock with group time at most once a second, and warns of a difference. The first round uses up that comparison.
-    // The second round brings the voters' new clocks to the leader, and the third brings the new group time to the followers.
+    // A node compares its clock with group time at most once a second, and warns of a difference. The first
+    // round uses up that comparison. The second round brings the voters' new clocks to the leader, and the
+    // third brings the new group time to the followers.
     const round = (): void => startHeartbeatRound(leader);
     this.#skipSteps = [round, () => this.#skip(leader), round, round];
   }
@@ -83,7 +101,10 @@ export class IdleSkipper {
     this.#time.skip(ms);
   }
 
-  /** Returns the leader if all running nodes follow it, all running hosts reach each other, and none is paused. */
+  /**
+   * Returns the leader if all running nodes follow it, all running hosts reach each other, and none is
+   * paused.
+   */
   #healthyLeader(): AnyMember | null {
     const { nodes: hosts, network } = this.#time.simulation;
     const running = hosts.filter((host) => host.running).map(({ name }) => name);
@@ -98,7 +119,9 @@ export class IdleSkipper {
     return null;
   }
 
-  /** Returns 0 unless the cluster has been quiet for long enough, and every lease was renewed in that period. */
+  /**
+   * Returns 0 unless the cluster has been quiet for long enough, and every lease was renewed in that period.
+   */
   #skippableMs(leader: AnyMember): number {
     const { now } = this.#time.simulation;
     const outlook = this.#computeOutlook(leader);
@@ -133,7 +156,8 @@ export class IdleSkipper {
   #readAgenda(machine: AnyStateMachine, now: number) {
     if (!isKeyspace(machine)) {
       const deadline = serviceOf(machine)?.nextTaskAt() ?? machine.nextDeadline?.() ?? Infinity;
-      // A machine that handles jumps has leases of its own, and only the machine knows whether their holders live.
+      // A machine that handles jumps has leases of its own, and only the machine knows whether their holders
+      // live.
       const nextAt = machine.timeJumped === undefined ? deadline : now;
       return { nextAt, leaseEnds: new Map<string, number>(), hasLockWaiters: false };
     }
@@ -144,7 +168,9 @@ export class IdleSkipper {
   }
 }
 
-/** Starts a linearizable read, which the leader confirms with heartbeats. It does not call the state machine. */
+/**
+ * Starts a linearizable read, which the leader confirms with heartbeats. It does not call the state machine.
+ */
 function startHeartbeatRound(leader: AnyMember): void {
   leader.group.readBarrier?.().catch(() => {});
 }

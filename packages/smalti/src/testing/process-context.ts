@@ -2,8 +2,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { SimProcess } from '@smalti/simulator';
 
 /**
- * Tracks which simulated process a piece of the user's code belongs to. All processes share one event loop, so only the asynchronous
- * context shows that. On Node.js 22, an enabled context slows every promise down, so it is enabled only while such code runs.
+ * Tracks which simulated process a piece of the user's code belongs to. All processes share one event loop,
+ * so only the asynchronous context shows that. On Node.js 22, an enabled context slows every promise down, so
+ * it is enabled only while such code runs.
  */
 export class ProcessContext {
   readonly #storage = new AsyncLocalStorage<SimProcess | undefined>();

@@ -8,7 +8,10 @@ import type { TestClient } from './test-client.ts';
 import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Intercepts the sleeps, reads and writes of processes, so that faults can be injected there, and the leases of processes are known. */
+/**
+ * Intercepts the sleeps, reads and writes of processes, so that faults can be injected there, and the leases
+ * of processes are known.
+ */
 export class ProcessSteps {
   /** Null between the periods of faults. */
   faults: RandomFaults | null = null;
@@ -56,8 +59,9 @@ export class ProcessSteps {
   }
 
   /**
-   * Runs `cluster.sleep` as a step of the process that calls it. The scenario itself can also hold a lock or a job, through `acquire` or
-   * `take`. Its sleep counts as the holder's if it directly follows another step of the holder.
+   * Runs `cluster.sleep` as a step of the process that calls it. The scenario itself can also hold a lock or
+   * a job, through `acquire` or `take`. Its sleep counts as the holder's if it directly follows another step
+   * of the holder.
    */
   clusterSleep(sleep: () => Promise<void>): Promise<void> {
     const { context } = this.#time;

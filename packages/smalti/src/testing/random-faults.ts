@@ -4,23 +4,35 @@ import type { TestClient } from './test-client.ts';
 import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** The ranges of durations, in milliseconds. The longer outages outlast the default leases of locks and jobs. */
+/**
+ * The ranges of durations, in milliseconds. The longer outages outlast the default leases of locks and jobs.
+ */
 const GAP_RANGE_MS = [50, 30_000] as const;
 const DOWNTIME_RANGE_MS = [200, 40_000] as const;
 const SPLIT_RANGE_MS = [1_000, 45_000] as const;
 const PAUSE_RANGE_MS = [100, 20_000] as const;
-/** The pause of a holder outlasts its lease by this long, so that the next holder can do its work, even after an election. */
+/**
+ * The pause of a holder outlasts its lease by this long, so that the next holder can do its work, even after
+ * an election.
+ */
 const TAKEOVER_RANGE_MS = [5_000, 25_000] as const;
-/** The pause of a holder may last this long after the period of faults, so that a short period can also outlast a lease. */
+/**
+ * The pause of a holder may last this long after the period of faults, so that a short period can also
+ * outlast a lease.
+ */
 const MAX_OVERRUN_MS = 60_000;
 /**
- * Each period draws one of these for each lock and queue, as the chance that a holder is paused at a step of its work. A high chance
- * hits a program with a single job, and a low one lets the later steps and jobs have their turn.
+ * Each period draws one of these for each lock and queue, as the chance that a holder is paused at a step of
+ * its work. A high chance hits a program with a single job, and a low one lets the later steps and jobs have
+ * their turn.
  */
 const HOLDER_PAUSE_RATES = [0.05, 0.4, 0.8, 1];
 /** Each period of faults draws one of these as the chance that a write crashes its process. */
 const WRITE_CRASH_RATES = [0.01, 0.1, 0.3, 0.6];
-/** These writes ask for work or keep it. No side effect precedes them, so they would use up the crashes for little. */
+/**
+ * These writes ask for work or keep it. No side effect precedes them, so they would use up the crashes for
+ * little.
+ */
 const ROUTINE_WRITES: ReadonlySet<unknown> = new Set(['takejobs', 'lock', 'acquire', 'declare']);
 const ROUTINE_WEIGHT = 0.05;
 /** More crashes would leave a busy program without a majority for most of the period. */
@@ -43,8 +55,9 @@ interface FaultDeps {
 }
 
 /**
- * Crashes and pauses processes and splits the network at random for a while, and then repairs everything. No fault begins while a job is
- * at risk, because the dead-letter queue would take a healthy job for one that crashes its workers.
+ * Crashes and pauses processes and splits the network at random for a while, and then repairs everything. No
+ * fault begins while a job is at risk, because the dead-letter queue would take a healthy job for one that
+ * crashes its workers.
  */
 export class RandomFaults {
   readonly #deps: FaultDeps;
@@ -53,7 +66,10 @@ export class RandomFaults {
   /** The repairs that have begun, and the pauses of holders, which end by themselves. */
   readonly #startedRepairs: Promise<unknown>[] = [];
   readonly #writeCrashRate: number;
-  /** In half of the periods, no fault begins while a holder is paused. Such a fault often takes the majority that the next holder needs. */
+  /**
+   * In half of the periods, no fault begins while a holder is paused. Such a fault often takes the majority
+   * that the next holder needs.
+   */
   readonly #protectsTakeovers: boolean;
   #writeCrashesLeft = MAX_WRITE_CRASHES;
   readonly #holderPauseRates = new Map<string, number>();
@@ -93,8 +109,9 @@ export class RandomFaults {
   }
 
   /**
-   * Called when a process is about to sleep, read or write. If it holds a lock or a job, it may be paused until its lease has passed to
-   * another process. A pause at a random time would seldom fall into work that takes a fraction of a second.
+   * Called when a process is about to sleep, read or write. If it holds a lock or a job, it may be paused
+   * until its lease has passed to another process. A pause at a random time would seldom fall into work that
+   * takes a fraction of a second.
    */
   beforeStep(process: SimProcess): void {
     const { time, leases, random } = this.#deps;
@@ -123,8 +140,9 @@ export class RandomFaults {
   }
 
   /**
-   * Sends a write of a process, unless the process crashes first. It may also crash before the result arrives. Work on virtual time is
-   * often instantaneous, so a crash at a random time would hardly ever fall between a side effect and the write that records it.
+   * Sends a write of a process, unless the process crashes first. It may also crash before the result
+   * arrives. Work on virtual time is often instantaneous, so a crash at a random time would hardly ever fall
+   * between a side effect and the write that records it.
    */
   aroundWrite<T>(host: Host, command: unknown, send: () => Promise<T>): Promise<T> {
     const { random } = this.#deps;

@@ -42,7 +42,10 @@ export class TestClient {
     this.host = hosts.time.simulation.node(id);
   }
 
-  /** Starts a process, and resolves once one of the nodes has accepted its client. The caller must drive the clock. */
+  /**
+   * Starts a process, and resolves once one of the nodes has accepted its client. The caller must drive the
+   * clock.
+   */
   async start(
     nodes: readonly string[],
     { machine, logger, password, ticket, route, clock, codecs }: TestClientOptions,

@@ -26,49 +26,56 @@ export interface TestClusterOptions
   /** The wall clock at the start. Default: `Date.now()`. */
   readonly now?: number | Date;
   /**
-   * By default the clock skips the time in which nothing is due. Expiries, delayed jobs, schedules, the tasks of a service, timeouts and
-   * `sleep` keep their times to within a fraction of a second, and locks and jobs stay held. About a minute around each event is simulated
-   * in full, or two minutes while a node is down. An hour that is simulated in full takes about two seconds of real time. Nothing is
-   * skipped while:
+   * By default the clock skips the time in which nothing is due. Expiries, delayed jobs, schedules, the tasks
+   * of a service, timeouts and `sleep` keep their times to within a fraction of a second, and locks and jobs
+   * stay held. About a minute around each event is simulated in full, or two minutes while a node is down. An
+   * hour that is simulated in full takes about two seconds of real time. Nothing is skipped while:
    *
    * - a process is paused, a partition or a cut separates running hosts, or a running node has no leader;
    * - a read or a write is waiting, for example that of a client whose only node is down;
-   * - a lock or a job has not been renewed since the last event. So the lease of a crashed holder runs out in full, and a lock with a TTL
-   *   of an hour costs 20 simulated minutes after each event;
+   * - a lock or a job has not been renewed since the last event. So the lease of a crashed holder runs out in
+   *   full, and a lock with a TTL of an hour costs 20 simulated minutes after each event;
    * - processes declare a schedule of the same name differently;
    * - the cluster runs a hand-written state machine that has `timeJumped`.
    *
-   * A periodic checkpoint that is due during skipped time is taken when the skip ends. The fields `heardMs` and `ageMs` in a status do not
-   * count skipped time. To test those, pass `false`.
+   * A periodic checkpoint that is due during skipped time is taken when the skip ends. The fields `heardMs`
+   * and `ageMs` in a status do not count skipped time. To test those, pass `false`.
    */
   readonly skipIdleTime?: boolean;
   /**
-   * The plugins of every node. They must not wait for real I/O or timers. All nodes share each plugin object, so pass a sync strategy that
-   * has state as a function that creates it. A discovery plugin must return the names of the nodes as their addresses. In a cluster with
-   * discovery and an even number of nodes, one node is a learner.
+   * The plugins of every node. They must not wait for real I/O or timers. All nodes share each plugin object,
+   * so pass a sync strategy that has state as a function that creates it. A discovery plugin must return the
+   * names of the nodes as their addresses. In a cluster with discovery and an even number of nodes, one node
+   * is a learner.
    *
-   * A node uses a strategy when it lags by more than `limits.windowBytes`. An archive should keep its objects in memory. `logStore`,
-   * `checkpointStore` and `transport` are refused, because stores work on real files and the network is simulated. Test those with
-   * `@smalti/compliance`.
+   * A node uses a strategy when it lags by more than `limits.windowBytes`. An archive should keep its objects
+   * in memory. `logStore`, `checkpointStore` and `transport` are refused, because stores work on real files
+   * and the network is simulated. Test those with `@smalti/compliance`.
    */
   readonly plugins?: Omit<Plugins, 'logStore' | 'checkpointStore' | 'transport'>;
 }
 
 /** The options of {@link TestCluster.connect}. */
 export interface TestClientOptions {
-  /** The client's name for `crash`, `pause`, `cut` and `partition`. Default: `c1`, `c2` and so on, in the order of the calls. */
+  /**
+   * The client's name for `crash`, `pause`, `cut` and `partition`. Default: `c1`, `c2` and so on, in the
+   * order of the calls.
+   */
   readonly id?: string;
   /** The nodes whose addresses the client knows. Default: all. */
   readonly nodes?: readonly string[];
-  /** A ticket for `plugins.ticketValidator`, or a function that returns one. Default: none, and the client may do everything. */
+  /**
+   * A ticket for `plugins.ticketValidator`, or a function that returns one. Default: none, and the client may
+   * do everything.
+   */
   readonly ticket?: string | (() => string | Promise<string>);
 }
 
 /** The options of {@link TestCluster.restart}. */
 export interface RestartOptions {
   /**
-   * The node restarts with this code for the state machine, as in a deployment. It keeps the new code in later restarts. Clients keep the
-   * original code.
+   * The node restarts with this code for the state machine, as in a deployment. It keeps the new code in
+   * later restarts. Clients keep the original code.
    */
   readonly machine?: MemberOptions['machine'];
 }
@@ -131,9 +138,9 @@ export function testCluster<Command, Query, Result>(
   options: TestClusterOptions & { readonly machine: HandWrittenMachine<Command, Query, Result> },
 ): Promise<TestCluster<MachineMember<Command, Query, Result>>>;
 /**
- * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when
- * every node can read and write. The cluster uses no port or real timer, and no files unless a custom machine opens some in its `open`
- * method.
+ * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and
+ * stores in memory. Resolves when every node can read and write. The cluster uses no port or real timer, and
+ * no files unless a custom machine opens some in its `open` method.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is invalid.
  * @example
@@ -154,8 +161,8 @@ export function testCluster(options: TestClusterOptions = {}): Promise<unknown> 
 }
 
 /**
- * A cluster on virtual time. The clock moves only during `advance`, `run`, `leader`, `restart` and a node's `close`, and while a read or
- * a write has to wait, as in a failover.
+ * A cluster on virtual time. The clock moves only during `advance`, `run`, `leader`, `restart` and a node's
+ * `close`, and while a read or a write has to wait, as in a failover.
  *
  * A call that a timer starts, as after {@link TestCluster.sleep}, does not move the clock itself, so pass
  * it to `run`.
@@ -243,11 +250,11 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Starts a client on a host of its own, and returns what `connectSmalti` or `connectService` would. Its calls move the clock like those
-   * of a node. A client that has the same `id` is killed first.
+   * Starts a client on a host of its own, and returns what `connectSmalti` or `connectService` would. Its
+   * calls move the clock like those of a node. A client that has the same `id` is killed first.
    *
-   * @throws SmaltiError `BAD_OPTION` if an option is invalid, `DENIED` if the ticket is refused or the cluster has no
-   *   `plugins.ticketValidator` for it, or `OFFLINE` if no node accepts the client.
+   * @throws SmaltiError `BAD_OPTION` if an option is invalid, `DENIED` if the ticket is refused or the
+   *   cluster has no `plugins.ticketValidator` for it, or `OFFLINE` if no node accepts the client.
    */
   async connect(options: TestClientOptions = {}): Promise<ClientOf<Node>> {
     checkOptions('connect', options, { id: true, nodes: true, ticket: true });
@@ -282,9 +289,11 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Moves the clock until a majority follows a leader that it can reach, and returns the leader's name. Paused nodes do not count.
+   * Moves the clock until a majority follows a leader that it can reach, and returns the leader's name.
+   * Paused nodes do not count.
    *
-   * @throws SmaltiError `TIMEOUT` if there is no such leader within ten virtual minutes, as when a majority is down or cut off.
+   * @throws SmaltiError `TIMEOUT` if there is no such leader within ten virtual minutes, as when a majority
+   * is down or cut off.
    */
   async leader(): Promise<string> {
     const { network } = this.#time.simulation;
@@ -308,18 +317,21 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     return leader as string;
   }
 
-  /** Moves the clock by `ms` milliseconds, and runs everything that becomes due: expiry, renewals, elections and jobs. */
+  /**
+   * Moves the clock by `ms` milliseconds, and runs everything that becomes due: expiry, renewals, elections
+   * and jobs.
+   */
   async advance(ms: number): Promise<void> {
     if (!Number.isFinite(ms) || ms < 0) throw invalidOption('ms', ms, 'a number of milliseconds, 0 or more');
     await this.#time.drive(new Promise<void>((resolve) => this.#time.setTimer(ms, resolve)));
   }
 
   /**
-   * Resolves once the clock has moved by `ms` milliseconds. This method does not move the clock itself. Use it to simulate work that
-   * takes time, such as a job.
+   * Resolves once the clock has moved by `ms` milliseconds. This method does not move the clock itself. Use
+   * it to simulate work that takes time, such as a job.
    *
-   * In a handler of `work`, `schedule`, `elect` or a lock's `run`, and in a worker of `explore`, it does not resolve while the process that
-   * runs the handler or worker is paused.
+   * In a handler of `work`, `schedule`, `elect` or a lock's `run`, and in a worker of `explore`, it does not
+   * resolve while the process that runs the handler or worker is paused.
    */
   sleep(ms: number): Promise<void> {
     const process = this.#time.context.current;
@@ -327,9 +339,9 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Moves the clock until `work` settles, and passes on its result or error. Use this method for a promise that settles only if virtual
-   * time passes, such as the wait for the lock of a crashed node. `work` must not wait for real I/O or timers, because the virtual timeout
-   * can pass first.
+   * Moves the clock until `work` settles, and passes on its result or error. Use this method for a promise
+   * that settles only if virtual time passes, such as the wait for the lock of a crashed node. `work` must
+   * not wait for real I/O or timers, because the virtual timeout can pass first.
    *
    * @param timeoutMs in virtual milliseconds. Default: ten minutes.
    * @throws SmaltiError `TIMEOUT` if `work` has not settled within `timeoutMs`.
@@ -347,8 +359,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Kills a node or a client as a power loss would. A node keeps its acknowledged writes. Locks and jobs stay held until their leases end.
-   * The pending calls of the process never settle.
+   * Kills a node or a client as a power loss would. A node keeps its acknowledged writes. Locks and jobs stay
+   * held until their leases end. The pending calls of the process never settle.
    */
   crash(id: string): void {
     this.#findHost(id).crash();
@@ -356,14 +368,17 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
-   * connections stay open, while its timers, messages and calls wait. {@link sleep} also waits if the process calls it in its handlers of
-   * `work`, `schedule`, `elect` and a lock's `run`. The paused process does not notice that its leases run out.
+   * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds
+   * or until {@link resume}. Its connections stay open, while its timers, messages and calls wait.
+   * {@link sleep} also waits if the process calls it in its handlers of `work`, `schedule`, `elect` and a
+   * lock's `run`. The paused process does not notice that its leases run out.
    *
-   * This method does not move the clock. If a process is paused without `ms`, its waiting calls do not move the clock either. So resume
-   * such a process before you await its calls or its `close()`. `crash` and `restart` also end a pause.
+   * This method does not move the clock. If a process is paused without `ms`, its waiting calls do not move
+   * the clock either. So resume such a process before you await its calls or its `close()`. `crash` and
+   * `restart` also end a pause.
    *
-   * @throws SmaltiError `BAD_OPTION` if `id` is unknown or `ms` is invalid, or `STOPPED` if the process is down.
+   * @throws SmaltiError `BAD_OPTION` if `id` is unknown or `ms` is invalid, or `STOPPED` if the process is
+   * down.
    */
   pause(id: string, ms?: number): void {
     const { process } = this.#findHost(id).host;
@@ -373,7 +388,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#time.pause(process, ms);
   }
 
-  /** Ends the pause of a node or a client, if it has one. The process then handles its overdue timers and messages in their order. */
+  /**
+   * Ends the pause of a node or a client, if it has one. The process then handles its overdue timers and
+   * messages in their order.
+   */
   resume(id: string): void {
     this.#time.resume(this.#findHost(id).host.process);
   }
@@ -383,12 +401,18 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     id: string,
     options: { readonly machine: ServiceDefinition<Commands, Queries> },
   ): Promise<ServiceMember<Commands, Queries>>;
-  /** Starts a node again with its data and another release of a machine from `defineMachine`, whose types the new instance has. */
+  /**
+   * Starts a node again with its data and another release of a machine from `defineMachine`, whose types the
+   * new instance has.
+   */
   restart<Commands, Queries>(
     id: string,
     options: { readonly machine: MachineDefinition<Commands, Queries> },
   ): Promise<DefinedMember<Commands, Queries>>;
-  /** Starts a node again with its data, killing it first if it runs or is paused. Returns the new instance, which may still be catching up. */
+  /**
+   * Starts a node again with its data, killing it first if it runs or is paused. Returns the new instance,
+   * which may still be catching up.
+   */
   restart(id: string, options?: RestartOptions): Promise<Node>;
   async restart(id: string, options: RestartOptions = {}): Promise<unknown> {
     checkOptions('restart', options, { machine: true });
@@ -404,8 +428,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Splits the network, so that a node or a client reaches only those that are listed in the same array. The unlisted nodes and clients
-   * reach only each other. A new partition replaces any earlier one.
+   * Splits the network, so that a node or a client reaches only those that are listed in the same array. The
+   * unlisted nodes and clients reach only each other. A new partition replaces any earlier one.
    */
   partition(...groups: readonly (readonly string[])[]): void {
     for (const group of groups) {
@@ -416,7 +440,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#time.simulation.network.partition(groups);
   }
 
-  /** Cuts the link between two nodes, or between a client and a node, in both directions. All other links keep working. */
+  /**
+   * Cuts the link between two nodes, or between a client and a node, in both directions. All other links keep
+   * working.
+   */
   cut(a: string, b: string): void {
     if (this.#findHost(a) === this.#findHost(b))
       throw invalidOption('the other end', b, `different from ${a}`);
@@ -429,8 +456,9 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Stops all nodes and clients at once, without draining their locks and jobs. The promises of `work`, `schedule` and `elect` resolve, and
-   * watches and subscriptions end, also those of crashed processes. Other pending calls never settle.
+   * Stops all nodes and clients at once, without draining their locks and jobs. The promises of `work`,
+   * `schedule` and `elect` resolve, and watches and subscriptions end, also those of crashed processes. Other
+   * pending calls never settle.
    */
   async close(): Promise<void> {
     for (const host of [...this.#clients, ...this.#nodes]) host.crash();

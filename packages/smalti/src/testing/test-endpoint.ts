@@ -12,7 +12,10 @@ import type { Accept } from './test-sockets.ts';
 
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
 
-/** Takes the place of a test node's HTTP server. It serves the clients of `connect` over in-memory sockets, and has no routes. */
+/**
+ * Takes the place of a test node's HTTP server. It serves the clients of `connect` over in-memory sockets,
+ * and has no routes.
+ */
 export class TestEndpoint implements ProtocolServer {
   readonly boundTo = '127.0.0.1';
   readonly counts = { connections: 0, accepted: 0, refused: 0, requests: 0 };

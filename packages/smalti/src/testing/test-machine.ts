@@ -14,8 +14,8 @@ type MachineSetting = MemberSettings['machine'];
 const MIN_HANDLER_MS = 1_000;
 
 /**
- * Returns a watchdog on real time, because virtual time stands still in a handler. Any open inspector lifts the limit, because test runners
- * open it themselves for a debugger.
+ * Returns a watchdog on real time, because virtual time stands still in a handler. Any open inspector lifts
+ * the limit, because test runners open it themselves for a debugger.
  */
 export function testWatchdog(): Watchdog | undefined {
   if (isInspectorOpen()) return undefined;
@@ -23,7 +23,10 @@ export function testWatchdog(): Watchdog | undefined {
   return Object.assign(patient, vmWatchdog, { isInspectorOpen });
 }
 
-/** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */
+/**
+ * Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for
+ * them.
+ */
 export class TestMachine {
   readonly #id: string;
   readonly #time: VirtualTime;
@@ -43,7 +46,10 @@ export class TestMachine {
     return this.#current;
   }
 
-  /** Takes over the machine of a new process. The simulation waits for its `close`, also if the group calls it. */
+  /**
+   * Takes over the machine of a new process. The simulation waits for its `close`, also if the group calls
+   * it.
+   */
   track(machine: AnyCheckedMachine): void {
     this.#current = machine;
     if (typeof machine.inner.close !== 'function') return;
@@ -56,8 +62,8 @@ export class TestMachine {
   }
 
   /**
-   * Waits until the previous machine is closed, and runs an opener. Returns the `machine` setting for the next process, or undefined if
-   * there is nothing to wait for.
+   * Waits until the previous machine is closed, and runs an opener. Returns the `machine` setting for the
+   * next process, or undefined if there is nothing to wait for.
    * @throws SmaltiError `STOPPED` if the node crashes meanwhile; the errors of `open`.
    */
   prepare(setting: MachineSetting): Promise<MachineSetting> | undefined {
@@ -71,7 +77,10 @@ export class TestMachine {
     });
   }
 
-  /** Closes the machine of a process that has ended, as an operating system would free its files. An error has no caller to go to. */
+  /**
+   * Closes the machine of a process that has ended, as an operating system would free its files. An error has
+   * no caller to go to.
+   */
   crash(): void {
     this.#processEndCount += 1;
     this.#current?.close()?.catch(() => {});

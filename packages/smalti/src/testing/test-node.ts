@@ -174,13 +174,16 @@ export class TestNode {
         voters: oddAtMost(peers.length),
       }),
       ...(options.plugins?.ticketValidator && { passwords: [TEST_PASSWORD], requireCheckedInput: false }),
-      // Disable the commit delay, because followers must learn of a commit even while the virtual clock is stopped.
+      // Disable the commit delay, because followers must learn of a commit even while the virtual clock is
+      // stopped.
       timing: { ...settings.timing, commitDelayMs: 0 },
       ...this.config.settings,
     };
   }
 
-  /** Wraps a process so that its reads, its writes and its `close` advance the virtual clock while they wait. */
+  /**
+   * Wraps a process so that its reads, its writes and its `close` advance the virtual clock while they wait.
+   */
   #withDrivenCalls(member: Member<AnyStateMachine>, api: MemberApi): Process {
     const { time } = this.#hosts;
     const text = `this instance of ${this.id} has stopped: use the one that cluster.restart('${this.id}') returns`;

@@ -28,7 +28,9 @@ import { callsWithCaller, isServiceDefinition } from '../service-member.ts';
 import { invalidOption } from './test-cluster.ts';
 import { testWatchdog } from './test-machine.ts';
 
-/** The options of {@link testService}. By default, warnings and the stacks of exceptions go to the console. */
+/**
+ * The options of {@link testService}. By default, warnings and the stacks of exceptions go to the console.
+ */
 export interface TestServiceOptions extends Pick<MemberOptions, 'logger'> {
   /** Determines the `random` of a handler's context. Default 1. */
   readonly seed?: number | string;
@@ -41,8 +43,9 @@ const GROUP = { group: toGroupId('00'.repeat(32)), network: toNetworkId('test') 
 const GAP_MS = 60_000;
 
 /**
- * Runs the handlers of a service on an empty state at its newest version, without a cluster. Calls have the results, errors and default
- * limits that they have on a member. Scheduled tasks run only during `advance`, and nothing needs closing.
+ * Runs the handlers of a service on an empty state at its newest version, without a cluster. Calls have the
+ * results, errors and default limits that they have on a member. Scheduled tasks run only during `advance`,
+ * and nothing needs closing.
  *
  * @throws SmaltiError `BAD_OPTION` if `service` is not a result of `defineService`, or an option is invalid.
  * @example
@@ -83,7 +86,10 @@ export class TestService<Commands, Queries> {
   readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
   /** Lists, retries, cancels and runs the scheduled tasks, and puts them on hold. */
   readonly scheduled: TaskControls;
-  /** Commands receive this value as `time`, in milliseconds since 1970. It changes only when the test sets or advances it. */
+  /**
+   * Commands receive this value as `time`, in milliseconds since 1970. It changes only when the test sets or
+   * advances it.
+   */
   now: number;
   readonly #machine: DefinedMachine;
   readonly #hooks: ServiceHooks;
@@ -142,9 +148,9 @@ export class TestService<Commands, Queries> {
   }
 
   /**
-   * Moves {@link now} forward, and runs each task at its due time. It awaits every attempt of an action for up to the action's `timeoutMs`
-   * of real time, during which `now` stands still. Overlapping calls of `advance` run one after another, so `now` moves by the sum of their
-   * `ms`.
+   * Moves {@link now} forward, and runs each task at its due time. It awaits every attempt of an action for
+   * up to the action's `timeoutMs` of real time, during which `now` stands still. Overlapping calls of
+   * `advance` run one after another, so `now` moves by the sum of their `ms`.
    */
   async advance(ms: number): Promise<void> {
     if (!Number.isFinite(ms) || ms < 0) throw invalidOption('ms', ms, 'a number of milliseconds, at least 0');

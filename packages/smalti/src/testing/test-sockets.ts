@@ -2,7 +2,10 @@ import type { ClientSocket, SocketEvents } from '@smalti/client/internal';
 import type { SimNode, SimProcess } from '@smalti/simulator';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Serves a new connection, and returns the callbacks of the server's end. An error refuses the connection, and reaches the client. */
+/**
+ * Serves a new connection, and returns the callbacks of the server's end. An error refuses the connection,
+ * and reaches the client.
+ */
 export type Accept = (socket: ClientSocket) => Omit<SocketEvents, 'opened'> | Error;
 
 /** One end of a connection. `events` is null before the server has accepted, and after the end has closed. */
@@ -11,7 +14,10 @@ interface SocketEnd {
   events: Omit<SocketEvents, 'opened'> | null;
 }
 
-/** The connections between clients and nodes. They use the simulated network that also carries Raft, and break with its links. */
+/**
+ * The connections between clients and nodes. They use the simulated network that also carries Raft, and break
+ * with its links.
+ */
 export class TestSockets {
   readonly #time: VirtualTime;
   readonly #listeners = new Map<string, { readonly process: SimProcess; readonly accept: Accept }>();

@@ -29,7 +29,10 @@ export class Timeline {
     this.lines.push(`${((this.#time.now - this.#startedAt) / 1_000).toFixed(3).padStart(10)} s  ${text}`);
   }
 
-  /** Returns the lines for an error's message. A long timeline is reduced to its end, and to the events with the lines around them. */
+  /**
+   * Returns the lines for an error's message. A long timeline is reduced to its end, and to the events with
+   * the lines around them.
+   */
   excerpt(): string[] {
     const { lines } = this;
     if (lines.length <= MAX_SHOWN_LINES) return [...lines];

@@ -25,7 +25,9 @@ interface ContinuousTimer {
 
 /** A pending promise that keeps the clock moving. */
 interface Driver {
-  /** The process that has to settle the promise. It is undefined for a wait of the test, such as `advance`. */
+  /**
+   * The process that has to settle the promise. It is undefined for a wait of the test, such as `advance`.
+   */
   readonly process: SimProcess | undefined;
 }
 
@@ -38,18 +40,21 @@ interface Pause {
 }
 
 /**
- * Runs a simulation in the background. Events that are due run by themselves, as real I/O would. The clock moves only while a promise that
- * was passed to {@link drive} is pending.
+ * Runs a simulation in the background. Events that are due run by themselves, as real I/O would. The clock
+ * moves only while a promise that was passed to {@link drive} is pending.
  *
- * The simulation's time is the monotonic clock of all processes. A {@link skip} leaves it as it is, and moves only the wall clocks and the
- * continuous clock.
+ * The simulation's time is the monotonic clock of all processes. A {@link skip} leaves it as it is, and moves
+ * only the wall clocks and the continuous clock.
  *
  * Everything runs on promises, which fake-timer libraries do not replace.
  */
 export class VirtualTime {
   readonly simulation: Simulation;
   readonly context = new ProcessContext();
-  /** Runs when no event is due, before the clock moves. If `step` returns true, the clock waits for the events that it has caused. */
+  /**
+   * Runs when no event is due, before the clock moves. If `step` returns true, the clock waits for the events
+   * that it has caused.
+   */
   skipper: { step(): boolean } | null = null;
   /** How many timers of the continuous clock have fired. */
   firedTimers = 0;
@@ -62,7 +67,10 @@ export class VirtualTime {
   /** The latest wait of the test, until it ends. */
   #testWait: Driver | null = null;
   readonly #pauses = new WeakMap<SimProcess, Pause>();
-  /** The processes that resume once no event is due. Until then, a message in flight could overtake those that the pause holds back. */
+  /**
+   * The processes that resume once no event is due. Until then, a message in flight could overtake those that
+   * the pause holds back.
+   */
   readonly #processesToResume = new Set<SimProcess>();
   /**
    * True while the running code was woken by the passage of time. It is false while the clock stands, and at
@@ -119,7 +127,10 @@ export class VirtualTime {
     };
   }
 
-  /** Moves the wall clocks and the continuous clock by `ms` at once. No timer of the continuous clock may be due in that time. */
+  /**
+   * Moves the wall clocks and the continuous clock by `ms` at once. No timer of the continuous clock may be
+   * due in that time.
+   */
   skip(ms: number): void {
     this.#skippedMs += ms;
     for (const timer of this.#timers) {
@@ -129,7 +140,10 @@ export class VirtualTime {
     }
   }
 
-  /** Pauses a process like SIGSTOP, for `ms` or until {@link resume}. This replaces the duration of a current pause. */
+  /**
+   * Pauses a process like SIGSTOP, for `ms` or until {@link resume}. This replaces the duration of a current
+   * pause.
+   */
   pause(process: SimProcess, ms?: number): void {
     const pause = this.#pauses.get(process) ?? newPause();
     this.#pauses.set(process, pause);
@@ -150,19 +164,27 @@ export class VirtualTime {
     return process.alive && this.#pauses.has(process);
   }
 
-  /** Calls `work` at once, or when the process has resumed if it is paused. The work of a process that dies in its pause is dropped. */
+  /**
+   * Calls `work` at once, or when the process has resumed if it is paused. The work of a process that dies in
+   * its pause is dropped.
+   */
   whenResumed<T>(process: SimProcess, work: () => Promise<T>): Promise<T> {
     const pause = process.alive ? this.#pauses.get(process) : undefined;
     return pause === undefined ? work() : pause.ended.then(() => this.whenResumed(process, work));
   }
 
-  /** Runs the handler of a timer at once. If the process is paused, the timer joins the events that the pause holds back. */
+  /**
+   * Runs the handler of a timer at once. If the process is paused, the timer joins the events that the pause
+   * holds back.
+   */
   deliver(process: SimProcess | undefined, handler: () => void): void {
     if (process !== undefined && this.isPaused(process)) process.run('timer', handler);
     else handler();
   }
 
-  /** Returns the ports of the node's current process. They start the simulation when they schedule an event. */
+  /**
+   * Returns the ports of the node's current process. They start the simulation when they schedule an event.
+   */
   portsOf({ process, ports: { clock, scheduler, random } }: SimNode): NonNullable<NodeDeps['ports']> {
     const woken = <T>(scheduled: T): T => {
       this.wake();
@@ -190,10 +212,11 @@ export class VirtualTime {
   }
 
   /**
-   * Moves the clock until `work` settles or `abandoned` resolves. Passes on the result or error of `work`, once all events due at that
-   * time have run.
+   * Moves the clock until `work` settles or `abandoned` resolves. Passes on the result or error of `work`,
+   * once all events due at that time have run.
    *
-   * @param process the process that does the work. The work does not move the clock during a pause that only `resume` ends.
+   * @param process the process that does the work. The work does not move the clock during a pause that only
+   * `resume` ends.
    */
   async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>, process?: SimProcess): Promise<T> {
     const driver = { process };
@@ -216,8 +239,9 @@ export class VirtualTime {
   }
 
   /**
-   * Moves the clock until a read or a write settles, unless the passage of time has woken its caller. Such a call comes from a
-   * timer, like the renewal of a lock. If it moved the clock too, an isolated node's retries would keep the clock moving forever.
+   * Moves the clock until a read or a write settles, unless the passage of time has woken its caller. Such a
+   * call comes from a timer, like the renewal of a lock. If it moved the clock too, an isolated node's
+   * retries would keep the clock moving forever.
    */
   driveCall<T>(call: Promise<T>, abandoned: Promise<unknown>, process: SimProcess): Promise<T> {
     const end = (): void => {
@@ -228,7 +252,10 @@ export class VirtualTime {
     return this.#isWokenByTime ? call : this.drive(call, abandoned, process);
   }
 
-  /** Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still replays exactly. */
+  /**
+   * Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still
+   * replays exactly.
+   */
   hold<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#realWork?.then(work) ?? work();
     const end = (): void => {

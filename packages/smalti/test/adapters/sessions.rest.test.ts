@@ -36,8 +36,8 @@ interface Setup {
 }
 
 /**
- * The query parameters of the test applications. Both the Express and the Fastify application perform the requested actions in this
- * order, and respond with the session's user.
+ * The query parameters of the test applications. Both the Express and the Fastify application perform the
+ * requested actions in this order, and respond with the session's user.
  */
 interface Query {
   wait?: string;

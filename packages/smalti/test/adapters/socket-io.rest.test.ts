@@ -45,7 +45,10 @@ afterAll(async () => {
 
 const WITHIN = { timeout: 20_000, interval: 10 };
 
-/** Starts a Socket.IO server with one connected browser, which records its events and acknowledges them with `label`. */
+/**
+ * Starts a Socket.IO server with one connected browser, which records its events and acknowledges them with
+ * `label`.
+ */
 async function start(smalti: SmaltiTopics, label: string, options: SocketIoAdapterOptions) {
   const errors: string[] = [];
   const http = createServer();
@@ -394,7 +397,10 @@ describe('the Socket.IO adapter with many namespaces', () => {
 });
 
 describe('the Socket.IO adapter on a client without a connection', () => {
-  /** Starts a server whose client makes every call wait until `reconnect` is called. The adapter's waits are on fake timers. */
+  /**
+   * Starts a server whose client makes every call wait until `reconnect` is called. The adapter's waits are
+   * on fake timers.
+   */
   async function cutOff() {
     const name = randomUUID();
     const gate = new Gate();

@@ -28,7 +28,10 @@ export async function openMemberAndClient() {
       ['member', member, client],
       ['client', client, member],
     ] as const,
-    /** Returns the TTL set by the latest write to a key, in whole minutes, or -1 for none. No read returns an entry's TTL. */
+    /**
+     * Returns the TTL set by the latest write to a key, in whole minutes, or -1 for none. No read returns an
+     * entry's TTL.
+     */
     ttlMinutes(key: string): number {
       const writes = spies.flatMap(({ mock }) =>
         mock.calls

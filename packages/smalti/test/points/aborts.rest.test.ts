@@ -1,6 +1,6 @@
 /*
- * Ends the calls that wait for a whole node at each of their steps, on a member and on a client. The tests of `@smalti/collections` do the
- * same for the calls that wait for a lock or a job.
+ * Ends the calls that wait for a whole node at each of their steps, on a member and on a client. The tests of
+ * `@smalti/collections` do the same for the calls that wait for a lock or a job.
  */
 import { type Abortable, abortAtEachStep, type Limits } from '@smalti/config/aborts';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/* What a client's calls and subscriptions promise when its connection ends. `cuts.rest.test.ts` runs each scenario once for each of its frames. */
+/*
+ * What a client's calls and subscriptions promise when its connection ends. `cuts.rest.test.ts` runs each
+ * scenario once for each of its frames.
+ */
 import type { CallKind, OutgoingRequest, SmaltiClient } from '@smalti/client/internal';
 import type { ObservedQuery } from '@smalti/collections/backend';
 import type { SmaltiError } from '@smalti/core';
@@ -25,7 +28,10 @@ interface ScenarioContext {
 
 export interface Scenario {
   readonly sends: readonly Kind[];
-  /** The default run loses and delivers each frame. It also tries these ways, which the thorough run tries for all scenarios. */
+  /**
+   * The default run loses and delivers each frame. It also tries these ways, which the thorough run tries for
+   * all scenarios.
+   */
   readonly also?: readonly ('late' | 'drained' | 'twice')[];
   /** Runs once, before all runs. */
   prepare?(other: Collections): Promise<unknown>;
@@ -63,7 +69,10 @@ function errorOf(call: Promise<unknown>): Promise<SmaltiError | null> {
   );
 }
 
-/** Checks that the numbers from 1 took effect in order and at most once, and that each call has reported its effect honestly. */
+/**
+ * Checks that the numbers from 1 took effect in order and at most once, and that each call has reported its
+ * effect honestly.
+ */
 function expectOutcomesMatch(errors: readonly (SmaltiError | null)[], applied: readonly unknown[]): void {
   const expected = upTo(errors.length).filter((number) => {
     const error = errors[number - 1];

@@ -12,7 +12,10 @@ const MAX_RUN_MS = 5_000;
 /** The frames at which connections end, by their numbers in the whole run. */
 type Cuts = Readonly<Record<number, Ending>>;
 
-/** Runs a scenario with a new client. Returns the sender of each frame, and the kinds of the client's calls and requests. */
+/**
+ * Runs a scenario with a new client. Returns the sender of each frame, and the kinds of the client's calls
+ * and requests.
+ */
 async function run(rig: Rig, scenario: Scenario, cuts: Cuts) {
   const isFromClient: boolean[] = [];
   const kinds = new Set<string>();

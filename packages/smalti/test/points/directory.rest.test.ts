@@ -1,4 +1,7 @@
-/* Interrupts a member that has a real data directory, at each call of its plugins, of its machine and of `node:fs/promises`. */
+/*
+ * Interrupts a member that has a real data directory, at each call of its plugins, of its machine and of
+ * `node:fs/promises`.
+ */
 import { getEventListeners } from 'node:events';
 import { existsSync, promises as fs, mkdtempSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -40,7 +43,9 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(home, { recursive: true }));
 
-/** Each function is called when its point is first reached, with the error that a failure there would have. */
+/**
+ * Each function is called when its point is first reached, with the error that a failure there would have.
+ */
 type Events = Record<string, (run: Run, error: Error) => void>;
 
 const abort: Events[string] = (run) => run.abort.abort();
@@ -186,7 +191,8 @@ it('a start or a close that fails at any point reports the cause, and releases e
   for (const point of [...start, ...close]) {
     const run = new Run({ [point]: fail });
     const error = await run.openAndClose();
-    // The record of the last start only shortens the next one, and the second lock only decides between simultaneous starts.
+    // The record of the last start only shortens the next one, and the second lock only decides between
+    // simultaneous starts.
     if (/(last-open|lock-smalti-node)$/.test(point)) expect(error, point).toBeNull();
     else
       expect(error, point).toMatchObject({

@@ -80,7 +80,10 @@ const KINDS: Record<string, Kind> = {
   },
 };
 
-/** Resolves with `ok`, or with the code of the error. For a node that has stopped, that is the code of the cause. */
+/**
+ * Resolves with `ok`, or with the code of the error. For a node that has stopped, that is the code of the
+ * cause.
+ */
 const resultOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
     () => 'ok',
@@ -173,7 +176,10 @@ class Host {
     return isPending;
   }
 
-  /** Checks that the stores and the machine are closed, and that no timer outlasts the work that was abandoned. */
+  /**
+   * Checks that the stores and the machine are closed, and that no timer outlasts the work that was
+   * abandoned.
+   */
   async expectNothingLeft(where: string): Promise<void> {
     const { sim, leaks } = this;
     expect(
@@ -197,7 +203,8 @@ class Host {
 }
 
 describe.each(Object.entries(KINDS))('a member with %s', (name, kind) => {
-  // All kinds share the code for a failed store, so the default run tests that with the kind that has most to close.
+  // All kinds share the code for a failed store, so the default run tests that with the kind that has most to
+  // close.
   const failures = THOROUGH || name === 'a hand-written machine' ? (['log', 'checkpoints'] as const) : [];
   const starts = THOROUGH || name.endsWith('machine') ? ['first start', 'restart'] : ['first start'];
   const duringWork = kind.startWork === undefined ? [] : (['timeout', 'log'] as const);

@@ -11,7 +11,10 @@ import { type TestCluster, testCluster } from '../../src/testing.ts';
 
 const SOCKET_LATENCY_MS = 1;
 const PEER_LATENCY_MS = 2;
-/** The second follower receives the log this much later than it was sent, so a client that moves there is ahead of it. */
+/**
+ * The second follower receives the log this much later than it was sent, so a client that moves there is
+ * ahead of it.
+ */
 const LAGGING_PEER_MS = 9;
 /** A client has resent a call through the next node by this time. */
 const LATE_MS = 12;
@@ -31,7 +34,8 @@ const GRANTS: TicketGrants = {
  * How a connection ends at a frame:
  * - `lost`: the frame does not arrive;
  * - `delivered`: the frame arrives, and no later one;
- * - `late`: only the client notices at once, and the frames that it has sent reach the node after it has moved on;
+ * - `late`: only the client notices at once, and the frames that it has sent reach the node after it has
+ *   moved on;
  * - `drained`: the frame arrives, and the node asks the client to move, as it does when it stops.
  */
 export type Ending = 'lost' | 'delivered' | 'late' | 'drained';
@@ -49,7 +53,10 @@ export async function eventsUntil<T>(
   return all;
 }
 
-/** Three whole nodes with real client endpoints, and sockets that a test can end at any frame. It counts what the nodes keep for callers. */
+/**
+ * Three whole nodes with real client endpoints, and sockets that a test can end at any frame. It counts what
+ * the nodes keep for callers.
+ */
 export class Rig {
   readonly cluster: TestCluster;
   readonly time: ClusterInternals['time'];
@@ -91,7 +98,10 @@ export class Rig {
 
   readonly sleep = (ms: number): Promise<void> => this.cluster.sleep(ms);
 
-  /** Returns a client that has not opened its connection yet. It moves to the next node without a pause. Its ticket is `subject`. */
+  /**
+   * Returns a client that has not opened its connection yet. It moves to the next node without a pause. Its
+   * ticket is `subject`.
+   */
   dial(
     subject: string,
     tap: Tap = () => undefined,
@@ -109,7 +119,10 @@ export class Rig {
     return { client: new SmaltiClient(connection), connection };
   }
 
-  /** Checks that the nodes keep nothing for any caller, apart from what belongs to the connections that are open. */
+  /**
+   * Checks that the nodes keep nothing for any caller, apart from what belongs to the connections that are
+   * open.
+   */
   expectNothingKept(openConnections: number): void {
     const used: Record<string, number> = {};
     const names: string[] = [];
@@ -120,7 +133,8 @@ export class Rig {
     }
     const { machine, group } = (this.#endpoints.get(this.ids[2]) as ClientContext).service as Member;
     const { leaseEnds, hasLockWaiters } = machine.agenda(group.time ?? 0);
-    // A connection has a handle and a timer for its ticket on the node, and a timer that watches it in the client.
+    // A connection has a handle and a timer for its ticket on the node, and a timer that watches it in the
+    // client.
     const ofConnection = ['handle', 'timer', 'timer'];
     expect({
       leaks: this.#leaks.remaining.sort(),

@@ -5,7 +5,10 @@ import type { ChunkIndex, ChunkLocation } from '../chunk-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
 import type { IndexFiles } from './index-files.ts';
 
-/** Chunks at most this many bytes apart are read together, because reading the gap costs less than another read. */
+/**
+ * Chunks at most this many bytes apart are read together, because reading the gap costs less than another
+ * read.
+ */
 const MAX_GAP = 16 * 1024;
 /** The maximum bytes in one read, unless a single chunk is larger. */
 const MAX_RUN = 512 * 1024;
@@ -30,8 +33,9 @@ interface ReadResult {
 }
 
 /**
- * Reads chunks, and verifies each against its name. Requests made in the same turn of the event loop are coalesced if the chunks are
- * close together in a pack: chunks are small, and neighbours are usually requested together.
+ * Reads chunks, and verifies each against its name. Requests made in the same turn of the event loop are
+ * coalesced if the chunks are close together in a pack: chunks are small, and neighbours are usually
+ * requested together.
  */
 export class ChunkReads {
   readonly #env: Environment;
@@ -47,7 +51,10 @@ export class ChunkReads {
     this.#indexFiles = indexFiles;
   }
 
-  /** Reads a chunk. `done` receives null if the chunk is missing, damaged or unreadable. Only a damaged chunk is removed from the index. */
+  /**
+   * Reads a chunk. `done` receives null if the chunk is missing, damaged or unreadable. Only a damaged chunk
+   * is removed from the index.
+   */
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void, response?: PeerResponse): void {
     const place = this.#index.get(name);
     if (place === null) {
@@ -64,9 +71,9 @@ export class ChunkReads {
   }
 
   /**
-   * Reads a chunk as {@link get} does, but synchronously. The index always points to a durable copy in an open pack, because a chunk that
-   * is moved keeps its old location until the new copy is written. A failed read is repeated once, because null makes the caller repair
-   * its state.
+   * Reads a chunk as {@link get} does, but synchronously. The index always points to a durable copy in an
+   * open pack, because a chunk that is moved keeps its old location until the new copy is written. A failed
+   * read is repeated once, because null makes the caller repair its state.
    */
   getNow(name: ChunkName): Uint8Array | null {
     const place = this.#index.get(name);
@@ -122,8 +129,9 @@ export class ChunkReads {
   }
 
   /**
-   * Verifies and delivers the chunks of one read. There can be hundreds, so the work is spread over several event loop turns. The time
-   * is charged as background work, but this method never waits for the pacer: the callers do that before they request more chunks.
+   * Verifies and delivers the chunks of one read. There can be hundreds, so the work is spread over several
+   * event loop turns. The time is charged as background work, but this method never waits for the pacer: the
+   * callers do that before they request more chunks.
    */
   *#deliver(run: readonly ChunkRequest[], found: ReadResult | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
@@ -141,7 +149,10 @@ export class ChunkReads {
     scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
-  /** A peer verifies the SHA-256 itself. To notice damage on this disk, the CRC of bytes that were verified before is enough. */
+  /**
+   * A peer verifies the SHA-256 itself. To notice damage on this disk, the CRC of bytes that were verified
+   * before is enough.
+   */
   #verify(name: ChunkName, { length }: ChunkLocation, bytes: Uint8Array, isForPeer = false): boolean {
     if (bytes.length !== length) return false;
     const { hasher } = this.#env;
@@ -153,7 +164,10 @@ export class ChunkReads {
     return isGood;
   }
 
-  /** Handles wrong bytes (`error` is null) or a failed read. An I/O error may pass, so it is no evidence of damage. */
+  /**
+   * Handles wrong bytes (`error` is null) or a failed read. An I/O error may pass, so it is no evidence of
+   * damage.
+   */
   #onReadFailed(name: ChunkName, place: ChunkLocation, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     const fields = { file: `${disk.location}/${place.pack.file.path}`, offset: place.at, part: name, error };

@@ -43,8 +43,8 @@ const BODY_PATTERN = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, UNFINISHED_MANIFEST];
 
 /**
- * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize the directory's lock files, which
- * the `Disk` manages.
+ * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize
+ * the directory's lock files, which the `Disk` manages.
  */
 export const chunkFiles = {
   /** The identity file starts with this text in every format version. */
@@ -103,7 +103,10 @@ export function* readOwner(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null
   return { node: toPeerId(node), incarnation: toIncarnation(incarnation), group: toGroupId(group) };
 }
 
-/** @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; `STORAGE_FOREIGN` naming both the expected and the actual owner. */
+/**
+ * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; `STORAGE_FOREIGN` naming both the expected and
+ * the actual owner.
+ */
 function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: string): void {
   const ours = formatLines(owner);
   if (lines.join('\n') === ours.join('\n')) return;

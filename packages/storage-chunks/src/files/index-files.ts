@@ -14,8 +14,9 @@ import type { Pack } from './pack.ts';
 import { removeFile } from './small-files.ts';
 
 /**
- * The index files of a store's packs, which spare a start from reading the packs. They are only a cache: a start scans every batch that
- * no index lists. So any of them may be lost or torn, and a full disk fails none of these methods. Changes must not overlap.
+ * The index files of a store's packs, which spare a start from reading the packs. They are only a cache: a
+ * start scans every batch that no index lists. So any of them may be lost or torn, and a full disk fails none
+ * of these methods. Changes must not overlap.
  */
 export class IndexFiles {
   readonly #env: Environment;
@@ -31,7 +32,10 @@ export class IndexFiles {
     this.#env = env;
   }
 
-  /** Takes over the index files among a directory's `names`, and distrusts all but those of the packs in `trusted`. */
+  /**
+   * Takes over the index files among a directory's `names`, and distrusts all but those of the packs in
+   * `trusted`.
+   */
   adopt(names: readonly string[], trusted: readonly number[]): void {
     for (const number of names.flatMap((name) => packOfIndex(name) ?? [])) {
       this.#packsWithIndex.add(number);
@@ -40,7 +44,10 @@ export class IndexFiles {
     for (const number of trusted) this.#distrustedPacks.delete(number);
   }
 
-  /** Returns the batches that a pack's index lists, by offset. A missing, distrusted, unreadable or damaged index lists none. */
+  /**
+   * Returns the batches that a pack's index lists, by offset. A missing, distrusted, unreadable or damaged
+   * index lists none.
+   */
   *read(pack: Pack): Steps<ReadonlyMap<number, ListedBatch>> {
     const { disk, hasher } = this.#env;
     const { number } = pack;
@@ -72,7 +79,10 @@ export class IndexFiles {
     this.#unwrittenEntries.delete(pack);
   }
 
-  /** Makes the next start scan what a pack holds now, because it may have damage. This is durable after {@link removeDistrusted}. */
+  /**
+   * Makes the next start scan what a pack holds now, because it may have damage. This is durable after
+   * {@link removeDistrusted}.
+   */
   distrust(pack: Pack): void {
     this.discard(pack);
     if (!this.#packsWithIndex.has(pack.number) || this.#distrustedPacks.has(pack.number)) return;
@@ -91,7 +101,10 @@ export class IndexFiles {
       yield* ignoreDiskFull(this.#removeDurably([...this.#distrustedPacks]));
   }
 
-  /** Writes the index of every pack with added batches, except `current`. If the disk is full, that is left to the next start. */
+  /**
+   * Writes the index of every pack with added batches, except `current`. If the disk is full, that is left to
+   * the next start.
+   */
   *writeAllBut(current: Pack | null): Steps<void> {
     for (const [pack, entries] of this.#unwrittenEntries) {
       if (pack === current) continue;
@@ -100,7 +113,10 @@ export class IndexFiles {
     }
   }
 
-  /** Removes the index of a pack that is being removed. The removal need not be durable: a start removes an index without a pack. */
+  /**
+   * Removes the index of a pack that is being removed. The removal need not be durable: a start removes an
+   * index without a pack.
+   */
   *remove({ number }: Pack): Steps<void> {
     if (this.#packsWithIndex.delete(number))
       yield* ignoreDiskFull(removeFile(this.#env.disk, indexPath(number)));

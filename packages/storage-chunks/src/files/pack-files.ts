@@ -75,8 +75,8 @@ export class PackFiles {
   }
 
   /**
-   * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing, damaged or unreadable. Only a damaged chunk
-   * is removed from the index.
+   * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing, damaged or
+   * unreadable. Only a damaged chunk is removed from the index.
    */
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
     this.#reader.get(name, done);
@@ -111,10 +111,11 @@ export class PackFiles {
   }
 
   /**
-   * Writes chunks in as many batches as needed, and indexes each chunk as soon as it is durable. A chunk that was already stored
-   * moves to the new location.
+   * Writes chunks in as many batches as needed, and indexes each chunk as soon as it is durable. A chunk that
+   * was already stored moves to the new location.
    *
-   * @throws DiskError `full` if space ran out: some chunks may be stored, and the call can be retried. Any other error is fatal.
+   * @throws DiskError `full` if space ran out: some chunks may be stored, and the call can be retried. Any
+   * other error is fatal.
    */
   *write(chunks: readonly NamedChunk[]): Steps<void> {
     const { batchBytes } = this.#env.options;
@@ -135,13 +136,19 @@ export class PackFiles {
     return this.indexFiles.writeAllBut(this.#currentPack);
   }
 
-  /** Stops writing to a pack, because it is about to be removed or the disk is full. It then gets no index file. */
+  /**
+   * Stops writing to a pack, because it is about to be removed or the disk is full. It then gets no index
+   * file.
+   */
   seal(pack: Pack): void {
     this.indexFiles.discard(pack);
     if (this.#currentPack === pack) this.#currentPack = null;
   }
 
-  /** Removes a pack that has no chunks left in the index, and no reads in flight. The removal need not be durable. */
+  /**
+   * Removes a pack that has no chunks left in the index, and no reads in flight. The removal need not be
+   * durable.
+   */
   *remove(pack: Pack): Steps<void> {
     invariant(pack.chunks === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);

@@ -10,11 +10,17 @@ export interface Pack {
   allocated: number;
   /** The number of indexed chunks in this pack. */
   chunks: number;
-  /** The number of reads in flight. The file is not removed until they finish, because a parked file may be opened again. */
+  /**
+   * The number of reads in flight. The file is not removed until they finish, because a parked file may be
+   * opened again.
+   */
   reading: number;
   /** The index generation that began when a chunk of this pack was last found damaged. */
   damagedIn?: number;
-  /** True if the file may hold chunks that the index lacks, because I/O errors have kept the scan from a part, or the file went missing. */
+  /**
+   * True if the file may hold chunks that the index lacks, because I/O errors have kept the scan from a part,
+   * or the file went missing.
+   */
   hasUnscanned?: boolean;
   /** True once the pack was removed from the store. */
   removed: boolean;

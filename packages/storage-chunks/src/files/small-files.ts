@@ -11,7 +11,10 @@ import {
   write,
 } from '@smalti/core/steps';
 
-/** Removes a file if it exists. An earlier attempt may have removed it and then run out of space at a later step. */
+/**
+ * Removes a file if it exists. An earlier attempt may have removed it and then run out of space at a later
+ * step.
+ */
 export function* removeFile(disk: Disk, path: string): Steps<void> {
   try {
     yield* unlink(disk, path);
@@ -21,10 +24,11 @@ export function* removeFile(disk: Disk, path: string): Steps<void> {
 }
 
 /**
- * Creates or replaces a small file atomically, by way of the temporary name `unfinished`. The contents are durable on return, but
- * the rename is durable only after the caller syncs the directory.
+ * Creates or replaces a small file atomically, by way of the temporary name `unfinished`. The contents are
+ * durable on return, but the rename is durable only after the caller syncs the directory.
  *
- * @throws DiskError `full` if space ran out: nothing has changed, and the call can be retried. Any other error is fatal.
+ * @throws DiskError `full` if space ran out: nothing has changed, and the call can be retried. Any other
+ * error is fatal.
  */
 export function* putFile(disk: Disk, path: string, unfinished: string, bytes: Uint8Array): Steps<void> {
   const names = yield* list(disk);

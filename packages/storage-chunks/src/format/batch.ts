@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, type ChunkName, fromHex, type Hasher, toHex } from '@smalti/core';
 
-// A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed by chunks. Each batch is
-// written and synced before the next one is written.
+// A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed
+// by chunks. Each batch is written and synced before the next one is written.
 
 /** The alignment of batches. */
 export const SECTOR_BYTES = 512;
@@ -36,7 +36,9 @@ export function roundUpToSector(bytes: number): number {
   return Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
-/** Encodes a batch into the buffer of `writer`. Returns the bytes, the header and the offset of each chunk. */
+/**
+ * Encodes a batch into the buffer of `writer`. Returns the bytes, the header and the offset of each chunk.
+ */
 export function encodeBatch(
   chunks: readonly (readonly [ChunkName, Uint8Array])[],
   { sequence, pack }: { readonly sequence: number; readonly pack: number },
@@ -52,7 +54,8 @@ export function encodeBatch(
     return { name, bytes, at };
   });
   const bytes = writer.finish();
-  // The header includes the body's CRC. Write it into the reserved space afterwards, so that the large body is not copied.
+  // The header includes the body's CRC. Write it into the reserved space afterwards, so that the large body
+  // is not copied.
   const head = new ByteWriter(HEAD_BYTES).u32(MAGIC).u32(pack).u64(sequence).u32(bodyBytes);
   const bodyCrc = hasher.crc32(bytes.subarray(HEAD_BYTES));
   head.u32(bodyCrc).u32(0);

@@ -1,8 +1,9 @@
 import { ByteReader, ByteWriter, DecodeError, fromHex, type Hasher } from '@smalti/core';
 import type { BatchHead, PlacedChunk } from './batch.ts';
 
-// An index file lists batches of one pack. It has a magic number, the pack's number, the batches, and a CRC of all earlier bytes. A batch
-// has its offset in the pack, its header's fields and a count of chunks. A chunk has its name, its offset in the batch and its length.
+// An index file lists batches of one pack. It has a magic number, the pack's number, the batches, and a CRC
+// of all earlier bytes. A batch has its offset in the pack, its header's fields and a count of chunks. A
+// chunk has its name, its offset in the batch and its length.
 
 /** The bytes `pix1`. Another version of the format gets another magic number. */
 const MAGIC = 0x31_78_69_70;
@@ -26,7 +27,10 @@ export function listChunks(chunks: readonly PlacedChunk[]): Uint8Array {
   return writer.finish();
 }
 
-/** Decodes the result of {@link listChunks}. `name` holds big-endian integers, and is overwritten after each call. */
+/**
+ * Decodes the result of {@link listChunks}. `name` holds big-endian integers, and is overwritten after each
+ * call.
+ */
 export function forEachListed(
   chunks: Uint8Array,
   visit: (name: Uint32Array, at: number, length: number) => void,
@@ -65,7 +69,9 @@ export function encodeIndex(pack: number, entries: Iterable<Uint8Array>, hasher:
   return writer.u32(hasher.crc32(writer.finish())).finish();
 }
 
-/** Decodes an index file. Returns null if it is damaged, has an unknown version, or belongs to another pack. */
+/**
+ * Decodes an index file. Returns null if it is damaged, has an unknown version, or belongs to another pack.
+ */
 export function decodeIndex(bytes: Uint8Array, pack: number, hasher: Hasher): readonly ListedBatch[] | null {
   const body = bytes.subarray(0, -CRC_BYTES);
   try {

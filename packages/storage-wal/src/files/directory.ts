@@ -40,8 +40,8 @@ const BODY_PATTERN = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, RECORD_FILE, UNFINISHED_RECORD_FILE];
 
 /**
- * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize the directory's lock files, which
- * the `Disk` manages.
+ * Recognizes the files of this store, for tools that measure or empty its directory. It does not recognize
+ * the directory's lock files, which the `Disk` manages.
  */
 export const walFiles = {
   /** The identity file starts with this text in every format version. */
@@ -70,7 +70,8 @@ export function directoryChecks(
 }
 
 /**
- * Returns the owner of the log in a directory, or null if there is no log or its creation was not finished. Reads one small file.
+ * Returns the owner of the log in a directory, or null if there is no log or its creation was not finished.
+ * Reads one small file.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; DiskError.
  */
@@ -92,8 +93,8 @@ function noIdentityError(location: string, found: string): SmaltiError {
 }
 
 /**
- * Writes the identity file of a new directory under its temporary name. First removes the files of an earlier, unfinished
- * attempt, which is safe because that attempt never acknowledged anything.
+ * Writes the identity file of a new directory under its temporary name. First removes the files of an
+ * earlier, unfinished attempt, which is safe because that attempt never acknowledged anything.
  */
 export function* beginDirectory(
   ports: StorePorts,
@@ -112,7 +113,10 @@ export function* beginDirectory(
   return identity;
 }
 
-/** Marks the directory as complete by durably renaming the identity file. All other files must already be durable. */
+/**
+ * Marks the directory as complete by durably renaming the identity file. All other files must already be
+ * durable.
+ */
 export function* finishDirectory(ports: StorePorts): Steps<void> {
   yield* syncDirectory(ports.disk);
   yield* rename(ports.disk, UNFINISHED_IDENTITY_FILE, IDENTITY_FILE);

@@ -28,7 +28,8 @@ export class FrameReader {
   }
 
   /**
-   * Reads `count` entries. Their locations are looked up synchronously, so the index may change once this call has returned.
+   * Reads `count` entries. Their locations are looked up synchronously, so the index may change once this
+   * call has returned.
    *
    * @throws SmaltiError `STORAGE_CORRUPT`; DiskError.
    */

@@ -15,7 +15,9 @@ import { corrupt } from '../errors.ts';
 import { encodeGroupId, readHardState, writeHardState } from '../format/records.ts';
 import type { Environment } from './environment.ts';
 
-/** The name of the file that holds the second copy of each group's hard state. The first copy is in the log. */
+/**
+ * The name of the file that holds the second copy of each group's hard state. The first copy is in the log.
+ */
 export const HARD_STATE_FILE = 'hard-state';
 /** The maximum encoded size of a group's id, term, vote and flags. */
 const GROUP_BYTES = 192;
@@ -24,7 +26,9 @@ export const MAX_GROUPS_IN_NEW_FILE = 2048;
 const MAGIC = 0x616d_5332;
 const HEAD_BYTES = 12;
 
-/** A position in a segment. The rest of the segment after this position has been abandoned, or is about to be. */
+/**
+ * A position in a segment. The rest of the segment after this position has been abandoned, or is about to be.
+ */
 export interface TruncationPoint {
   readonly segment: number;
   readonly sectors: number;
@@ -34,7 +38,10 @@ export interface TruncationPoint {
 export interface DurablePosition {
   /** The sequence number of a batch that was already durable. */
   readonly sequence: number;
-  /** The segment that was being written at that time. That segment is removed only after this field names a later segment. */
+  /**
+   * The segment that was being written at that time. That segment is removed only after this field names a
+   * later segment.
+   */
   readonly segment: number;
 }
 
@@ -43,7 +50,10 @@ export interface HardStateSlot extends DurablePosition {
   /** Counts the writes of this file. */
   readonly version: number;
   readonly groups: ReadonlyMap<GroupId, HardState>;
-  /** Recorded before a damaged tail is abandoned, so that recovery can recognize a crash in the middle of that step. */
+  /**
+   * Recorded before a damaged tail is abandoned, so that recovery can recognize a crash in the middle of that
+   * step.
+   */
   readonly cut: TruncationPoint | null;
 }
 
@@ -88,7 +98,10 @@ export class HardStateFile {
     return made;
   }
 
-  /** @throws SmaltiError `STORAGE_CORRUPT` if both slots are damaged; DiskError if no slot is valid and one could not be read. */
+  /**
+   * @throws SmaltiError `STORAGE_CORRUPT` if both slots are damaged; DiskError if no slot is valid and one
+   * could not be read.
+   */
   static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; slot: HardStateSlot }> {
     const slotBytes = Math.floor((yield* size(file)) / 2);
     const slots: HardStateSlot[] = [];
@@ -110,7 +123,8 @@ export class HardStateFile {
     }
     const [newest] = slots.sort((a, b) => b.version - a.version);
     if (newest === undefined) {
-      // A read error may be temporary. Reporting it as corruption would lead the operator to delete the directory.
+      // A read error may be temporary. Reporting it as corruption would lead the operator to delete the
+      // directory.
       if (unreadable !== null) throw unreadable;
       throw corrupt(env.disk.location, HARD_STATE_FILE, 0, 'both copies of the terms and votes are damaged');
     }
@@ -118,9 +132,9 @@ export class HardStateFile {
   }
 
   /**
-   * Makes the slot that was read durable. A killed process may have left that slot only in the page cache, and the next write overwrites
-   * the other slot, so a power loss could destroy both. The slot is rewritten because, after a failed fsync, the next fsync succeeds
-   * without writing the lost data.
+   * Makes the slot that was read durable. A killed process may have left that slot only in the page cache,
+   * and the next write overwrites the other slot, so a power loss could destroy both. The slot is rewritten
+   * because, after a failed fsync, the next fsync succeeds without writing the lost data.
    */
   *makeDurable(): Steps<void> {
     const at = (this.#version % 2) * this.#slotBytes;
@@ -145,7 +159,10 @@ export class HardStateFile {
   }
 }
 
-/** Reads only the used bytes of a slot, according to its unverified header. Most of a slot is space for more groups. */
+/**
+ * Reads only the used bytes of a slot, according to its unverified header. Most of a slot is space for more
+ * groups.
+ */
 function* readUsedSlotBytes(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Array> {
   const head = yield* read(file, at, Math.min(HEAD_BYTES, slotBytes));
   if (head.length < HEAD_BYTES) return head;

@@ -1,7 +1,10 @@
 import type { Disk, DiskCallback, DiskFile, DiskLock, OpenMode } from '@smalti/core';
 import { abandon, type Steps } from '@smalti/core/steps';
 
-/** A disk that tracks the files it opens, so that a failed start leaks no file handles. A failed start may be retried. */
+/**
+ * A disk that tracks the files it opens, so that a failed start leaks no file handles. A failed start may be
+ * retried.
+ */
 export class FileTrackingDisk implements Disk {
   readonly location: string;
   readonly #disk: Disk;

@@ -23,8 +23,8 @@ const MAGIC = 0x7253_6d61;
 const HEAD_BYTES = 8;
 
 /*
- * The file format, little-endian: u32 magic, u32 CRC-32 of the body, then the body. The file is written under a temporary name
- * and then renamed, so a crash leaves either the old file or the new one.
+ * The file format, little-endian: u32 magic, u32 CRC-32 of the body, then the body. The file is written under
+ * a temporary name and then renamed, so a crash leaves either the old file or the new one.
  */
 
 /** The node's own metadata. It has a separate file because the log does not depend on it. */
@@ -58,8 +58,8 @@ export class RecordFile implements NodeRecord {
     }
     yield* close(file);
     if (bytes === null) {
-      // A node that has lost its node record is treated as rolled back to an older copy, and recovers what it may have lost from its
-      // peers.
+      // A node that has lost its node record is treated as rolled back to an older copy, and recovers what it
+      // may have lost from its peers.
       const cause = unreadable === null ? {} : { error: unreadable };
       ports.logger.warn('the record file of this node is damaged, and is treated as empty', {
         file: RECORD_FILE,

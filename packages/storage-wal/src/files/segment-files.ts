@@ -31,11 +31,14 @@ export interface Segment {
   dropped: boolean;
 }
 
-/** Segments are allocated and synced in pieces of this size, so that a concurrent log sync need not wait for a whole segment. */
+/**
+ * Segments are allocated and synced in pieces of this size, so that a concurrent log sync need not wait for a
+ * whole segment.
+ */
 const PIECE_BYTES = 1024 * 1024;
 /**
- * The pause between allocating two pieces, while no write needs the segment. All nodes of a group preallocate at the same time, and the
- * pause spreads out that I/O.
+ * The pause between allocating two pieces, while no write needs the segment. All nodes of a group preallocate
+ * at the same time, and the pause spreads out that I/O.
  */
 const PIECE_PAUSE_MS = 100;
 
@@ -96,7 +99,10 @@ export class SegmentFiles {
     return found;
   }
 
-  /** Starts to preallocate the next segment, unless preallocation has already started. Never throws: `take` reports any failure. */
+  /**
+   * Starts to preallocate the next segment, unless preallocation has already started. Never throws: `take`
+   * reports any failure.
+   */
   prepare(): void {
     if (this.#preparedSegment !== null || this.#isPreparing || this.#isStopped) return;
     this.#isPreparing = true;
@@ -116,8 +122,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Returns the size of the next piece when it is due. A waiting write gets the rest at once: each piece takes several event loop turns, and
-   * a busy leader would mistake dozens of them for a stalled disk.
+   * Returns the size of the next piece when it is due. A waiting write gets the rest at once: each piece
+   * takes several event loop turns, and a busy leader would mistake dozens of them for a stalled disk.
    */
   *#nextPiece(made: number): Steps<number> {
     yield* this.#pause(made);
@@ -125,8 +131,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Pauses the preallocation, but only while it is well ahead: the bytes allocated so far (`made`) must exceed twice the bytes written
-   * to the current segment. This way the next segment is ready in time.
+   * Pauses the preallocation, but only while it is well ahead: the bytes allocated so far (`made`) must
+   * exceed twice the bytes written to the current segment. This way the next segment is ready in time.
    */
   *#pause(made: number): Steps<void> {
     if (this.#isAwaited || made <= 2 * this.current.sectors * SECTOR_BYTES) return;
@@ -175,7 +181,10 @@ export class SegmentFiles {
     }
   }
 
-  /** Grows the prepared segment. Other callers must wait meanwhile, because a caller that took the segment might discard and close it. */
+  /**
+   * Grows the prepared segment. Other callers must wait meanwhile, because a caller that took the segment
+   * might discard and close it.
+   */
   *#extend(segment: Segment, bytes: number): Steps<void> {
     const whole = Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
     this.#isPreparing = true;
@@ -189,7 +198,10 @@ export class SegmentFiles {
     }
   }
 
-  /** Syncs the segment, or discards it on failure: after a failed fsync, no later fsync makes the file's new length durable. */
+  /**
+   * Syncs the segment, or discards it on failure: after a failed fsync, no later fsync makes the file's new
+   * length durable.
+   */
   *#syncOrDrop(segment: Segment): Steps<void> {
     try {
       yield* sync(segment.file);
@@ -201,8 +213,9 @@ export class SegmentFiles {
   }
 
   /**
-   * Tests for free space by writing `bytes` zeros to the next segment, which is already zero-filled. The test is needed because, on a copy-on-write
-   * file system, preallocation does not guarantee that a write succeeds.
+   * Tests for free space by writing `bytes` zeros to the next segment, which is already zero-filled. The test
+   * is needed because, on a copy-on-write file system, preallocation does not guarantee that a write
+   * succeeds.
    *
    * @throws DiskError if there is no space.
    */
@@ -230,7 +243,9 @@ export class SegmentFiles {
     yield* syncDirectory(this.#env.disk);
   }
 
-  /** Removes the oldest segment in the background. The segment must hold no live entries of any group's log. */
+  /**
+   * Removes the oldest segment in the background. The segment must hold no live entries of any group's log.
+   */
   dropOldest(): void {
     const segment = this.#segments.shift();
     invariant(segment !== undefined && this.#segments.length > 0, 'the current segment stays');
@@ -263,7 +278,10 @@ export class SegmentFiles {
     }
   }
 
-  /** Removes segments one at a time: each unlink blocks the disk's thread while space is reclaimed, and log writes need it too. */
+  /**
+   * Removes segments one at a time: each unlink blocks the disk's thread while space is reclaimed, and log
+   * writes need it too.
+   */
   *#removeUnneeded(): Steps<void> {
     for (let segment = this.#removalQueue[0]; segment !== undefined; segment = this.#removalQueue[0]) {
       try {
@@ -297,7 +315,8 @@ export class SegmentFiles {
 /**
  * Creates a zero-filled segment, and makes both the file and its directory entry durable.
  *
- * @param nextPiece runs between two pieces, with the number of bytes allocated so far, and returns the size of the next one.
+ * @param nextPiece runs between two pieces, with the number of bytes allocated so far, and returns the size
+ * of the next one.
  * @throws DiskError after removing the partial file.
  */
 export function* createSegment(

@@ -105,7 +105,9 @@ export function isSectorOf(sectors: SectorReader, sector: number, sequence: numb
   );
 }
 
-/** Reads the batch that starts at sector `first`. Returns null if any of its sectors is missing or damaged. */
+/**
+ * Reads the batch that starts at sector `first`. Returns null if any of its sectors is missing or damaged.
+ */
 export function readBatch(sectors: SectorReader, first: number, hasher: Hasher): Batch | null {
   const head = readBatchHead(sectors, first);
   if (head === null || first + head.sectors > sectors.count) return null;
@@ -126,7 +128,9 @@ export function readBatch(sectors: SectorReader, first: number, hasher: Hasher):
   };
 }
 
-/** Reads only the table of a possibly damaged batch. Returns null if a sector that holds the table is damaged. */
+/**
+ * Reads only the table of a possibly damaged batch. Returns null if a sector that holds the table is damaged.
+ */
 export function readTable(sectors: SectorReader, first: number, head: BatchHead): Uint8Array | null {
   const covered = sectorsFor(BATCH_HEAD_BYTES + head.tableBytes);
   for (let i = 0; i < covered; i++) if (!isSectorOf(sectors, first + i, head.sequence, i)) return null;

@@ -23,7 +23,10 @@ export interface SegmentRecord {
   readonly node: PeerId;
   readonly incarnation: Incarnation;
   readonly number: number;
-  /** The segment's size. The file was synced at this size before the first write, so a shorter file has lost data. */
+  /**
+   * The segment's size. The file was synced at this size before the first write, so a shorter file has lost
+   * data.
+   */
   readonly bytes: number;
   /** The number of the preceding segment, or 0 for the first segment. */
   readonly previous: number;
@@ -31,7 +34,9 @@ export interface SegmentRecord {
   readonly previousSectors: number;
 }
 
-/** A record of a group's complete state at the start of a segment, except for the locations of its entries. */
+/**
+ * A record of a group's complete state at the start of a segment, except for the locations of its entries.
+ */
 export interface GroupRecord {
   readonly kind: 'group';
   readonly group: GroupId;
@@ -48,7 +53,9 @@ export interface OpenRecord {
   readonly group: GroupId;
 }
 
-/** Records entries, a hard state, or both. The frames follow the batch's table, in the order of the records. */
+/**
+ * Records entries, a hard state, or both. The frames follow the batch's table, in the order of the records.
+ */
 export interface WriteRecord {
   readonly kind: 'write';
   readonly group: GroupId;
@@ -260,7 +267,9 @@ export function readHardState(reader: ByteReader): HardState {
 const groupBytesCache = new Map<GroupId, Uint8Array>();
 const MAX_CACHED_GROUPS = 1024;
 
-/** Returns the 32 bytes of a group id. The bytes are cached because nearly every record includes a group id. */
+/**
+ * Returns the 32 bytes of a group id. The bytes are cached because nearly every record includes a group id.
+ */
 export function encodeGroupId(group: GroupId): Uint8Array {
   let bytes = groupBytesCache.get(group);
   if (bytes === undefined) {

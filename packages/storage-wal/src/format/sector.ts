@@ -7,8 +7,8 @@ import type { Hasher } from '@smalti/core';
  *     8       500 bytes of payload
  *   508  u32  CRC-32 of the preceding bytes, salted with the store and segment
  *
- * A "place" is a payload offset: it counts only payload bytes, from the start of the segment. Bytes that are adjacent in a
- * batch therefore have adjacent places, even across a sector boundary.
+ * A "place" is a payload offset: it counts only payload bytes, from the start of the segment. Bytes that are
+ * adjacent in a batch therefore have adjacent places, even across a sector boundary.
  */
 
 /** The unit that a disk writes atomically. */
@@ -57,8 +57,8 @@ export class SectorWriter {
   }
 
   /**
-   * Writes the header (sequence and sector numbers) and CRC of every sector. Returns the digest of the batch: the CRC of its sectors'
-   * CRCs.
+   * Writes the header (sequence and sector numbers) and CRC of every sector. Returns the digest of the batch:
+   * the CRC of its sectors' CRCs.
    */
   seal(hasher: Hasher, sequence: number, salt: number): number {
     const { bytes } = this;
@@ -127,7 +127,10 @@ export class SectorReader {
     return word < WRITTEN_BIT ? -1 : word - WRITTEN_BIT;
   }
 
-  /** Copies `length` payload bytes into `into`, starting at `place`, which is relative to the start of this range. */
+  /**
+   * Copies `length` payload bytes into `into`, starting at `place`, which is relative to the start of this
+   * range.
+   */
   copy(place: number, length: number, into: Uint8Array, at = 0): void {
     let from = place;
     let to = at;

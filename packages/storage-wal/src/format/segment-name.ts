@@ -14,8 +14,8 @@ export function segmentNumber(name: string): number | null {
 }
 
 /**
- * Returns the salt of a segment: the initial CRC value for its sectors. The salt ensures that a stray sector from another store or
- * segment is not accepted as part of this one.
+ * Returns the salt of a segment: the initial CRC value for its sectors. The salt ensures that a stray sector
+ * from another store or segment is not accepted as part of this one.
  */
 export function segmentSalt(identity: StoreIdentity, number: number, hasher: Hasher): number {
   const writer = new ByteWriter();

@@ -18,19 +18,20 @@ export function newLogIndex(): LogIndex<Entry> {
 }
 
 /**
- * Returns the entry, copied if necessary so that its frame (its encoded bytes) has its own memory. A frame that is a slice of a Buffer
- * would keep the whole batch in memory.
+ * Returns the entry, copied if necessary so that its frame (its encoded bytes) has its own memory. A frame
+ * that is a slice of a Buffer would keep the whole batch in memory.
  */
 export function withOwnBuffer(entry: Entry): Entry {
   const { index, term, kind, stamp, frame } = entry;
   if (frame.byteLength === frame.buffer.byteLength) return entry;
-  // List the fields explicitly: an object spread would assign `frame` twice, which makes V8 deoptimize all code that reads an entry.
+  // List the fields explicitly: an object spread would assign `frame` twice, which makes V8 deoptimize all
+  // code that reads an entry.
   return { index, term, kind, stamp, frame: Uint8Array.from(frame) };
 }
 
 /**
- * A group's durable state: the result of applying all durable batches. Recovery and the running store update it through the same
- * methods, one for each kind of record.
+ * A group's durable state: the result of applying all durable batches. Recovery and the running store update
+ * it through the same methods, one for each kind of record.
  */
 export class GroupState {
   readonly group: GroupId;

@@ -28,7 +28,10 @@ export class PendingEntries {
     this.#state = state;
   }
 
-  /** Adds a write, which truncates durable and pending entries from `cut` on. Returns the id to pass to `settle`. */
+  /**
+   * Adds a write, which truncates durable and pending entries from `cut` on. Returns the id to pass to
+   * `settle`.
+   */
   add(entries: readonly Entry[], cut: Index | null): number {
     if (cut !== null) {
       for (const write of this.#writes) {
@@ -71,7 +74,10 @@ export class PendingEntries {
     return bytes;
   }
 
-  /** Chooses as many entries as fit in `maxBytes`, but at least one. The range from `from` to `until` must be in the log. */
+  /**
+   * Chooses as many entries as fit in `maxBytes`, but at least one. The range from `from` to `until` must be
+   * in the log.
+   */
   choose(from: Index, until: Index, maxBytes: number): ReadPlan {
     const durable = Math.min(this.#lastDurable(), until);
     let bytes = 0;

@@ -32,8 +32,8 @@ export interface LogDeps {
 const NO_FRAMES: readonly Uint8Array[] = [];
 
 /**
- * A group's log as the runtime sees it: the durable state ({@link GroupState}) plus the submitted writes. When writes are
- * refused, the log reverts to the durable state.
+ * A group's log as the runtime sees it: the durable state ({@link GroupState}) plus the submitted writes.
+ * When writes are refused, the log reverts to the durable state.
  */
 export class WalGroupLog implements GroupLog {
   readonly group: GroupId;

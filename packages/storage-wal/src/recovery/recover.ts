@@ -46,8 +46,8 @@ interface LogEnd {
 }
 
 /**
- * Reads and verifies the whole store, and prepares it for writing. Nothing is changed until the store is known to be usable, and
- * after that a crash is safe at every step.
+ * Reads and verifies the whole store, and prepares it for writing. Nothing is changed until the store is
+ * known to be usable, and after that a crash is safe at every step.
  *
  * @param accept called after verification and before any change. If it throws, recovery is aborted.
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FULL`; DiskError.
@@ -82,8 +82,8 @@ export function* recover(
   const { segment, end, tail } = logEnd;
   const isClean = tail.kind === 'clean';
   const cut = isClean ? null : { segment: segment.number, sectors: segment.sectors };
-  // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look like synced data that was
-  // lost.
+  // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look
+  // like synced data that was lost.
   yield* makeLastBatchDurable(logEnd);
   yield* syncDirectory(env.disk);
   yield* hardStateFile.makeDurable();
@@ -103,8 +103,8 @@ export function* recover(
   });
   const continued = { previous: segment.number, previousSectors: segment.sectors };
   const fresh = yield* beginSegment(env, highest + 1, end, continued, groups);
-  // The sequence number in the hard-state file is a lower bound on what is synced. Batch numbering continues from the point where the
-  // damaged tail was cut off, so update the file.
+  // The sequence number in the hard-state file is a lower bound on what is synced. Batch numbering continues
+  // from the point where the damaged tail was cut off, so update the file.
   yield* hardStateFile.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
   return {
     ...common,
@@ -114,8 +114,8 @@ export function* recover(
 }
 
 /**
- * Makes the last batch durable: after a process crash it may exist only in the page cache. The batch is rewritten because, after
- * a failed fsync, the next fsync succeeds without writing the lost data.
+ * Makes the last batch durable: after a process crash it may exist only in the page cache. The batch is
+ * rewritten because, after a failed fsync, the next fsync succeeds without writing the lost data.
  */
 function* makeLastBatchDurable({ segment, lastBatch }: LogEnd): Steps<void> {
   const offset = lastBatch * SECTOR_BYTES;
@@ -123,7 +123,9 @@ function* makeLastBatchDurable({ segment, lastBatch }: LogEnd): Steps<void> {
   yield* writeAndSync(segment.file, offset, bytes);
 }
 
-/** Creates the first segment and the hard-state file of a new directory. The caller must sync the directory. */
+/**
+ * Creates the first segment and the hard-state file of a new directory. The caller must sync the directory.
+ */
 export function* makeFiles(env: Environment): Steps<Recovered> {
   const file = yield* open(env.disk, HARD_STATE_FILE, 'create');
   const hardStateFile = yield* HardStateFile.create(file, env);
@@ -222,9 +224,10 @@ function* replaySegments(
 }
 
 /**
- * Checks the segments that have no valid header. A segment is started only after the previous segment's last batch was synced, or after
- * a truncation of that segment's tail was recorded. So a non-blank segment may hold no more than a torn header. Such a segment may
- * follow a damaged batch only if the truncation was recorded.
+ * Checks the segments that have no valid header. A segment is started only after the previous segment's last
+ * batch was synced, or after a truncation of that segment's tail was recorded. So a non-blank segment may
+ * hold no more than a torn header. Such a segment may follow a damaged batch only if the truncation was
+ * recorded.
  */
 function* checkHeaderlessSegments(
   env: Environment,
@@ -299,8 +302,8 @@ function doubtfulGroups(tail: Tail, all: readonly GroupId[]): Set<GroupId> {
 }
 
 /**
- * Returns each group's hard state, which is the newer of its copies in the log and in the hard-state file. The doubt flag (possible log
- * loss) is set if either copy has it. Adds missing groups to `groups`.
+ * Returns each group's hard state, which is the newer of its copies in the log and in the hard-state file.
+ * The doubt flag (possible log loss) is set if either copy has it. Adds missing groups to `groups`.
  */
 function mergeHardStates(
   env: Environment,
@@ -335,8 +338,9 @@ function* removeUnused(env: Environment, { leftOver, notBegun }: SegmentChain): 
 }
 
 /**
- * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy, which is
- * never behind the hard-state file's. Returns null if the copies hold different votes in one term, which no crash can cause.
+ * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from
+ * the log's copy, which is never behind the hard-state file's. Returns null if the copies hold different
+ * votes in one term, which no crash can cause.
  */
 function mergeHardState(log: HardState, second: HardState): HardState | null {
   const doubt = log.doubt || second.doubt;

@@ -69,8 +69,9 @@ export class Replay {
   }
 
   /**
-   * Checks that a later segment starts where the previous one ended, and adopts its hard states. If recovery truncated the previous
-   * segment's tail, the header may hold newer hard states, and groups that were recorded only in the hard-state file.
+   * Checks that a later segment starts where the previous one ended, and adopts its hard states. If recovery
+   * truncated the previous segment's tail, the header may hold newer hard states, and groups that were
+   * recorded only in the hard-state file.
    *
    * @throws SmaltiError `STORAGE_CORRUPT`.
    */

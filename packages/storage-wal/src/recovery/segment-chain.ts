@@ -22,15 +22,19 @@ export interface SegmentChain {
   readonly chain: readonly StartedSegment[];
   /** Unneeded segments that an interrupted removal left behind. */
   readonly leftOver: readonly Segment[];
-  /** Segments after the end of the chain. Each is only preallocated, or has a header whose write was interrupted by a power loss. */
+  /**
+   * Segments after the end of the chain. Each is only preallocated, or has a header whose write was
+   * interrupted by a power loss.
+   */
   readonly notBegun: readonly Segment[];
 }
 
 /**
  * Opens all segments and determines which of them make up the log.
  *
- * @param reached a segment that is known to have been started, or 0. That segment may be missing if a later one was started, because
- * `reached` can come from a hard-state slot that was written before the segment's removal.
+ * @param reached a segment that is known to have been started, or 0. That segment may be missing if a later
+ * one was started, because `reached` can come from a hard-state slot that was written before the segment's
+ * removal.
  * @throws SmaltiError `STORAGE_CORRUPT`; DiskError.
  */
 export function* openSegments(

@@ -9,18 +9,21 @@ export type Tail =
   | { readonly kind: 'clean' }
   /** A batch with an unwritten sector. It was never synced, and therefore never acknowledged. */
   | { readonly kind: 'unsynced' }
-  /** A damaged batch that may have been acknowledged. `groups` lists the groups in it, or is null if they are unknown. */
+  /**
+   * A damaged batch that may have been acknowledged. `groups` lists the groups in it, or is null if they are
+   * unknown.
+   */
   | { readonly kind: 'doubtful'; readonly groups: readonly GroupId[] | null }
   /** A damaged batch that must have been synced, because a later batch follows it at `sector`. */
   | { readonly kind: 'corrupt'; readonly sector: number };
 
 /**
- * Classifies the data after the last valid batch. `end` identifies that batch, `first` is the sector after it, and `synced` is
- * the highest sequence number known to have been synced.
+ * Classifies the data after the last valid batch. `end` identifies that batch, `first` is the sector after
+ * it, and `synced` is the highest sequence number known to have been synced.
  *
- * At most one batch is unsynced at any time, so any trace of batch n + 1 proves that batch n was synced. Each sector is stamped
- * with its batch and its position in that batch. Damage to one of these fields cannot imitate a later batch, because both fields would have
- * to change.
+ * At most one batch is unsynced at any time, so any trace of batch n + 1 proves that batch n was synced. Each
+ * sector is stamped with its batch and its position in that batch. Damage to one of these fields cannot
+ * imitate a later batch, because both fields would have to change.
  */
 export function classifyTail(sectors: SectorReader, first: number, end: ChainEnd, synced: number): Tail {
   const wasSynced = synced > end.sequence;

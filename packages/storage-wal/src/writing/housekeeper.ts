@@ -9,24 +9,29 @@ import type { Operation } from './operation.ts';
 
 /** The maximum bytes of entries copied in one batch, unless a single entry is larger. */
 const SLICE_BYTES = 1024 * 1024;
-/** Live entries are not copied out of old segments until the garbage exceeds the size of this many segments. */
+/**
+ * Live entries are not copied out of old segments until the garbage exceeds the size of this many segments.
+ */
 const SPARE_SEGMENTS = 4;
 /** The maximum space amplification: bytes of segments per byte of live entries. */
 const MAX_SPREAD = 2.5;
 
 /**
- * Removes old segments that hold no live entries. If entries of a rarely written group keep the oldest segment alive, the housekeeper
- * copies them to the end of the log.
+ * Removes old segments that hold no live entries. If entries of a rarely written group keep the oldest
+ * segment alive, the housekeeper copies them to the end of the log.
  *
- * It never copies more bytes than were newly written. Without this limit, a log whose segments cannot be filled well, because of large
- * headers or large writes, would be copied forever without shrinking.
+ * It never copies more bytes than were newly written. Without this limit, a log whose segments cannot be
+ * filled well, because of large headers or large writes, would be copied forever without shrinking.
  */
 export class Housekeeper {
   readonly #segments: SegmentFiles;
   readonly #groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segmentUse: SegmentUse;
   readonly #reader: FrameReader;
-  /** The bytes that may still be copied. After a restart, the volume of earlier writes is unknown, so the whole log may be copied once. */
+  /**
+   * The bytes that may still be copied. After a restart, the volume of earlier writes is unknown, so the
+   * whole log may be copied once.
+   */
   #copyBudgetBytes = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -41,7 +46,10 @@ export class Housekeeper {
     this.#reader = reader;
   }
 
-  /** Called between batches with the bytes written since the last call. Returns the copies to write now, or null. */
+  /**
+   * Called between batches with the bytes written since the last call. Returns the copies to write now, or
+   * null.
+   */
   work(written: number): Steps<readonly Operation[]> | null {
     const segments = this.#segments;
     this.#copyBudgetBytes = Math.min(this.#copyBudgetBytes + written, segments.bytes);

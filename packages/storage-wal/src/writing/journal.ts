@@ -29,23 +29,28 @@ export interface JournalDeps {
 }
 
 /**
- * The number of sectors in each segment that are reserved for writes without entries, so that logs can still be pruned when the disk is
- * full.
+ * The number of sectors in each segment that are reserved for writes without entries, so that logs can still
+ * be pruned when the disk is full.
  */
 const RESERVED_SECTORS = 4;
-/** The minimum ratio of a segment's size to its header's size. It keeps headers a small share of all writes. */
+/**
+ * The minimum ratio of a segment's size to its header's size. It keeps headers a small share of all writes.
+ */
 const SEGMENT_TO_HEAD_RATIO = 4;
 
 /**
- * Writes one batch at a time, and collects the operations submitted meanwhile into the next batch (group commit). One write and
- * one fsync therefore serve all groups, and at most one batch is ever unsynced.
+ * Writes one batch at a time, and collects the operations submitted meanwhile into the next batch (group
+ * commit). One write and one fsync therefore serve all groups, and at most one batch is ever unsynced.
  */
 export class Journal {
   readonly env: Environment;
   readonly groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segments: SegmentFiles;
   readonly #hardStateFile: HardStateFile;
-  /** Called after each batch and when the journal is idle. Returns the housekeeping operations to write, or null. */
+  /**
+   * Called after each batch and when the journal is idle. Returns the housekeeping operations to write, or
+   * null.
+   */
   housekeeping: (written: number) => Steps<readonly Operation[]> | null = () => null;
   #onFault: (error: SmaltiError) => void = () => {};
   #chainEnd: ChainEnd;
@@ -59,7 +64,10 @@ export class Journal {
   #bytesSinceHousekeeping = 0;
   /** True if a failed write may have left data at the end of the current segment. */
   #hasDirtyTail = false;
-  /** True until the hard-state file records the current segment's number. Meanwhile no segment is removed and no batch is written. */
+  /**
+   * True until the hard-state file records the current segment's number. Meanwhile no segment is removed and
+   * no batch is written.
+   */
   #isSegmentUnrecorded = false;
   #fault: SmaltiError | null = null;
   #idleCallbacks: (() => void)[] = [];
@@ -81,7 +89,10 @@ export class Journal {
     this.#onFault = listener;
   }
 
-  /** Queues an operation. Its callback runs in a later event loop turn, after the callbacks of all earlier operations. */
+  /**
+   * Queues an operation. Its callback runs in a later event loop turn, after the callbacks of all earlier
+   * operations.
+   */
   submit(operation: Operation): void {
     const { refusal } = this;
     if (refusal !== null) {
@@ -109,8 +120,8 @@ export class Journal {
   }
 
   /**
-   * Stops the journal permanently, because the data on disk is damaged or in an unknown state. Returns the first such error,
-   * which all callers receive.
+   * Stops the journal permanently, because the data on disk is damaged or in an unknown state. Returns the
+   * first such error, which all callers receive.
    */
   fail(error: DiskError | SmaltiError, batch: readonly Operation[] = []): SmaltiError {
     const first = this.#fault === null;
@@ -133,8 +144,8 @@ export class Journal {
   *probe(bytes: number): Steps<void> {
     const { current } = this.#segments;
     const sectors = batchSectors(256, bytes) + RESERVED_SECTORS;
-    // If a write to preallocated space has failed, as it can on a copy-on-write file system, only a real write proves that there is
-    // space.
+    // If a write to preallocated space has failed, as it can on a copy-on-write file system, only a real
+    // write proves that there is space.
     const wasRefused = this.#hasDirtyTail || this.#isSegmentUnrecorded;
     if (!wasRefused && (current.sectors + sectors) * SECTOR_BYTES <= current.bytes) return;
     const wanted = this.#minNextSegmentBytes(sectors);
@@ -238,8 +249,8 @@ export class Journal {
   }
 
   /**
-   * Writes and syncs one batch, and then the hard-state file if the batch changes a term, vote or doubt flag (possible log loss), or
-   * adds a group.
+   * Writes and syncs one batch, and then the hard-state file if the batch changes a term, vote or doubt flag
+   * (possible log loss), or adds a group.
    */
   *#write(
     table: Uint8Array,
@@ -260,8 +271,8 @@ export class Journal {
       yield* this.#recordHardStates(operations, end);
     } catch (error) {
       if (!isDiskFull(error)) throw error;
-      // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new segment, whose header
-      // records that the log continues from the last successful batch.
+      // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new
+      // segment, whose header records that the log continues from the last successful batch.
       this.#hasDirtyTail = true;
       throw fullError(env.disk.location, error);
     }
@@ -272,7 +283,10 @@ export class Journal {
     return { segment: current.number, place };
   }
 
-  /** Updates the hard-state file if the operations change a term, vote or doubt flag (possible log loss), or add a group. */
+  /**
+   * Updates the hard-state file if the operations change a term, vote or doubt flag (possible log loss), or
+   * add a group.
+   */
   *#recordHardStates(operations: readonly Operation[], end: ChainEnd): Steps<void> {
     let changed = false;
     const touched = new Map<GroupId, HardState>();
@@ -288,8 +302,8 @@ export class Journal {
   }
 
   /**
-   * Writes the hard-state file. On a copy-on-write file system this can run out of space despite preallocation. The previous slot
-   * then stays valid, and the next write reuses the slot that failed.
+   * Writes the hard-state file. On a copy-on-write file system this can run out of space despite
+   * preallocation. The previous slot then stays valid, and the next write reuses the slot that failed.
    */
   *#writeHardStates(
     states: ReadonlyMap<GroupId, HardState>,
@@ -341,8 +355,8 @@ export class Journal {
   }
 
   /**
-   * Removes a segment whose header write failed. The header may still be on disk, so if the removal fails, nothing more may be
-   * written to the previous segment.
+   * Removes a segment whose header write failed. The header may still be on disk, so if the removal fails,
+   * nothing more may be written to the previous segment.
    */
   *#discardSegment(segment: Segment): Steps<void> {
     try {
@@ -402,8 +416,8 @@ export class Journal {
 }
 
 /**
- * Returns true if term, vote or doubt flag (possible log loss) differ. These fields are stored twice: in the log and in the hard-state
- * file.
+ * Returns true if term, vote or doubt flag (possible log loss) differ. These fields are stored twice: in the
+ * log and in the hard-state file.
  */
 function duplicatedFieldsDiffer(a: HardState, b: HardState): boolean {
   return a.term !== b.term || a.vote !== b.vote || a.doubt !== b.doubt;

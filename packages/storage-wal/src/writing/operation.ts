@@ -10,11 +10,14 @@ export interface Operation {
   readonly frames: readonly Uint8Array[];
   readonly frameBytes: number;
   /**
-   * Called once the batch is durable, with the location of the first frame. It is called for every operation of the batch before any
-   * `done` is called.
+   * Called once the batch is durable, with the location of the first frame. It is called for every operation
+   * of the batch before any `done` is called.
    */
   apply(segment: number, place: number): void;
-  /** Called if this operation and all later ones are refused. It is called for every refused operation before any `done` is called. */
+  /**
+   * Called if this operation and all later ones are refused. It is called for every refused operation before
+   * any `done` is called.
+   */
   revert(): void;
   /** Reports the result to the submitter. */
   done(error: SmaltiError | null): void;

@@ -15,7 +15,10 @@ export interface Predecessor {
   readonly previousSectors: number;
 }
 
-/** Encodes the table of a segment's first batch. It holds everything that recovery needs to start from this segment. */
+/**
+ * Encodes the table of a segment's first batch. It holds everything that recovery needs to start from this
+ * segment.
+ */
 export function encodeSegmentHead(
   identity: StoreIdentity,
   begins: SegmentInfo,

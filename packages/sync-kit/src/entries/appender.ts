@@ -3,8 +3,8 @@ import type { Run } from '../run-assembler.ts';
 import { type Episode, penalizePeer, type SessionContext } from './episode.ts';
 
 /**
- * The limits on appends in flight. They are below the runtime's limits, so that a slow disk causes backpressure rather than rejected
- * appends or a failed session.
+ * The limits on appends in flight. They are below the runtime's limits, so that a slow disk causes
+ * backpressure rather than rejected appends or a failed session.
  */
 const MAX_PENDING = 256;
 const MAX_PENDING_BYTES = 32 * 1024 * 1024;
@@ -30,14 +30,15 @@ export class Appender {
 
   appendContiguous(cx: SessionContext): void {
     const { runs, claims } = this.#episode;
-    // Realign the reorder buffer with `cx.verified`. A rejected append moves `verified` back, and other writers may have advanced it.
+    // Realign the reorder buffer with `cx.verified`. A rejected append moves `verified` back, and other
+    // writers may have advanced it.
     if (runs.next !== cx.verified.index + 1) runs.moveTo(cx.verified.index + 1);
     let before: Cursor = cx.verified;
     for (let run = runs.peek(); run !== undefined && this.failure === null; run = runs.peek()) {
       const claim = claims.get(run.first);
       if (claim !== undefined && claim.prevTerm !== before.term) {
-        // This run of entries and the entry before it were both checked against the leader's term table, so the `prevTerm` that the peer
-        // sent must be wrong.
+        // This run of entries and the entry before it were both checked against the leader's term table, so
+        // the `prevTerm` that the peer sent must be wrong.
         runs.discard();
         claims.delete(run.first);
         const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, but the term is ${before.term}`;
@@ -92,7 +93,8 @@ export class Appender {
       this.failure = new SmaltiError('CANNOT_SYNC', message, { cause: error });
       return;
     }
-    // The entries are refetched from the end of the log. Backing off from the peer prevents a tight retry loop.
+    // The entries are refetched from the end of the log. Backing off from the peer prevents a tight retry
+    // loop.
     cx.logger.warn('the runtime refused entries', { peer: source, reason: error.message });
     this.#episode.peers.slow(source, cx.clock.now());
   }

@@ -3,15 +3,18 @@ import { Pace } from '../pace.ts';
 import type { Request } from '../request-table.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
-/** The fetch rate for entries is at least this multiple of the group's commit rate, so that the node eventually catches up. */
+/**
+ * The fetch rate for entries is at least this multiple of the group's commit rate, so that the node
+ * eventually catches up.
+ */
 const COMMIT_RATE_FACTOR = 4;
 /** Up to this many commits do not count as load. Adding a member takes one or two. */
 const JOIN_ENTRIES = 2;
 
 /**
- * Throttles catch-up to the optional `busyBytesPerSecond`, which limits the fetch rate while the group is committing. Set that limit if
- * catch-up must not saturate the network. There is no limit by default, because the serving peers protect their own clients with their
- * `Pacer`.
+ * Throttles catch-up to the optional `busyBytesPerSecond`, which limits the fetch rate while the group is
+ * committing. Set that limit if catch-up must not saturate the network. There is no limit by default, because
+ * the serving peers protect their own clients with their `Pacer`.
  */
 export class CatchUpThrottle {
   readonly #settings: EntrySettings;
@@ -21,15 +24,18 @@ export class CatchUpThrottle {
   readonly #firstCeiling: number;
   #ceiling: number;
   /**
-   * The group counts as busy until this time. At first it is assumed to be busy, because this node learns of commits only from the next
-   * heartbeats.
+   * The group counts as busy until this time. At first it is assumed to be busy, because this node learns of
+   * commits only from the next heartbeats.
    */
   #busyUntil: number;
   /** The group's last measured commit rate, and the start of the current measurement interval. */
   #entriesPerSecond = 0;
   #measurementStart: { readonly ceiling: number; readonly at: number };
 
-  /** @param fetches the kind of data requested. The rate limit rises with the group's commit rate only when entries are fetched. */
+  /**
+   * @param fetches the kind of data requested. The rate limit rises with the group's commit rate only when
+   * entries are fetched.
+   */
   constructor(
     settings: EntrySettings,
     ceiling: number,
@@ -46,7 +52,9 @@ export class CatchUpThrottle {
     this.#measurementStart = { ceiling, at: now };
   }
 
-  /** Updates the commit rate from `ceiling`, the commit index that the leader announced. Call it on each poll. */
+  /**
+   * Updates the commit rate from `ceiling`, the commit index that the leader announced. Call it on each poll.
+   */
   notice(ceiling: number, now: number): void {
     if (ceiling > Math.max(this.#ceiling, this.#firstCeiling + JOIN_ENTRIES)) {
       this.#busyUntil = now + this.#timing.electionMs;
@@ -65,7 +73,10 @@ export class CatchUpThrottle {
     this.#pace.spend(bytes, Math.max(this.#settings.busyBytesPerSecond, COMMIT_RATE_FACTOR * growth), now);
   }
 
-  /** Returns true if the rate limit applies now: `busyBytesPerSecond` is above 0, and the group counts as committing. */
+  /**
+   * Returns true if the rate limit applies now: `busyBytesPerSecond` is above 0, and the group counts as
+   * committing.
+   */
   isBusy(now: number): boolean {
     return this.#settings.busyBytesPerSecond > 0 && now < this.#busyUntil;
   }
@@ -75,14 +86,17 @@ export class CatchUpThrottle {
     return this.isBusy(now) ? Math.min(this.#pace.waitMs(now), this.#busyUntil - now) : 0;
   }
 
-  /** Returns the number of requests that a peer may have in flight. While the rate limit applies, the number is 1, which limits bursts. */
+  /**
+   * Returns the number of requests that a peer may have in flight. While the rate limit applies, the number
+   * is 1, which limits bursts.
+   */
   requestsPerPeer(now: number): number {
     return this.isBusy(now) ? 1 : this.#settings.requestsPerPeer;
   }
 
   /**
-   * Returns the maximum size of a response. While the rate limit applies, the size is at most the bytes that the limit allows in one
-   * heartbeat interval.
+   * Returns the maximum size of a response. While the rate limit applies, the size is at most the bytes that
+   * the limit allows in one heartbeat interval.
    */
   batchBytes(now: number): number {
     const { batchBytes, busyBytesPerSecond } = this.#settings;

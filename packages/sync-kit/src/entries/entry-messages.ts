@@ -8,7 +8,9 @@ const withWriter = reusedWriter(() => protobuf.Writer.create());
 /** The maximum encoding overhead of a message around its frames, in bytes. */
 export const RUN_OVERHEAD_BYTES = 64;
 
-/** Asks which entries a peer has. The nonce identifies the session, and is a random number from 1 to 2^53 - 1. */
+/**
+ * Asks which entries a peer has. The nonce identifies the session, and is a random number from 1 to 2^53 - 1.
+ */
 export interface EntryAsk {
   readonly type: 'ask';
   readonly nonce: number;
@@ -16,7 +18,9 @@ export interface EntryAsk {
   readonly first?: number;
 }
 
-/** The inclusive range of committed entries that a peer can serve now. It is empty if `last` is `first - 1`. */
+/**
+ * The inclusive range of committed entries that a peer can serve now. It is empty if `last` is `first - 1`.
+ */
 export interface EntryRange {
   readonly type: 'available';
   readonly nonce: number;
@@ -26,7 +30,10 @@ export interface EntryRange {
   readonly bytes?: number;
 }
 
-/** Requests an inclusive range. The response holds as many entries from `first` on as fit in `maxBytes`, and at least one. */
+/**
+ * Requests an inclusive range. The response holds as many entries from `first` on as fit in `maxBytes`, and
+ * at least one.
+ */
 export interface EntryFetch {
   readonly type: 'fetch';
   readonly nonce: number;
@@ -47,7 +54,9 @@ export interface EntryRun {
   readonly frames: Uint8Array;
 }
 
-/** The response if the peer cannot serve a request. It gives the available range, as {@link EntryRange} does. */
+/**
+ * The response if the peer cannot serve a request. It gives the available range, as {@link EntryRange} does.
+ */
 export interface EntryRefusal {
   readonly type: 'unavailable';
   readonly nonce: number;

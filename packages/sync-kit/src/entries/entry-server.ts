@@ -22,7 +22,10 @@ type Context = SyncProviderContext<AnyStateMachine, EntryMessage>;
 const MAX_QUEUED = 16;
 /** The maximum number of responses per peer that are being read or waiting to be sent. */
 const MAX_OPEN = 2;
-/** The maximum number of log reads in flight, including those for disconnected peers. It is below the runtime's limit. */
+/**
+ * The maximum number of log reads in flight, including those for disconnected peers. It is below the
+ * runtime's limit.
+ */
 const MAX_READS = 24;
 
 interface Reply {
@@ -43,8 +46,9 @@ interface PeerState {
 }
 
 /**
- * Serves committed entries from the log, in their stored encoding, to peers in round-robin order. Queued requests are bounded by number and
- * buffered entries by bytes. It has no durable state, and no influence on log compaction.
+ * Serves committed entries from the log, in their stored encoding, to peers in round-robin order. Queued
+ * requests are bounded by number and buffered entries by bytes. It has no durable state, and no influence on
+ * log compaction.
  */
 export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> {
   readonly #settings: EntrySettings;
@@ -115,7 +119,8 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   #sendUnsent(peer: PeerId, state: PeerState, cx: Context): void {
     if (state.owed !== null && cx.sendTo(peer, availabilityReply(state.owed, cx))) state.owed = null;
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
-      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
+      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other
+      // peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
         if (cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
         cx.logger.debug('timed out sending entries to a peer', { peer });
@@ -131,8 +136,8 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
       started = false;
       for (const [peer, state] of [...this.#peers]) {
         if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
-        // A requester discards a response that comes after its timeout, and asks again. A slow server that served old requests first
-        // would therefore send only responses that are discarded.
+        // A requester discards a response that comes after its timeout, and asks again. A slow server that
+        // served old requests first would therefore send only responses that are discarded.
         const oldest = cx.clock.now() - this.#settings.fetchTimeoutMs / 2;
         state.queue = state.queue.filter(({ since }) => since >= oldest);
         const fetch = state.queue[0]?.fetch;

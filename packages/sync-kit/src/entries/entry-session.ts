@@ -30,8 +30,8 @@ const SAMPLE_ENTRIES = 64;
 const TYPICAL_BYTES = 256;
 
 /**
- * Fetches the entries after `verified`, up to the ceiling (the commit index that the leader announced), from all peers that have them,
- * and appends them in order. Verified entries stay valid across leader changes.
+ * Fetches the entries after `verified`, up to the ceiling (the commit index that the leader announced), from
+ * all peers that have them, and appends them in order. Verified entries stay valid across leader changes.
  */
 export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> {
   readonly #episode: Episode;
@@ -40,15 +40,18 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   /** The time since which no request or append has been in flight, or null. */
   #idleSince: number | null = null;
   /**
-   * The time since which the next entry has been unavailable, or null. Unavailable means that no responding peer has the entry, and that
-   * some have compacted it.
+   * The time since which the next entry has been unavailable, or null. Unavailable means that no responding
+   * peer has the entry, and that some have compacted it.
    */
   #prunedSince: number | null = null;
   /** True if some connected peers are not responding. */
   #hasSilentPeers = false;
   #lastReportKey = '';
   #hasSampled = false;
-  /** A sample of entry sizes, from the end of the local log and from the entries that the leader sends meanwhile. */
+  /**
+   * A sample of entry sizes, from the end of the local log and from the entries that the leader sends
+   * meanwhile.
+   */
   readonly #sizeSample = { count: 0, bytes: 0 };
   /** The size of the missing entries, as the peer with the longest log reported it. */
   #peerEstimateBytes = 0;
@@ -72,7 +75,10 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#episode.requests.giveUp(sender);
   }
 
-  /** Records the sizes of the entries that the leader sends, for `estimate`, because a new member has no entries of its own to sample. */
+  /**
+   * Records the sizes of the entries that the leader sends, for `estimate`, because a new member has no
+   * entries of its own to sample.
+   */
   buffer(_: Cursor, count: number, bytes: number): void {
     this.#sizeSample.count += count;
     this.#sizeSample.bytes += bytes;
@@ -98,7 +104,10 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return end;
   }
 
-  /** Returns the size that the peers report for the missing entries. If no peer reports one, it estimates the size from a sample of entries. */
+  /**
+   * Returns the size that the peers report for the missing entries. If no peer reports one, it estimates the
+   * size from a sample of entries.
+   */
   estimate(cx: SessionContext): SyncCost | null {
     if (cx.mustInstall) return { bytes: 0, impossible: 'the log alone cannot fill the gap' };
     const { peers, runs } = this.#episode;
@@ -128,8 +137,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /**
-   * Returns true if none of these peers has the next entry and at least one has compacted it. Peers that are merely behind cannot get
-   * the entry either, and two lagging nodes would otherwise wait for each other.
+   * Returns true if none of these peers has the next entry and at least one has compacted it. Peers that are
+   * merely behind cannot get the entry either, and two lagging nodes would otherwise wait for each other.
    */
   #isPruned(answering: readonly PeerId[]): boolean {
     const { peers, runs } = this.#episode;
@@ -152,7 +161,10 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     });
   }
 
-  /** Asks each peer that is due to be polled which entries it has. Returns true if some missing entries are not available from any peer. */
+  /**
+   * Asks each peer that is due to be polled which entries it has. Returns true if some missing entries are
+   * not available from any peer.
+   */
   #askAvailability(cx: SessionContext, now: number): boolean {
     const { nonce, peers, runs } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
@@ -187,7 +199,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
     const { fetchTimeoutMs } = settings;
     const timeoutMs = Math.min(fetchTimeoutMs, 4 * electionMs);
-    // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms of the entries.
+    // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the
+    // terms of the entries.
     const isUnverifiable = unverifiable !== null && (cx.mustInstall || now - unverifiable.since >= timeoutMs);
     const isThere = this.#appender.pending === 0 && cx.verified.index >= cx.position.index;
     if (isThere && !cx.mustInstall) {
@@ -195,7 +208,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
       const missing = cx.ceiling - cx.verified.index;
       const idle = unverifiable !== null || (this.#idleSince !== null && now - this.#idleSince >= electionMs);
       if (missing <= 0 || idle || (missing < settings.batchEntries && !landing && this.#isBufferEmpty())) {
-        // Return `verified`, not the end of the log: the log may have grown during a state repair, and its end may not be durable.
+        // Return `verified`, not the end of the log: the log may have grown during a state repair, and its
+        // end may not be durable.
         return { done: cx.verified };
       }
       return 'pending';

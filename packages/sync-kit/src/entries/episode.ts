@@ -12,7 +12,10 @@ export type SessionContext = SyncSessionContext<AnyStateMachine, EntryMessage>;
 /** The memory overhead of an entry besides its frame, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 256;
 
-/** The `prevTerm` that a peer sent with a run of entries, kept until the preceding entry is available to check it. */
+/**
+ * The `prevTerm` that a peer sent with a run of entries, kept until the preceding entry is available to check
+ * it.
+ */
 export interface PrevTermClaim {
   readonly peer: PeerId;
   readonly prevTerm: Term;
@@ -31,8 +34,8 @@ export interface Episode {
   /** The `prevTerm` that came with each buffered run, keyed by the index of the run's first entry. */
   readonly claims: Map<number, PrevTermClaim>;
   /**
-   * Set while responses cannot be verified, because no leader has announced the terms of their entries. It holds the times of the first
-   * and the latest such response.
+   * Set while responses cannot be verified, because no leader has announced the terms of their entries. It
+   * holds the times of the first and the latest such response.
    */
   unverifiable: { readonly since: number; readonly at: number } | null;
 }
@@ -61,7 +64,10 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
   };
 }
 
-/** Returns the ranges that are neither appended nor buffered, up to the commit index that the leader announced. */
+/**
+ * Returns the ranges that are neither appended nor buffered, up to the commit index that the leader
+ * announced.
+ */
 export function missingRanges({ runs }: Episode, cx: SessionContext): Span[] {
   return holesOf({ first: runs.next, last: cx.ceiling }, runs.spans);
 }
@@ -72,7 +78,10 @@ export function missingIn({ runs }: Episode, { span }: Request): Span[] {
   return ahead === null ? [] : holesOf(ahead, runs.spans);
 }
 
-/** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
+/**
+ * Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's
+ * requests are reassigned.
+ */
 export function penalizePeer(
   { peers, requests }: Episode,
   peer: PeerId,

@@ -5,8 +5,8 @@ import { RUN_OVERHEAD_BYTES } from './entry-messages.ts';
 import { ENTRY_OVERHEAD_BYTES, type Episode, missingIn, type SessionContext } from './episode.ts';
 
 /**
- * Sends requests while entries are missing, a peer can serve them, and the memory window has space for the responses. Each poll first
- * hedges slow requests, then requests new ranges, lowest index first.
+ * Sends requests while entries are missing, a peer can serve them, and the memory window has space for the
+ * responses. Each poll first hedges slow requests, then requests new ranges, lowest index first.
  */
 export class Fetcher {
   readonly #episode: Episode;
@@ -22,8 +22,8 @@ export class Fetcher {
     this.#cx = cx;
     this.#now = cx.clock.now();
     const { throttle, peers } = episode;
-    // While some peers have yet to report their ranges, do not give all the work to the first peer that responded, and give none to the
-    // leader.
+    // While some peers have yet to report their ranges, do not give all the work to the first peer that
+    // responded, and give none to the leader.
     const early = peers.awaits(this.#now, cx.timing.heartbeatMs);
     this.#maxInFlight = early ? 1 : throttle.requestsPerPeer(this.#now);
     if (early) this.#saturatedPeers.add(cx.leader());
@@ -42,7 +42,8 @@ export class Fetcher {
     const { throttle, requests, runs, settings, unverifiable } = this.#episode;
     if (throttle.waitMs(this.#now) > 0) return;
     const { ceiling, position, timing } = this.#cx;
-    // The leader has not announced the terms of these entries yet. They can only arrive with a heartbeat, so wait for the next one.
+    // The leader has not announced the terms of these entries yet. They can only arrive with a heartbeat, so
+    // wait for the next one.
     if (unverifiable !== null && this.#now < unverifiable.at + timing.heartbeatMs) return;
     const whole = { first: runs.next, last: ceiling };
     const asked = requests.live.map(({ span }) => span);
@@ -50,8 +51,8 @@ export class Fetcher {
     const missing = holes.reduce((sum, hole) => sum + lengthOf(hole), 0);
     const lastHeld = runs.spans.at(-1)?.first ?? 0;
     for (const hole of holes) {
-      // If less than a batch is missing beyond the session's target `position`, let the leader replicate it. Otherwise a steady write
-      // load would keep the session alive forever.
+      // If less than a batch is missing beyond the session's target `position`, let the leader replicate it.
+      // Otherwise a steady write load would keep the session alive forever.
       if (hole.first > position.index && missing < settings.batchEntries && hole.first > lastHeld) return;
       for (let first = hole.first; first <= hole.last; ) {
         const span = this.#requestRange({ first, last: hole.last });
@@ -68,8 +69,8 @@ export class Fetcher {
     hedgeOf: number | null = null,
   ): Span | 'no-room' | 'no-peer' {
     const { settings, peers, requests } = this.#episode;
-    // Peer connections lose no messages, so a late response is probably still coming. The wait is limited because the peer may have
-    // dropped the response.
+    // Peer connections lose no messages, so a late response is probably still coming. The wait is limited
+    // because the peer may have dropped the response.
     const owedSince = this.#now - 4 * this.#cx.timing.electionMs;
     const leader = this.#cx.leader();
     const servers = peers
@@ -113,15 +114,18 @@ export class Fetcher {
     );
   }
 
-  /** Counts timed-out requests as load, but always leaves room for one request that tests whether the peer has recovered. */
+  /**
+   * Counts timed-out requests as load, but always leaves room for one request that tests whether the peer has
+   * recovered.
+   */
   #loadOf(peer: PeerId): number {
     const { throttle, requests } = this.#episode;
     return requests.inFlight(peer) + Math.min(requests.late(peer), throttle.requestsPerPeer(this.#now) - 1);
   }
 
   /**
-   * Returns true if the response would fit in the memory window. A request for the very next entries is also allowed if no append is in
-   * flight, because waiting would then free no space.
+   * Returns true if the response would fit in the memory window. A request for the very next entries is also
+   * allowed if no append is in flight, because waiting would then free no space.
    */
   #fitsWindow({ first, last }: Span, maxBytes: number): boolean {
     const { requests, runs, settings } = this.#episode;

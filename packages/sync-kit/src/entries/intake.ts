@@ -59,7 +59,8 @@ function handleEntries(
   }
   const entries = parseEntries(request, message, cx);
   if (entries === null) {
-    // The peer is not at fault: the leader's log starts after these entries, and any peer would send the same ones.
+    // The peer is not at fault: the leader's log starts after these entries, and any peer would send the same
+    // ones.
     const now = cx.clock.now();
     episode.unverifiable = { since: episode.unverifiable?.since ?? now, at: now };
     peers.slow(peer, now);
@@ -87,7 +88,10 @@ function handleEntries(
   peers.good(peer, inTime);
 }
 
-/** Returns the verified entries of a response, a description of what is invalid, or null if they cannot be verified yet. */
+/**
+ * Returns the verified entries of a response, a description of what is invalid, or null if they cannot be
+ * verified yet.
+ */
 function parseEntries(
   request: Request,
   message: EntryRun,
@@ -109,8 +113,9 @@ function parseEntries(
 }
 
 /**
- * Verifies fetched entries against the terms that the leader has announced. Returns the verified entries, an error message if the
- * response is invalid, or null if none of their terms is known yet. The leader's term table may end in the middle of a response. The next table arrives when this node's log reaches the end of
+ * Verifies fetched entries against the terms that the leader has announced. Returns the verified entries, an
+ * error message if the response is invalid, or null if none of their terms is known yet. The leader's term
+ * table may end in the middle of a response. The next table arrives when this node's log reaches the end of
  * the current table.
  */
 function verifyEntries(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {

@@ -78,7 +78,9 @@ export class ApplicationGroup implements AsyncDisposable {
     return Promise.all(this.#applications.map((each) => each.call(name, ...args)));
   }
 
-  /** Returns the roles in the latest term. If no member leads in it, the first one stands in for the leader. */
+  /**
+   * Returns the roles in the latest term. If no member leads in it, the first one stands in for the leader.
+   */
   async readRoles(): Promise<Roles> {
     const all = await this.callAll('readLeadership');
     const term = Math.max(...all.map((each) => each.term));

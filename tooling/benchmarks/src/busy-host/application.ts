@@ -1,4 +1,7 @@
-/** `node application.ts PLACEMENT` is an application with a member. It runs one of its operations for each JSON line of its input. */
+/**
+ * `node application.ts PLACEMENT` is an application with a member. It runs one of its operations for each
+ * JSON line of its input.
+ */
 import { createInterface } from 'node:readline';
 import type { Held } from 'smalti';
 import { median } from '../report/result.ts';
@@ -11,7 +14,10 @@ const MIN_TIMED_WRITES = 3;
 const placement = JSON.parse(process.argv[2] ?? '') as MemberPlacement;
 const { smalti, readLeadership } = await openMember(placement);
 const map = smalti.map<string>('rows');
-/** The acknowledged writes of the steady load, each with the leader at its end. Times are those of the wall clock. */
+/**
+ * The acknowledged writes of the steady load, each with the leader at its end. Times are those of the wall
+ * clock.
+ */
 const writes: { startedAt: number; endedAt: number; leader: string | null }[] = [];
 let write = (): Promise<unknown> => map.set('key', VALUE);
 let held: Held | undefined;
@@ -35,7 +41,10 @@ const operations = {
     if (turnMs) endDisturbances.push(blockEveryTurn(turnMs));
   },
 
-  /** Writes sequentially for at least `ms`, and returns the median latency. A failed write counts with its duration. */
+  /**
+   * Writes sequentially for at least `ms`, and returns the median latency. A failed write counts with its
+   * duration.
+   */
   async timeWrites(ms: number): Promise<{ medianMs: number; failed: number }> {
     let failed = 0;
     const latencies: number[] = [];
@@ -60,7 +69,10 @@ const operations = {
     }, intervalMs);
   },
 
-  /** Returns the time from the fault until a later write was acknowledged under a new leader, or null if none was yet. */
+  /**
+   * Returns the time from the fault until a later write was acknowledged under a new leader, or null if none
+   * was yet.
+   */
   findFailoverMs(faultAt: number, oldLeader: string | null): number | null {
     const first = writes.find(
       ({ startedAt, leader }) => startedAt > faultAt && leader !== null && leader !== oldLeader,

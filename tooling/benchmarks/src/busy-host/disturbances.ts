@@ -1,4 +1,7 @@
-/** These disturbances wait instead of computing, so that their effect does not depend on the number or speed of the cores. */
+/**
+ * These disturbances wait instead of computing, so that their effect does not depend on the number or speed
+ * of the cores.
+ */
 import { execFileSync } from 'node:child_process';
 import { openSync, read, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -44,7 +47,10 @@ export async function fillThreadPool(waitMs: number, fifoPath: string): Promise<
   };
 }
 
-/** Blocks every turn until the returned function is called. Turns vary by a tenth, so that processes do not run in lockstep. */
+/**
+ * Blocks every turn until the returned function is called. Turns vary by a tenth, so that processes do not
+ * run in lockstep.
+ */
 export function blockEveryTurn(turnMs: number): () => void {
   const neverNotified = new Int32Array(new SharedArrayBuffer(4));
   let next = setImmediate(function block() {

@@ -1,4 +1,7 @@
-/** Opens an application's member on the main thread, or in a `Worker` as in docs/operating/deployment.md. That worker runs this file. */
+/**
+ * Opens an application's member on the main thread, or in a `Worker` as in docs/operating/deployment.md. That
+ * worker runs this file.
+ */
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { parentPort, Worker, workerData } from 'node:worker_threads';

@@ -1,4 +1,7 @@
-/** Measures builds, and prints the {@link Readings} of each as JSON. The arguments are `counts` or `time`, the share of the full size, and the checkouts. */
+/**
+ * Measures builds, and prints the {@link Readings} of each as JSON. The arguments are `counts` or `time`, the
+ * share of the full size, and the checkouts.
+ */
 import { Session } from 'node:inspector/promises';
 import { getHeapStatistics } from 'node:v8';
 import type { Costs, Reading, Readings } from './meter.ts';
@@ -18,7 +21,10 @@ declare const WebAssembly: {
   Instance: new (...args: unknown[]) => { readonly exports: { readonly fuel?: Fuel } };
 };
 
-/** Intercepts the refills of every Lua interpreter that starts from now on. Returns a function that returns all fuel used so far. */
+/**
+ * Intercepts the refills of every Lua interpreter that starts from now on. Returns a function that returns
+ * all fuel used so far.
+ */
 function startFuelCounter(): () => number {
   const { Instance } = WebAssembly;
   const tanks: Fuel[] = [];
@@ -100,7 +106,10 @@ function meanReading(passes: readonly Reading[], operations: number): Reading {
   return mean;
 }
 
-/** Returns each build's mean cost of an operation. The builds take turns after each pass, so that a slow phase of the machine hits them alike. */
+/**
+ * Returns each build's mean cost of an operation. The builds take turns after each pass, so that a slow phase
+ * of the machine hits them alike.
+ */
 async function measure(workload: Workload | TypedWorkload): Promise<Costs[]> {
   const count = Math.ceil(workload.operations * Number(share));
   const planned = builds.map((build) => preparePass(build, workload, count));

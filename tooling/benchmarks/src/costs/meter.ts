@@ -37,7 +37,10 @@ export async function meterCosts(
   return builds.map((_, at) => runs.map((run) => run[at] ?? {}));
 }
 
-/** Formats the medians of the first build's readings. If there is a second build, each figure is followed by that build's, and the change. */
+/**
+ * Formats the medians of the first build's readings. If there is a second build, each figure is followed by
+ * that build's, and the change.
+ */
 export function formatCostTable([own = [], other]: readonly (readonly Readings[])[]): string {
   const names = Object.keys(COLUMNS) as (keyof Reading)[];
   const head = names.flatMap((name) =>

@@ -107,7 +107,10 @@ export class Follower {
   }
 }
 
-/** Does a leader's work on requests, without Raft and sockets: it parses, encodes and checks them, runs their scripts and applies them. */
+/**
+ * Does a leader's work on requests, without Raft and sockets: it parses, encodes and checks them, runs their
+ * scripts and applies them.
+ */
 export class Leader {
   readonly #build: LoadedBuild;
   readonly #replica: Follower;

@@ -11,9 +11,15 @@ export type Result = {
   readonly jobs?: readonly { readonly id: string; readonly token: number }[];
 };
 
-/** The commands of the typed API whose cost the meter reports in one line. They run at the newest machine version of each build. */
+/**
+ * The commands of the typed API whose cost the meter reports in one line. They run at the newest machine
+ * version of each build.
+ */
 export interface TypedWorkload extends Pick<Workload, 'name' | 'operations'> {
-  /** Performs `count` operations on an empty state. The meter records the commands, and measures their repetition. */
+  /**
+   * Performs `count` operations on an empty state. The meter records the commands, and measures their
+   * repetition.
+   */
   perform(count: number, execute: (command: Command) => Result): void;
 }
 
@@ -22,7 +28,9 @@ export interface Workload {
   readonly name: string;
   /** The number of operations in one pass at full size. */
   readonly operations: number;
-  /** Returns the requests that fill an empty state for a pass of `count` operations. They are not measured. */
+  /**
+   * Returns the requests that fill an empty state for a pass of `count` operations. They are not measured.
+   */
   setup(count: number): Words[];
   /** Returns the requests of the operation with this number, counted from 0. */
   requests(number: number): Words[];

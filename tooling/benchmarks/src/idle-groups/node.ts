@@ -1,4 +1,7 @@
-/** Runs one node with many groups under the control of its parent: `node node.ts ID PORT PORTS DIRECTORY GROUPS`. */
+/**
+ * Runs one node with many groups under the control of its parent:
+ * `node node.ts ID PORT PORTS DIRECTORY GROUPS`.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';

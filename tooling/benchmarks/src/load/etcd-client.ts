@@ -32,7 +32,10 @@ function encodeRequests({
   return [['/etcdserverpb.KV/Txn', transaction.finish()]];
 }
 
-/** Writes one key with a put, or several in a transaction. Unlike {@link EtcdClient}, it takes any data, and is not for timed loads. */
+/**
+ * Writes one key with a put, or several in a transaction. Unlike {@link EtcdClient}, it takes any data, and
+ * is not for timed loads.
+ */
 export function putOverGrpc(session: ClientHttp2Session, pairs: readonly Pair[]): Promise<void> {
   const isTransaction = pairs.length > 1;
   const writer = Writer.create();
@@ -57,8 +60,9 @@ export function putOverGrpc(session: ClientHttp2Session, pairs: readonly Pair[])
 }
 
 /**
- * A minimal gRPC client for etcd. Each request is a stream of prepared frames in which only numbers change. Node.js's own HTTP/2 uses
- * two to four times as much CPU per request. Client and server share the cores, so that CPU time would be taken from etcd.
+ * A minimal gRPC client for etcd. Each request is a stream of prepared frames in which only numbers change.
+ * Node.js's own HTTP/2 uses two to four times as much CPU per request. Client and server share the cores, so
+ * that CPU time would be taken from etcd.
  */
 export class EtcdClient implements Client {
   readonly prepared: PreparedRequest;
@@ -66,7 +70,9 @@ export class EtcdClient implements Client {
   readonly #onFailure: OnFailure;
   /** For each HTTP/2 stream, the two offsets in the prepared request at which its stream id is written. */
   readonly #streamIdOffsets: (readonly [number, number])[] = [];
-  /** The minimum size of a successful response: the size of the requested value for a `get`, and otherwise 1. */
+  /**
+   * The minimum size of a successful response: the size of the requested value for a `get`, and otherwise 1.
+   */
   readonly #minResponseBytes: number;
   #nextStreamId = 1;
   #unparsed: Buffer = EMPTY_BUFFER;
@@ -153,7 +159,10 @@ export class EtcdClient implements Client {
     }
   }
 
-  /** Checks a complete response. A response that reports an error or a missing key is recognised by its lack of the requested content. */
+  /**
+   * Checks a complete response. A response that reports an error or a missing key is recognised by its lack
+   * of the requested content.
+   */
   #checkResponse(): void {
     this.#endedStreamCount += 1;
     if (this.#successCount < this.#endedStreamCount)

@@ -32,8 +32,8 @@ export function encodeFrame(type: number, flags: number, stream: number, payload
 }
 
 /**
- * Builds the client preface. It disables the dynamic header table and opens a window too large ever to fill, so the
- * client needs no flow control.
+ * Builds the client preface. It disables the dynamic header table and opens a window too large ever to fill,
+ * so the client needs no flow control.
  */
 export function clientPreface(): Buffer {
   const settings = Buffer.alloc(12);

@@ -10,9 +10,14 @@ export interface LoadTask {
   readonly endpoint: Endpoint;
   readonly operation: 'set' | 'get' | 'script';
   readonly connections: number;
-  /** The pipeline depth: a connection sends this many commands, and waits for all replies before it sends more. */
+  /**
+   * The pipeline depth: a connection sends this many commands, and waits for all replies before it sends
+   * more.
+   */
   readonly depth: number;
-  /** Whether each pipeline goes to etcd as one transaction. This is for filling a state, not for measuring. */
+  /**
+   * Whether each pipeline goes to etcd as one transaction. This is for filling a state, not for measuring.
+   */
   readonly together: boolean;
   /** The combined size of key and value. */
   readonly bytes: number;
@@ -28,7 +33,9 @@ export interface LoadTask {
 export interface LoadFigures {
   readonly operations: number;
   readonly ms: number;
-  /** The latency histogram: see {@link Histogram}. For a pipeline, the latency is that of all its commands. */
+  /**
+   * The latency histogram: see {@link Histogram}. For a pipeline, the latency is that of all its commands.
+   */
   readonly steps: readonly (number | null)[];
   /** The CPU time of the measured processes, in core-milliseconds. */
   readonly cpuMs: number;

@@ -6,7 +6,10 @@ import { KEY_STRIDE } from './prepared.ts';
 
 const SECOND_MS = 1_000;
 
-/** The latencies of a load over a period, in milliseconds. The samples are never sorted, because sorting would delay the load generator. */
+/**
+ * The latencies of a load over a period, in milliseconds. The samples are never sorted, because sorting would
+ * delay the load generator.
+ */
 export class LatencyStats {
   readonly #totalHistogram = new Histogram();
   readonly #p99PerSecond: number[] = [];
@@ -24,7 +27,9 @@ export class LatencyStats {
     return this.#totalHistogram.quantile(0.99);
   }
 
-  /** The median of the per-second p99 values, so that a stall of the machine affects only one or two samples. */
+  /**
+   * The median of the per-second p99 values, so that a stall of the machine affects only one or two samples.
+   */
   get typicalP99(): number {
     return quantile(this.#p99PerSecond, 0.5);
   }
@@ -54,8 +59,8 @@ export interface Pace {
 }
 
 /**
- * Writes at a steady rate until stopped, however long each write takes (an open-loop load). Latency is measured from
- * each write's scheduled time, so a stall counts for every write that it delayed.
+ * Writes at a steady rate until stopped, however long each write takes (an open-loop load). Latency is
+ * measured from each write's scheduled time, so a stall counts for every write that it delayed.
  */
 export class PacedLoad {
   readonly #clients: readonly Client[];
@@ -77,7 +82,10 @@ export class PacedLoad {
     this.#timer = setInterval(() => this.#sendDueWrites(), 1);
   }
 
-  /** @param connections must exceed the number of writes in flight at this rate, or writes wait for a free connection. */
+  /**
+   * @param connections must exceed the number of writes in flight at this rate, or writes wait for a free
+   * connection.
+   */
   static async start(endpoint: Endpoint, pace: Pace, connections: number): Promise<PacedLoad> {
     const task = { endpoint, operation: 'set', depth: 1, together: false, bytes: pace.bytes } as const;
     let load: PacedLoad | null = null;

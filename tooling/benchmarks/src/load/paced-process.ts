@@ -1,4 +1,7 @@
-/** Generates a steady load until killed, and prints the latencies whenever it reads a line from stdin: `node paced-process.ts TASK`. */
+/**
+ * Generates a steady load until killed, and prints the latencies whenever it reads a line from stdin:
+ * `node paced-process.ts TASK`.
+ */
 import { createInterface } from 'node:readline';
 import { PacedLoad } from './paced-load.ts';
 import type { Latencies, PacedTask } from './paced-worker.ts';

@@ -12,8 +12,8 @@ export interface PacedTask {
 export type Latencies = Pick<LatencyStats, 'count' | 'p50' | 'p99'>;
 
 /**
- * A steady load in a separate process. In the benchmark's own process the load would stall whenever the benchmark starts a member or
- * reads a status, and the delay would count against the system under test.
+ * A steady load in a separate process. In the benchmark's own process the load would stall whenever the
+ * benchmark starts a member or reads a status, and the delay would count against the system under test.
  */
 export class PacedWorker extends Worker {
   constructor(task: PacedTask) {

@@ -1,4 +1,7 @@
-/** The placeholder for a key's eight-digit number in a pre-encoded request. It occurs nowhere else in the request. */
+/**
+ * The placeholder for a key's eight-digit number in a pre-encoded request. It occurs nowhere else in the
+ * request.
+ */
 const NUMBER_PLACEHOLDER = '########';
 /** The size of each key in bytes. Keys sort by number. */
 export const KEY_BYTES = 16;

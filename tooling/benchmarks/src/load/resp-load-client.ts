@@ -12,7 +12,10 @@ function commandBytes(...words: readonly (string | Buffer)[]): Buffer {
   return Buffer.from(encodeCommand(...texts), 'latin1');
 }
 
-/** The Lua script that the benchmark operation `script` runs: a read, a decision and a write. It must be loaded first. */
+/**
+ * The Lua script that the benchmark operation `script` runs: a read, a decision and a write. It must be
+ * loaded first.
+ */
 export const SCRIPT = `local before = redis.call('GET', KEYS[1])
 if before and #before > #ARGV[1] then
   return redis.error_reply('ERR the value would shrink')
@@ -37,7 +40,10 @@ export function requestAndReply({ operation, bytes }: Pick<LoadTask, 'operation'
       };
 }
 
-/** A Redis client for load. It writes prepared bytes and counts replies of a known length, because parsing would slow the load. */
+/**
+ * A Redis client for load. It writes prepared bytes and counts replies of a known length, because parsing
+ * would slow the load.
+ */
 export class RespLoadClient implements Client {
   readonly prepared: PreparedRequest;
   readonly #socket: Socket;
@@ -80,7 +86,8 @@ export class RespLoadClient implements Client {
   }
 
   #onData(chunk: Buffer): void {
-    // Check only the first two bytes of each reply. They are enough to tell an error or a missing key from the expected reply.
+    // Check only the first two bytes of each reply. They are enough to tell an error or a missing key from
+    // the expected reply.
     const size = this.#expectedReply.length;
     for (const offset of [0, 1]) {
       const first = (offset + size - (this.#receivedBytes % size)) % size;

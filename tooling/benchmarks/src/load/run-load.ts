@@ -30,7 +30,8 @@ export async function fillKeys(
   bytes: number,
   { together = false }: { readonly together?: boolean } = {},
 ): Promise<LoadFigures> {
-  // A transaction must fit in one HTTP/2 frame to etcd, and the data in flight must fit in a connection's flow-control window.
+  // A transaction must fit in one HTTP/2 frame to etcd, and the data in flight must fit in a connection's
+  // flow-control window.
   const fits = (depth: number): boolean => depth * (bytes + 24) <= 14_000 && keys % depth === 0;
   const depth = [100, 50, 20, 10, 5, 2].find(fits) ?? 1;
   return runLoad({

@@ -27,7 +27,10 @@ const ORDER_STATES = splitWords('pending paid packed shipped delivered returned'
 const MAIL_TEMPLATES = splitWords('order-confirmation shipping-notice payment-reminder review-request');
 const FIRST_TIME_MS = Date.UTC(2026, 0, 1);
 
-/** Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws further numbers. */
+/**
+ * Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws
+ * further numbers.
+ */
 function randomFieldsFor(name: string, number: number) {
   const hash = digest('sha512', `${name} ${number}`, 'buffer');
   let at = 16;
@@ -124,7 +127,10 @@ export function shopBytes(share: number): number {
   return bytes;
 }
 
-/** Returns new values for distinct random orders. Each `revision` chooses other orders, and gives them values that they never had. */
+/**
+ * Returns new values for distinct random orders. Each `revision` chooses other orders, and gives them values
+ * that they never had.
+ */
 export function scatteredUpdates(share: number, revision: number): Pair[] {
   const random = seededRandom(revision);
   const numbers = new Set<number>();

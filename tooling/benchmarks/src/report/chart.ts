@@ -25,8 +25,8 @@ function escapeXml(text: string): string {
 }
 
 /**
- * Draws one bar chart for each test case (line) of each benchmark that compares speeds. A bar's length is the system's speed relative
- * to the fastest system in that test case.
+ * Draws one bar chart for each test case (line) of each benchmark that compares speeds. A bar's length is the
+ * system's speed relative to the fastest system in that test case.
  */
 export function chart(all: readonly Result[]): string {
   const results = all.filter(

@@ -22,7 +22,9 @@ export function readPublishedResults(): PublishedResult[] {
   return lines.map((line) => JSON.parse(line) as PublishedResult);
 }
 
-/** Yields the new content of each file. The results come first, so that a later error loses no measurement. */
+/**
+ * Yields the new content of each file. The results come first, so that a later error loses no measurement.
+ */
 export function* renderFiles(results: readonly PublishedResult[]): Generator<[path: string, text: string]> {
   yield [RESULTS_PATH, results.map((result) => `${JSON.stringify(result)}\n`).join('')];
   yield [PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), results)];

@@ -1,6 +1,9 @@
 import type { Contender, Measured, Row } from '../rows/row.ts';
 
-/** One system's result for one test case (line) of a benchmark. Each figure but the `counts` is the median over the rounds. */
+/**
+ * One system's result for one test case (line) of a benchmark. Each figure but the `counts` is the median
+ * over the rounds.
+ */
 export interface SystemResult extends Measured {
   readonly name: string;
   readonly about: string;
@@ -13,7 +16,10 @@ export interface SystemResult extends Measured {
 export interface LineResult {
   readonly line: string;
   readonly systems: readonly SystemResult[];
-  /** The number of rounds that were left out, by system. A system without any other round is missing from `systems`. */
+  /**
+   * The number of rounds that were left out, by system. A system without any other round is missing from
+   * `systems`.
+   */
   readonly leftOut?: Readonly<Record<string, number>>;
 }
 

@@ -1,4 +1,6 @@
-/** These rows measure a member beside a busy application: see "A busy host" in docs/reference/benchmarks.md. */
+/**
+ * These rows measure a member beside a busy application: see "A busy host" in docs/reference/benchmarks.md.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApplicationGroup, type GroupSettings } from '../busy-host/application-group.ts';
 import type { Disturbance } from '../busy-host/disturbances.ts';
@@ -121,7 +123,10 @@ async function measureFailover(group: ApplicationGroup, line: string, size: RunS
   };
 }
 
-/** Gives each test case a group. The groups mostly wait, so they are measured at the same time, once all have started. */
+/**
+ * Gives each test case a group. The groups mostly wait, so they are measured at the same time, once all have
+ * started.
+ */
 async function measureFailovers(settings: GroupSettings, size: RunSize): Promise<Map<string, Measured>> {
   await using running = new AsyncDisposableStack();
   const groups: [string, ApplicationGroup][] = [];

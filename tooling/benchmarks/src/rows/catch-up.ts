@@ -11,22 +11,31 @@ import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 /** Checkpoints are taken only on request. */
 export const MANUAL_CHECKPOINTS = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
-/** Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what is measured. */
+/**
+ * Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what
+ * is measured.
+ */
 const UNTHROTTLED = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
 export const FULL_COMPACTION = { ...MANUAL_CHECKPOINTS, ...UNTHROTTLED, keepBytes: 0 };
 /**
- * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new member
- * always does.
+ * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new
+ * member always does.
  */
 const SNAPSHOT_NEVER = 100_000_000;
 export const SNAPSHOT_OFTEN = 1_000;
-/** The label of the result line that gives the time from the new member's first request for data until it is online. */
+/**
+ * The label of the result line that gives the time from the new member's first request for data until it is
+ * online.
+ */
 const TRANSFER_LABEL = 'the transfer alone';
 
 /** The heading of the CPU time of all members but the one that catches up. */
 export const PROVIDERS_CPU = "providers' CPU s";
 
-/** Calls `what` and waits until the watched member has caught up. Returns the elapsed time, the CPU time and the traffic. */
+/**
+ * Calls `what` and waits until the watched member has caught up. Returns the elapsed time, the CPU time and
+ * the traffic.
+ */
 export async function timeCatchUp(members: Members, what: () => void, operations: number): Promise<Measured> {
   const target = await members.leaderApplied();
   const read = () => ({
@@ -209,7 +218,10 @@ export function restartRow(builds: readonly Build[]): Row {
   return { name: 'restart', title, ...createRestartRow(builds, 1_000_000) };
 }
 
-/** With default settings, the keys of {@link restartRow} do not yet cause a checkpoint, so that row times a replay of the log. */
+/**
+ * With default settings, the keys of {@link restartRow} do not yet cause a checkpoint, so that row times a
+ * replay of the log.
+ */
 export function restartCheckpointRow(builds: readonly Build[]): Row {
   const [keys, bytes, line] = [1_000_000, 100, '1,000,000 keys of 100 B'];
   const start: Start = { smalti: { checkpoints: FULL_COMPACTION }, etcd: SNAPSHOT_OFTEN };

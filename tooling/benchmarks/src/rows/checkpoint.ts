@@ -11,8 +11,8 @@ const ITEM_BYTES = 100;
 const FULL_LABEL = 'the whole state';
 const INCREMENTAL_LABEL = 'after one write';
 /**
- * A leader waits one second between requested checkpoints, and garbage collection starts one second after each checkpoint. This pause
- * keeps both the wait and the garbage collection out of the measurement.
+ * A leader waits one second between requested checkpoints, and garbage collection starts one second after
+ * each checkpoint. This pause keeps both the wait and the garbage collection out of the measurement.
  */
 const SETTLE_MS = 3_000;
 

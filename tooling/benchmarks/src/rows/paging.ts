@@ -29,7 +29,10 @@ function untilReported(worker: Worker, what: string, holds: (report: MachineRepo
   return until(what, async () => holds(await runTask(worker, { type: 'report' })), 50);
 }
 
-/** Runs the cases on a follower, and the writes on the leader. CPU time and memory are those of that one process. */
+/**
+ * Runs the cases on a follower, and the writes on the leader. CPU time and memory are those of that one
+ * process.
+ */
 async function runCases(start: (index: number) => Worker, share: number): Promise<Map<string, Measured>> {
   const items = ITEM_COUNT * share;
   const workers = [0, 1, 2].map(start);

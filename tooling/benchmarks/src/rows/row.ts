@@ -1,6 +1,9 @@
 /** The scale of a run: full size, or just enough to show that it works. */
 export interface RunSize {
-  /** The warm-up time. A fresh server is slow until V8 has compiled its hot code. Clients of a long-running server never see that phase. */
+  /**
+   * The warm-up time. A fresh server is slow until V8 has compiled its hot code. Clients of a long-running
+   * server never see that phase.
+   */
   readonly warmMs: number;
   /** The pause between loads on a warm system. */
   readonly settleMs: number;
@@ -18,13 +21,22 @@ export interface Measured {
   readonly value: number;
   /** Response latency in milliseconds; null if there are no responses to wait for. */
   readonly latency: { readonly p50: number; readonly p99: number } | null;
-  /** The CPU time of all the system's processes per operation, in core-microseconds; null if it is not measured. */
+  /**
+   * The CPU time of all the system's processes per operation, in core-microseconds; null if it is not
+   * measured.
+   */
   readonly cpuUs: number | null;
-  /** The load generator's CPU time; null if there is no load generator, or if it runs inside one of the system's processes. */
+  /**
+   * The load generator's CPU time; null if there is no load generator, or if it runs inside one of the
+   * system's processes.
+   */
   readonly loadUs: number | null;
   /** Figures specific to this benchmark, by column heading. */
   readonly more?: Readonly<Record<string, number>>;
-  /** Numbers of events, by column heading. They are summed over the rounds, because a median would hide a rare event. */
+  /**
+   * Numbers of events, by column heading. They are summed over the rounds, because a median would hide a rare
+   * event.
+   */
   readonly counts?: Readonly<Record<string, number>>;
   /** How a member has caught up. */
   readonly strategy?: string;
@@ -61,7 +73,10 @@ export interface Row {
   readonly unit: 'a second' | 'ms';
   /** If true, all systems are offered the same rate, so their ratios compare the p99 latency. */
   readonly isPaced?: boolean;
-  /** If true, the times matter in themselves, so the table has the best, the median and the worst round instead of ratios. */
+  /**
+   * If true, the times matter in themselves, so the table has the best, the median and the worst round
+   * instead of ratios.
+   */
   readonly showsBest?: boolean;
   /** The unit of work for which CPU time is reported. */
   readonly each: string;
@@ -69,7 +84,10 @@ export interface Row {
   readonly contenders: readonly Contender[];
   /** If true, one system needs minutes for one round, and so gets a longer timeout. */
   readonly slow?: boolean;
-  /** If true, each system runs all its rounds before the next one starts, because together they would not fit into memory. */
+  /**
+   * If true, each system runs all its rounds before the next one starts, because together they would not fit
+   * into memory.
+   */
   readonly isSequential?: boolean;
   /** The timeout for one system in one round, if neither default fits. */
   readonly timeoutMs?: number;

@@ -42,7 +42,10 @@ const PREREQUISITES: readonly Prerequisite[] = [
   { what: 'tc', install: 'apt-get install iproute2, and add /usr/sbin to PATH' },
 ];
 
-/** The user namespace allows `tc` without root. The process namespace ends all members if the program is killed. */
+/**
+ * The user namespace allows `tc` without root. The process namespace ends all members if the program is
+ * killed.
+ */
 const UNSHARE_FLAGS = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
 
 /** Builds a system that is filled in its first round, and keeps running until its last. */

@@ -12,9 +12,15 @@ import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 const ITEM_BYTES = 128;
 const KEY_COUNT = 300_000;
 const CONNECTIONS = 256;
-/** Every system is offered this rate. It is well below the slowest one's peak, so that latency does not measure a backlog. */
+/**
+ * Every system is offered this rate. It is well below the slowest one's peak, so that latency does not
+ * measure a backlog.
+ */
 const WRITES_PER_SECOND = 1_000;
-/** Pauses and latency windows are this many times longer than in other benchmarks, because p99 needs more samples. */
+/**
+ * Pauses and latency windows are this many times longer than in other benchmarks, because p99 needs more
+ * samples.
+ */
 const DURATION_FACTOR = 6;
 /** The polling interval, long enough to barely affect the measurement. */
 const POLL_INTERVAL_MS = 250;

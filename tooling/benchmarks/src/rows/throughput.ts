@@ -38,7 +38,10 @@ export function coldAndWarmLines(subject: string): [cold: string, warm: string] 
   ];
 }
 
-/** Measures sequential commits on a fresh system, and again after a number of them that is the same for every system. */
+/**
+ * Measures sequential commits on a fresh system, and again after a number of them that is the same for every
+ * system.
+ */
 export async function measureColdAndWarm(
   subject: string,
   { share }: RunSize,

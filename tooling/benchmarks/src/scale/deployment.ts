@@ -76,7 +76,10 @@ export class Deployment {
     return result;
   }
 
-  /** Compacts the whole log, within `withoutLogTail`. The log is kept back to the second-newest checkpoint, so that takes two. */
+  /**
+   * Compacts the whole log, within `withoutLogTail`. The log is kept back to the second-newest checkpoint, so
+   * that takes two.
+   */
   async compactLog(): Promise<void> {
     const { applied } = await this.leader.status();
     await this.checkpointSingleChanges(2);

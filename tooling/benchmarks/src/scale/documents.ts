@@ -14,7 +14,10 @@ const DOCUMENTS_PER_OWNER = 10;
 const STORED_DOCUMENT_BYTES = 680;
 const MIN_BODY_BYTES = 200;
 const MAX_BODY_BYTES = 1_000;
-/** Bodies are slices of a random text. It is larger than a compressor's window, so that their overlaps do not shrink an archive. */
+/**
+ * Bodies are slices of a random text. It is larger than a compressor's window, so that their overlaps do not
+ * shrink an archive.
+ */
 const RANDOM_TEXT_BYTES = 8 * 1024 * 1024;
 
 /** Scrambles a 32-bit number with the finalizer of MurmurHash3. */
@@ -45,7 +48,10 @@ export function ownerName(number: number): string {
   return `u${String(number).padStart(8, '0')}`;
 }
 
-/** Generates documents under UUIDs, and an index by owner. Each is a function of its number, and the numbers are in key order. */
+/**
+ * Generates documents under UUIDs, and an index by owner. Each is a function of its number, and the numbers
+ * are in key order.
+ */
 export class Documents {
   readonly count: number;
   readonly indexedCount: number;

@@ -1,4 +1,7 @@
-/** `node engine-process.ts OPTIONS` opens an engine. It prints a report after its first read, and after each task on its input. */
+/**
+ * `node engine-process.ts OPTIONS` opens an engine. It prints a report after its first read, and after each
+ * task on its input.
+ */
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Documents, seededRandom } from './documents.ts';

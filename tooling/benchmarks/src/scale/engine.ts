@@ -8,7 +8,10 @@ export interface EngineOptions {
   readonly root: string | null;
   readonly directory: string;
   readonly megabytes: number;
-  /** If true, the process only stores the generated documents with its first checkpoint, and must then be restarted. */
+  /**
+   * If true, the process only stores the generated documents with its first checkpoint, and must then be
+   * restarted.
+   */
   readonly seeds?: boolean;
   readonly member: Partial<
     Pick<SmaltiOptions, 'id' | 'listen' | 'join' | 'preference' | 'archive' | 'checkpoints'>

@@ -7,7 +7,10 @@ import { type Call, OPERATIONS, runCall, type Tables } from './operations.ts';
 
 const ARCHIVE_POLL_MS = 200;
 
-/** Returns a machine whose snapshot has all documents. One checkpoint stores them several times faster than commands would. */
+/**
+ * Returns a machine whose snapshot has all documents. One checkpoint stores them several times faster than
+ * commands would.
+ */
 function withGeneratedSnapshot<Commands, Queries>(
   machine: MachineDefinition<Commands, Queries>,
   documents: Documents,

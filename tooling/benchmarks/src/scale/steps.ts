@@ -26,7 +26,9 @@ export interface Step {
   run(deployment: Deployment, count: number): Promise<StepResult>;
 }
 
-/** A joining member gets this time to come online for each megabyte of the state, but at least the minimum. */
+/**
+ * A joining member gets this time to come online for each megabyte of the state, but at least the minimum.
+ */
 const JOIN_MS_PER_MEGABYTE = 400;
 const MIN_JOIN_MS = 240_000;
 const UPDATES_PER_JOIN_CHECK = 2_000;
@@ -141,7 +143,10 @@ function measureBusyJoin(deployment: Deployment): Promise<StepResult> {
   });
 }
 
-/** Adds the sizes of an archive's finished objects to `sizes`, and returns the sum, which includes objects that are deleted by now. */
+/**
+ * Adds the sizes of an archive's finished objects to `sizes`, and returns the sum, which includes objects
+ * that are deleted by now.
+ */
 function scanArchive(directory: string, sizes: Map<string, number>): number {
   const scanFolder = (folder: string): void => {
     try {
@@ -177,7 +182,10 @@ async function measureArchivedUpdates(deployment: Deployment, count: number): Pr
   }).finally(() => clearInterval(scanner));
 }
 
-/** The steps run in this order. Reads precede removals because they expect every document, and the archive stays on once it is enabled. */
+/**
+ * The steps run in this order. Reads precede removals because they expect every document, and the archive
+ * stays on once it is enabled.
+ */
 export const STEPS: readonly Step[] = [
   { name: 'get', label: '# scattered gets', count: () => 10_000, run: measureReads('get') },
   { name: 'range', label: `# ranges of ${RANGE_DOCUMENTS}`, count: () => 500, run: measureReads('range') },

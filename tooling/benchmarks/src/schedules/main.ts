@@ -1,4 +1,7 @@
-/** `node src/schedules/main.ts [schedules] [seconds]` measures three server processes with many stored daily schedules. */
+/**
+ * `node src/schedules/main.ts [schedules] [seconds]` measures three server processes with many stored daily
+ * schedules.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectSmalti } from 'smalti';
 import { processorTime } from '../processor-time.ts';

@@ -1,7 +1,7 @@
 /**
- * `node bare-pipeline.ts PLACE` runs one of three processes that replicate without a consensus protocol. The first process always leads:
- * it writes requests to its disk, sends them to the others, and responds once two disks have them. Failures are not detected. This is an
- * upper bound for a replicated log in Node.js.
+ * `node bare-pipeline.ts PLACE` runs one of three processes that replicate without a consensus protocol. The
+ * first process always leads: it writes requests to its disk, sends them to the others, and responds once two
+ * disks have them. Failures are not detected. This is an upper bound for a replicated log in Node.js.
  */
 import { closeSync, constants, mkdirSync, openSync, write, writeSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * `node bare-server.ts PORT BYTES REPLY` sends a fixed reply for each request of BYTES bytes and does nothing else. This
- * is an upper bound for a single-process Node.js server.
+ * `node bare-server.ts PORT BYTES REPLY` sends a fixed reply for each request of BYTES bytes and does nothing
+ * else. This is an upper bound for a single-process Node.js server.
  */
 import { createServer } from 'node:net';
 

@@ -1,6 +1,6 @@
 /**
- * The upper bound for moving a state: a program that receives bytes, hashes them with SHA-256, writes them and syncs them. This module
- * acts as that program when it is run with a port and a file as arguments.
+ * The upper bound for moving a state: a program that receives bytes, hashes them with SHA-256, writes them
+ * and syncs them. This module acts as that program when it is run with a port and a file as arguments.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,7 +18,10 @@ interface Figures {
   readonly cpuUs: number;
 }
 
-/** Sends `bytes` to each of `receivers` processes at once, and returns the time of the slowest receiver, excluding its startup. */
+/**
+ * Sends `bytes` to each of `receivers` processes at once, and returns the time of the slowest receiver,
+ * excluding its startup.
+ */
 export async function bareTransfer(bytes: number, operations: number, receivers = 1): Promise<Measured> {
   const directory = makeScratch();
   const batch = randomBytes(BATCH_BYTES);

@@ -120,7 +120,10 @@ export class Worker extends Child {
   }
 }
 
-/** Polls every few milliseconds until the condition is true. An exception counts as false, and `killAll` ends the wait. */
+/**
+ * Polls every few milliseconds until the condition is true. An exception counts as false, and `killAll` ends
+ * the wait.
+ */
 export async function until(
   what: string,
   holds: () => Promise<boolean>,
@@ -134,7 +137,8 @@ export async function until(
 
 /**
  * Waits until a server responds.
- * @throws Error if one of the server's processes has exited or the server never responds. The error includes the output of the processes.
+ * @throws Error if one of the server's processes has exited or the server never responds. The error includes
+ * the output of the processes.
  */
 export async function untilServed(
   what: string,

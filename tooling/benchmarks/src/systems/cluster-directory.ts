@@ -7,7 +7,10 @@ export function copyCluster(from: string, to: string): void {
   execFileSync('sync', ['--file-system', to]);
 }
 
-/** Copies the files of a running cluster, whose processes are suspended meanwhile. An interrupted copy never gets the name `to`. */
+/**
+ * Copies the files of a running cluster, whose processes are suspended meanwhile. An interrupted copy never
+ * gets the name `to`.
+ */
 export function saveCluster(pids: readonly number[], from: string, to: string): void {
   const partial = `${to}.partial`;
   rmSync(partial, { recursive: true, force: true });

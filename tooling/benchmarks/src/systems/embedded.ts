@@ -7,7 +7,10 @@ import { makeScratch, removeScratch } from '../scratch.ts';
 import { Worker } from './child.ts';
 import type { JobTask } from './job-load.ts';
 
-/** The startup options of one of three embedded processes. There are no external clients: one of the processes generates the commands. */
+/**
+ * The startup options of one of three embedded processes. There are no external clients: one of the processes
+ * generates the commands.
+ */
 export interface EmbeddedOptions {
   readonly index: number;
   readonly ports: readonly number[];

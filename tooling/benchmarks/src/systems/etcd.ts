@@ -30,7 +30,10 @@ interface Member extends MemberAddress {
   child: Child;
 }
 
-/** The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log instead of a snapshot. */
+/**
+ * The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log
+ * instead of a snapshot.
+ */
 const KEPT_ENTRIES = 5_000;
 /** A leader skips compactions for this long after it has sent a snapshot. */
 const COMPACTION_PAUSE_MS = 30_000;
@@ -40,8 +43,9 @@ const PUBLISH_MARGIN_MS = 300;
 const MAX_IDLE_TIMEOUTS = 2;
 
 /**
- * Returns true if a catch-up ended right after a publish timeout. A starting member serves clients only once it has published its
- * addresses through the log. If it misses that entry, it idles for 7 s, and then proposes the entry again.
+ * Returns true if a catch-up ended right after a publish timeout. A starting member serves clients only once
+ * it has published its addresses through the log. If it misses that entry, it idles for 7 s, and then
+ * proposes the entry again.
  */
 export function endsAtPublishTimeout(endMs: number, timeoutsMs: readonly number[]): boolean {
   return timeoutsMs.slice(0, MAX_IDLE_TIMEOUTS).some((ms) => endMs >= ms && endMs - ms < PUBLISH_MARGIN_MS);

@@ -5,7 +5,9 @@ import { type PeerRelease, unpackedPath } from './peer-releases.ts';
 
 const builtPrograms = new Map<PeerRelease, string>();
 
-/** Builds the program once, with the compiler and the sources of the release's Debian suite. Returns its path. */
+/**
+ * Builds the program once, with the compiler and the sources of the release's Debian suite. Returns its path.
+ */
 export async function buildHashicorpRaft(release: PeerRelease): Promise<string> {
   const built = builtPrograms.get(release);
   if (built !== undefined) return built;

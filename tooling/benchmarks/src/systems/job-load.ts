@@ -1,6 +1,7 @@
 /**
- * For each task on its input, this program works through a backlog of no-op jobs. `node job-load.ts member PLACE` runs one of three
- * members, `node job-load.ts client PORT` runs a client of the leader, and `node job-load.ts bullmq PORT` runs BullMQ.
+ * For each task on its input, this program works through a backlog of no-op jobs.
+ * `node job-load.ts member PLACE` runs one of three members, `node job-load.ts client PORT` runs a client of
+ * the leader, and `node job-load.ts bullmq PORT` runs BullMQ.
  */
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -18,7 +19,10 @@ export interface JobTask {
   readonly backlog: number;
   /** The jobs are spread over this many keys; 0 for none. */
   readonly keys: number;
-  /** If set, the jobs are children of parents, this many for each. One family runs at a time, and its put is timed too. */
+  /**
+   * If set, the jobs are children of parents, this many for each. One family runs at a time, and its put is
+   * timed too.
+   */
   readonly children?: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * `node link-catch-up.ts OPTIONS` fills a group with the shop's data once, and then times one catch-up for each task on its input.
- * This program limits the loopback device, so it must run in a network namespace of its own.
+ * `node link-catch-up.ts OPTIONS` fills a group with the shop's data once, and then times one catch-up for
+ * each task on its input. This program limits the loopback device, so it must run in a network namespace of
+ * its own.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -105,7 +106,8 @@ async function verifyUpdates({ readWatched }: Shop, updates: readonly Pair[]): P
 
 async function timeReturn(shop: Shop, { mbitPerSecond, absence }: LinkTask): Promise<Measured> {
   const { members } = shop;
-  // Without a checkpoint, the member would also replay or fetch the previous task's updates. etcd has them in its database.
+  // Without a checkpoint, the member would also replay or fetch the previous task's updates. etcd has them in
+  // its database.
   if (hasUncompactedUpdates && 'takeCheckpoint' in members) await members.takeCheckpoint();
   await members.untilIdle();
   await members.watchFollower();

@@ -1,4 +1,7 @@
-/** `node live-viewers.ts PACKAGE VIEWERS MS` prints the CPU time of a large write that none of a member's live queries has read. */
+/**
+ * `node live-viewers.ts PACKAGE VIEWERS MS` prints the CPU time of a large write that none of a member's live
+ * queries has read.
+ */
 import { join } from 'node:path';
 import type * as Library from 'smalti';
 
@@ -25,7 +28,9 @@ const member = await openSmalti({
   }),
 });
 
-/** Returns the mean CPU time of a write in milliseconds. The written channels lie between the watched ones. */
+/**
+ * Returns the mean CPU time of a write in milliseconds. The written channels lie between the watched ones.
+ */
 async function measureWrites(): Promise<number> {
   const [start, end] = [process.cpuUsage(), performance.now() + Number(ms)];
   let writes = 0;

@@ -1,6 +1,6 @@
 /**
- * Acquires and releases locks, with a separate lock for each concurrent loop. Arguments: `connectSmalti` or `etcd`, and the port of the
- * leader.
+ * Acquires and releases locks, with a separate lock for each concurrent loop. Arguments: `connectSmalti` or
+ * `etcd`, and the port of the leader.
  */
 import { connect } from 'node:http2';
 import protobuf from 'protobufjs/minimal.js';
@@ -14,7 +14,10 @@ const GRPC_HEADER_BYTES = 5;
 
 type LockCycle = (name: string) => Promise<unknown>;
 
-/** Uses etcd's lock service, with one lease for all locks. The messages of `rpc.proto` and `v3lock.proto` are encoded by field number. */
+/**
+ * Uses etcd's lock service, with one lease for all locks. The messages of `rpc.proto` and `v3lock.proto` are
+ * encoded by field number.
+ */
 async function etcdCycle(): Promise<LockCycle> {
   const session = connect(`http://127.0.0.1:${port}`);
   const call = (path: string, message: protobuf.Writer): Promise<Buffer> =>

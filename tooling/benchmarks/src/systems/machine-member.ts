@@ -1,4 +1,7 @@
-/** `node machine-member.ts PLACE` runs one of three members with a `defineMachine` state, from the given checkout. */
+/**
+ * `node machine-member.ts PLACE` runs one of three members with a `defineMachine` state, from the given
+ * checkout.
+ */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { EmbeddedOptions } from './embedded.ts';
@@ -9,7 +12,10 @@ export interface MachineOptions extends EmbeddedOptions {
   readonly checkpoints: object;
 }
 
-/** The keys that a task uses: `count` of the first `items`, scattered unless that is all of them. Each `round` has other keys and values. */
+/**
+ * The keys that a task uses: `count` of the first `items`, scattered unless that is all of them. Each `round`
+ * has other keys and values.
+ */
 export interface KeySelection {
   readonly items: number;
   readonly count: number;

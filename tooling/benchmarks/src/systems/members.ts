@@ -2,7 +2,9 @@ import type { Endpoint } from '../load/load-task.ts';
 import { type Child, until } from './child.ts';
 import type { StartLog } from './start-log.ts';
 
-/** A cluster under comparison. The benchmark observes one follower or new member, called the watched member. */
+/**
+ * A cluster under comparison. The benchmark observes one follower or new member, called the watched member.
+ */
 export interface Members {
   /** The endpoint at which the leader accepts commands. */
   readonly endpoint: Endpoint;
@@ -19,9 +21,14 @@ export interface Members {
   readonly watched: Child;
   /** The log of the last join or restart, or null if there was none. */
   readonly startLog: StartLog | null;
-  /** The time from the watched member's first sync session until it was online. Null or absent if it is unknown. */
+  /**
+   * The time from the watched member's first sync session until it was online. Null or absent if it is
+   * unknown.
+   */
   readonly transferMs?: number | null;
-  /** Returns true if the watched member, which has just caught up, has waited for a timeout since its start. */
+  /**
+   * Returns true if the watched member, which has just caught up, has waited for a timeout since its start.
+   */
   wasStartDelayed?(): boolean;
   /** Suspends the watched member's process. */
   pause(): void;
@@ -49,8 +56,9 @@ const WAIT_TIMEOUT_MS = 600_000;
 const POLL_INTERVAL_MS = 10;
 
 /**
- * Waits until the watched member has applied `target`, and calls `onEnd` at that moment. A starting member gets no request until it logs
- * that it serves clients. If its status then shows that it still lags, it is polled, and `onEnd` is called again.
+ * Waits until the watched member has applied `target`, and calls `onEnd` at that moment. A starting member
+ * gets no request until it logs that it serves clients. If its status then shows that it still lags, it is
+ * polled, and `onEnd` is called again.
  */
 export async function untilCaughtUp(
   members: Pick<Members, 'watched' | 'startLog' | 'applied'>,

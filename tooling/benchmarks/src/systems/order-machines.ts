@@ -31,7 +31,10 @@ function declareOrders({ mapOf }: typeof Library) {
   };
 }
 
-/** Returns a machine with JSON commands and a `Map`. It has no snapshots, so it shows the least that a machine can cost. */
+/**
+ * Returns a machine with JSON commands and a `Map`. It has no snapshots, so it shows the least that a machine
+ * can cost.
+ */
 function handWrittenOrders({ jsonCodec }: typeof Library): Library.StateMachine<Order, string, number> {
   const orders = new Map<string, Order>();
   return {

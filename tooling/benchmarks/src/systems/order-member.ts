@@ -1,4 +1,7 @@
-/** `node order-member.ts MACHINE PACKAGE PLACE` runs one of three members that store orders, from the `smalti` package in that folder. */
+/**
+ * `node order-member.ts MACHINE PACKAGE PLACE` runs one of three members that store orders, from the `smalti`
+ * package in that folder.
+ */
 import { join } from 'node:path';
 import { until } from '@smalti/config/until';
 import type { EmbeddedOptions } from './embedded.ts';

@@ -28,7 +28,9 @@ export interface Shop {
   compactLogs(): Promise<void>;
 }
 
-/** These exceed the log that a node keeps by default: 16 MiB, or with paging half its state, up to 256 MiB. */
+/**
+ * These exceed the log that a node keeps by default: 16 MiB, or with paging half its state, up to 256 MiB.
+ */
 const KEPT_LOG_MEGABYTES = 32;
 const MAX_PAGED_LOG_MEGABYTES = 280;
 const FILLER_VALUE = 'z'.repeat(1e6);

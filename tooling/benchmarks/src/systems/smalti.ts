@@ -35,7 +35,10 @@ export interface SmaltiSettings {
   readonly program?: string;
   /** The contents of the configuration file. */
   readonly config?: object;
-  /** The source of a configuration module with a service. It replaces `config`, and the nodes have no Redis port. */
+  /**
+   * The source of a configuration module with a service. It replaces `config`, and the nodes have no Redis
+   * port.
+   */
   readonly serviceModule?: string;
   /** The scratch directory, which may hold a saved cluster. Default: a new one. */
   readonly directory?: string;
@@ -195,7 +198,10 @@ export class SmaltiMembers implements Members {
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
   }
 
-  /** Resolves when the leader has an agreed checkpoint of its current state. Without a `query`, the default timeout applies. */
+  /**
+   * Resolves when the leader has an agreed checkpoint of its current state. Without a `query`, the default
+   * timeout applies.
+   */
   async requestCheckpoint(query = ''): Promise<void> {
     const { http } = this.#nodes[this.#leaderIndex] as Node;
     const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint${query}`, {
@@ -215,7 +221,8 @@ export class SmaltiMembers implements Members {
   async checkpoint(): Promise<void> {
     const { http } = this.#nodes[this.#leaderIndex] as Node;
     await this.writeOneKey();
-    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint is taken.
+    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint
+    // is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
     });
@@ -224,8 +231,8 @@ export class SmaltiMembers implements Members {
   }
 
   /**
-   * Compacts at least the fraction `share` of the log entries written so far. That takes two checkpoints, because logs are kept back to
-   * the second-newest.
+   * Compacts at least the fraction `share` of the log entries written so far. That takes two checkpoints,
+   * because logs are kept back to the second-newest.
    */
   async compactLogs(share = 1): Promise<void> {
     const before = share * (await this.leaderApplied());
@@ -329,7 +336,8 @@ export class SmaltiMembers implements Members {
   async #fetchStatus(i: number): Promise<Status> {
     const ask = (query: string): Promise<Response> =>
       fetch(`http://127.0.0.1:${this.#nodes[i]?.http}/status${query}`);
-    // Skip the state digest. Otherwise the measurement would include hashing the whole state. Older builds reject this parameter.
+    // Skip the state digest. Otherwise the measurement would include hashing the whole state. Older builds
+    // reject this parameter.
     let answer = await ask('?digest=none');
     if (answer.status === 400) answer = await ask('');
     if (!answer.ok) throw new Error(await answer.text());

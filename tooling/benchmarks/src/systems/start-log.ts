@@ -10,7 +10,10 @@ interface LogLine {
   readonly text: string;
 }
 
-/** The log of a member from its start until it serves clients. Reading it costs the member nothing, unlike polling its status. */
+/**
+ * The log of a member from its start until it serves clients. Reading it costs the member nothing, unlike
+ * polling its status.
+ */
 export class StartLog {
   readonly startedAt = performance.now();
   /** Resolves when the member has logged that it serves clients, or has exited. */

@@ -11,7 +11,10 @@ export interface ChaosOptions {
   readonly history: string | null;
 }
 
-/** Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints `text` and exits with `code`. */
+/**
+ * Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints
+ * `text` and exits with `code`.
+ */
 export class UsageExit extends Error {
   override readonly name = 'UsageExit';
   readonly code: number;

@@ -12,7 +12,10 @@ export interface ChaosClusterOptions {
   readonly nemeses: readonly NemesisName[];
   /** The `timing` section of the nodes' configuration. */
   readonly timing: Readonly<Record<string, number>>;
-  /** The size of the tmpfs for a node whose disk can be filled. A tmpfs uses memory only for the data written to it. */
+  /**
+   * The size of the tmpfs for a node whose disk can be filled. A tmpfs uses memory only for the data written
+   * to it.
+   */
   readonly diskBytes: number;
   /** The `checkpoints` section of the nodes' configuration. */
   readonly checkpoints?: Readonly<Record<string, number>>;
@@ -25,7 +28,10 @@ export interface ChaosClusterOptions {
 /** A small in-memory log window, so that most lagging followers need a sync session. */
 const LIMITS = Object.freeze({ windowBytes: 128 * 1024 });
 
-/** The Node.js flag recommended to operators. Without it, heaps keep growing for half an hour, which looks like a leak. */
+/**
+ * The Node.js flag recommended to operators. Without it, heaps keep growing for half an hour, which looks
+ * like a leak.
+ */
 const NODE_OPTIONS = '--max-semi-space-size=16';
 
 /** How long a new cluster may take to start on a busy machine, in milliseconds. */
@@ -128,7 +134,9 @@ export class ChaosCluster implements AsyncDisposable {
     return output.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   }
 
-  /** Stops all processes. If the data is to be kept for debugging, it is copied from tmpfs to the real disk. */
+  /**
+   * Stops all processes. If the data is to be kept for debugging, it is copied from tmpfs to the real disk.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     for (const { tmpfs } of this.nodes) {

@@ -74,8 +74,8 @@ export class ChaosNode {
   }
 
   /**
-   * Starts a new process and waits until it has read its log and can serve requests. A failed or slow start is recorded
-   * as a problem.
+   * Starts a new process and waits until it has read its log and can serve requests. A failed or slow start
+   * is recorded as a problem.
    */
   async restart(): Promise<void> {
     this.launch();

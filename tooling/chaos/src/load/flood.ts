@@ -7,11 +7,15 @@ const KEY_COUNT = 8;
 const BATCH_WRITES = 4;
 const BACK_OFF_MS = 20;
 const DEADLINE_MS = 3_000;
-/** The pause between batches. Writing faster than a follower can replicate only makes the other nodes' logs longer. */
+/**
+ * The pause between batches. Writing faster than a follower can replicate only makes the other nodes' logs
+ * longer.
+ */
 const PAUSE_MS = 10;
 
 /**
- * Grows the logs by writing large values to a few keys, through any node that accepts them, until the condition holds.
+ * Grows the logs by writing large values to a few keys, through any node that accepts them, until the
+ * condition holds.
  *
  * @throws Error if the condition does not hold within the given milliseconds.
  */

@@ -34,14 +34,20 @@ function parseErrorBody(body: string): { readonly code?: string; readonly outcom
   }
 }
 
-/** Classifies an error that ended a request before the response arrived. Only a failure to connect proves that the request had no effect. */
+/**
+ * Classifies an error that ended a request before the response arrived. Only a failure to connect proves that
+ * the request had no effect.
+ */
 export function connectionErrorOutcome(error: unknown): Outcome {
   const { code } = error as NodeJS.ErrnoException;
   const why = code ?? String(error);
   return code === 'ECONNREFUSED' ? { kind: 'refused', why } : { kind: 'open', why };
 }
 
-/** Classifies a Redis reply. Error codes are classified as in `classifyError`, which the integration tests' clients use. */
+/**
+ * Classifies a Redis reply. Error codes are classified as in `classifyError`, which the integration tests'
+ * clients use.
+ */
 export function replyOutcome(
   reply: Reply,
   toOutput: (reply: Reply) => KvOutput,

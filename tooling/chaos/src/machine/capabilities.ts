@@ -8,7 +8,10 @@ import { FakeClock } from './fake-clock.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Returns what these nemeses (fault injectors) need. Every node runs in a network namespace, whichever faults are enabled. */
+/**
+ * Returns what these nemeses (fault injectors) need. Every node runs in a network namespace, whichever faults
+ * are enabled.
+ */
 export function requirementsOf(nemeses: readonly NemesisName[]): RequirementName[] {
   return [
     'namespaces',
@@ -30,7 +33,10 @@ export function missingCapabilities(
   return library === undefined ? missing : [...missing, ...probeFakeClock(library)];
 }
 
-/** Checks that libfaketime works with this Node.js binary: the wall clock must be an hour ahead, and the monotonic clock unchanged. */
+/**
+ * Checks that libfaketime works with this Node.js binary: the wall clock must be an hour ahead, and the
+ * monotonic clock unchanged.
+ */
 function probeFakeClock(library: string): string[] {
   const directory = mkdtempSync(join(tmpdir(), 'smalti-chaos-ability-'));
   try {

@@ -24,7 +24,9 @@ export class FakeClock {
     return this.#offsetMs;
   }
 
-  /** Sets the clock's offset from the machine's clock. A process takes up to a second to see the new offset. */
+  /**
+   * Sets the clock's offset from the machine's clock. A process takes up to a second to see the new offset.
+   */
   set(offsetMs: number): void {
     this.#offsetMs = offsetMs;
     const seconds = (offsetMs / 1_000).toFixed(3);

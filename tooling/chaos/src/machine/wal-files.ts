@@ -3,7 +3,10 @@ import { join } from 'node:path';
 
 /** Segments consist of sectors. An unwritten sector is all zeros. */
 export const SECTOR_BYTES = 512;
-/** The offset of a sector's stamp. The stamp is the sector's number within its write batch, with the highest bit set. */
+/**
+ * The offset of a sector's stamp. The stamp is the sector's number within its write batch, with the highest
+ * bit set.
+ */
 const STAMP_OFFSET = 4;
 const WRITTEN_FLAG = 0x8000_0000;
 /** The offset of the sector count in a batch's first sector. */

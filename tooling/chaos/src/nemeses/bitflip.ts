@@ -9,14 +9,14 @@ import { type Nemesis, pick, selectVictims } from './nemesis.ts';
 const REFUSES_WITHIN_MS = 20_000;
 const CONTINUES_WITHIN_MS = 10_000;
 /**
- * The maximum size of a write batch in the log. A node's error message gives only the start of the batch with the flipped bit, so the
- * reported offset can be off by this much.
+ * The maximum size of a write batch in the log. A node's error message gives only the start of the batch with
+ * the flipped bit, so the reported offset can be off by this much.
  */
 const BATCH_BYTES = 9 * 1024 * 1024;
 
 /**
- * Flips a bit in a closed segment of a stopped node. The node must refuse to start and name the file and offset, while
- * the others continue. The bit is then restored.
+ * Flips a bit in a closed segment of a stopped node. The node must refuse to start and name the file and
+ * offset, while the others continue. The bit is then restored.
  */
 export const bitflip: Nemesis = {
   async inject(cluster, { variant, picks }) {
@@ -28,7 +28,8 @@ export const bitflip: Nemesis = {
     const closed = files.filter(({ name, end }) => name < last.name && end > 0);
     if (closed.length === 0) throw new Error(`the log of ${victim.id} has no closed segment yet`);
     const file = pick(closed, picks[1]);
-    // If the log's tail was truncated, the end of the segment is unused. Pick from the segment's first half, which is always in use.
+    // If the log's tail was truncated, the end of the segment is unused. Pick from the segment's first half,
+    // which is always in use.
     const at = Math.floor((picks[2] ?? 0) * (file.end / 2) * SECTOR_BYTES);
     const bit = Math.floor((picks[3] ?? 0) * 8);
     flipBit(file, at, bit);

@@ -8,8 +8,8 @@ const MINUTE_MS = 60_000;
 /** The interval and step of a drifting clock, which runs 10% fast. */
 const DRIFT = Object.freeze({ everyMs: 500, byMs: 50 });
 /**
- * How long a clock change may take to show in a node's responses. The Date header has whole seconds, and libfaketime rereads the offset
- * once per second.
+ * How long a clock change may take to show in a node's responses. The Date header has whole seconds, and
+ * libfaketime rereads the offset once per second.
  */
 const SEEN_WITHIN_MS = 10_000;
 

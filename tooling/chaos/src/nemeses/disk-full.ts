@@ -4,8 +4,8 @@ import { type Nemesis, selectVictims } from './nemesis.ts';
 /** The message that a node logs when it notices that its disk is full. */
 const DISK_FULL_MESSAGE = 'the disk is full';
 /**
- * How long to keep writing until the node notices the full disk. The node can still write to preallocated space: at most two segments of
- * 16 MiB.
+ * How long to keep writing until the node notices the full disk. The node can still write to preallocated
+ * space: at most two segments of 16 MiB.
  */
 const FLOOD_MS = 30_000;
 

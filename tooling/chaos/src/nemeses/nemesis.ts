@@ -4,7 +4,10 @@ import type { Injection } from '../plan/schedule.ts';
 
 /** A fault that can be injected into a cluster. */
 export interface Nemesis {
-  /** Injects the fault. Wrong cluster behaviour is added to `cluster.problems`; an error means that the injection failed. */
+  /**
+   * Injects the fault. Wrong cluster behaviour is added to `cluster.problems`; an error means that the
+   * injection failed.
+   */
   inject(cluster: ChaosCluster, injection: Injection): Promise<ActiveFault>;
 }
 

@@ -2,8 +2,8 @@ import { cutLinks, type DirectedLink } from './cuts.ts';
 import { formatIds, type Nemesis, pickSome } from './nemesis.ts';
 
 /**
- * Arranges the nodes in a ring. Each node reaches only its nearest neighbours, and so sees a different majority. Three nodes form a line
- * instead, because a ring of three is fully connected.
+ * Arranges the nodes in a ring. Each node reaches only its nearest neighbours, and so sees a different
+ * majority. Three nodes form a line instead, because a ring of three is fully connected.
  */
 export const ring: Nemesis = {
   async inject(cluster, { picks }) {
@@ -15,7 +15,10 @@ export const ring: Nemesis = {
   },
 };
 
-/** Returns whether the nodes at positions `a` and `b` reach each other in a ring of `count` nodes. Positions start at 0. */
+/**
+ * Returns whether the nodes at positions `a` and `b` reach each other in a ring of `count` nodes. Positions
+ * start at 0.
+ */
 export function seeEachOther(count: number, a: number, b: number): boolean {
   const distance = Math.abs(a - b);
   if (count === 3) return distance <= 1;

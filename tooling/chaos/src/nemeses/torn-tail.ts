@@ -11,14 +11,15 @@ import {
 import { type Nemesis, selectVictims } from './nemesis.ts';
 
 /**
- * Simulates kill -9 during a write that reached the disk partly or garbled. Most variants change only the space after the last batch,
- * because that batch may have been acknowledged. One variant corrupts the last batch itself. The node must then remember that it may
- * have lost acknowledged entries. The node must restart in every case.
+ * Simulates kill -9 during a write that reached the disk partly or garbled. Most variants change only the
+ * space after the last batch, because that batch may have been acknowledged. One variant corrupts the last
+ * batch itself. The node must then remember that it may have lost acknowledged entries. The node must restart
+ * in every case.
  */
 export const tornTail: Nemesis = {
   async inject(cluster, { variant, picks }) {
-    // Pick the leader half of the time, because it writes the most. A node that may already have lost acknowledged entries (it is in
-    // doubt) must not lose another batch before it has recovered.
+    // Pick the leader half of the time, because it writes the most. A node that may already have lost
+    // acknowledged entries (it is in doubt) must not lose another batch before it has recovered.
     const [victim] = await selectVictims(
       cluster,
       (picks[0] ?? 0) < 0.5 ? 'leader' : 'follower',

@@ -44,7 +44,10 @@ export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object
   clock: ['ahead', 'behind', 'drift', 'scattered', 'back and forth'],
 });
 
-/** A round has at most one fault of each kind. During a disk fault, no other node may be down, because the cluster must stay available. */
+/**
+ * A round has at most one fault of each kind. During a disk fault, no other node may be down, because the
+ * cluster must stay available.
+ */
 const KIND_BY_NEMESIS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'clock'>> =
   Object.freeze({
     kill: 'process',
@@ -61,12 +64,16 @@ const KIND_BY_NEMESIS: Readonly<Record<NemesisName, 'process' | 'network' | 'dis
 const INJECTION_ORDER = ['clock', 'network', 'disk', 'process'];
 
 /**
- * The minimum time between the first two disk-full faults, in milliseconds. The interval doubles each time. These faults are expensive:
- * a node notices a full disk only after tens of MiB of log, and every restart rereads that data because logs are not compacted.
+ * The minimum time between the first two disk-full faults, in milliseconds. The interval doubles each time.
+ * These faults are expensive: a node notices a full disk only after tens of MiB of log, and every restart
+ * rereads that data because logs are not compacted.
  */
 const DISK_FULL_AFTER_MS = 60_000;
 
-/** Yields the endless sequence of rounds for a seed. Every nemesis (fault injector) runs once before any runs twice. */
+/**
+ * Yields the endless sequence of rounds for a seed. Every nemesis (fault injector) runs once before any runs
+ * twice.
+ */
 export function* generateRounds(seed: string, enabled: readonly NemesisName[], pace: Pace): Generator<Round> {
   const random = new SimRandom(`schedule ${seed}`);
   let deck: NemesisName[] = [];
@@ -93,7 +100,8 @@ export function* generateRounds(seed: string, enabled: readonly NemesisName[], p
     const holdMs = Math.round(random.between(...pace.holdMs));
     const calmMs = Math.round(random.between(...pace.calmMs));
     elapsed += holdMs + calmMs;
-    // Clock faults come first and process faults last, so that the target nodes still respond when an injection needs to query them.
+    // Clock faults come first and process faults last, so that the target nodes still respond when an
+    // injection needs to query them.
     names.sort(
       (a, b) => INJECTION_ORDER.indexOf(KIND_BY_NEMESIS[a]) - INJECTION_ORDER.indexOf(KIND_BY_NEMESIS[b]),
     );

@@ -11,7 +11,10 @@ const DIGEST_ATTEMPTS = 6;
 export interface RecoveryTimes {
   /** The time until a write was acknowledged; null on timeout. */
   readonly writableMs: number | null;
-  /** The time until every node was ready and had recovered from any possible log loss (doubt); null on timeout. */
+  /**
+   * The time until every node was ready and had recovered from any possible log loss (doubt); null on
+   * timeout.
+   */
   readonly recoveredMs: number | null;
 }
 
@@ -47,7 +50,9 @@ async function timeUntilRecovered(cluster: ChaosCluster, began: number): Promise
   }
 }
 
-/** Checks that all nodes have the same state digest when they reach a future log index, while writes continue. */
+/**
+ * Checks that all nodes have the same state digest when they reach a future log index, while writes continue.
+ */
 async function compareDigests(cluster: ChaosCluster): Promise<void> {
   let ahead = 100;
   let seen = '';

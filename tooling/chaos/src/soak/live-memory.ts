@@ -34,7 +34,10 @@ export function liveMemoryEnv(
   };
 }
 
-/** Prints and returns the live memory of each running node. The nodes must have been started with {@link liveMemoryEnv}. */
+/**
+ * Prints and returns the live memory of each running node. The nodes must have been started with
+ * {@link liveMemoryEnv}.
+ */
 export async function sampleLiveMemory(
   nodes: readonly ChaosNode[],
   print: (line: string) => void,
@@ -48,7 +51,10 @@ export async function sampleLiveMemory(
   return found;
 }
 
-/** Lists unexpected growth in live memory, one line each. Garbage does not count, so a run of minutes is enough. */
+/**
+ * Lists unexpected growth in live memory, one line each. Garbage does not count, so a run of minutes is
+ * enough.
+ */
 export function liveMemoryGrowth(
   before: ReadonlyMap<string, LiveMemory>,
   after: ReadonlyMap<string, LiveMemory>,

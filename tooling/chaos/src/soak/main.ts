@@ -1,10 +1,12 @@
 /**
- * Applies long-lasting faults one after another under load, and checks that resource use has not grown by the end:
+ * Applies long-lasting faults one after another under load, and checks that resource use has not grown by the
+ * end:
  *
  *     pnpm test:soak [--minutes 60] [--kills] [--snapshots DIR]
  *
- * With `--kills`, a node is killed every minute instead, while another node's dashboard is open in Chromium. Live and resident memory
- * are printed at the start, middle and end. With `--snapshots`, heap snapshots are written at those points too.
+ * With `--kills`, a node is killed every minute instead, while another node's dashboard is open in Chromium.
+ * Live and resident memory are printed at the start, middle and end. With `--snapshots`, heap snapshots are
+ * written at those points too.
  */
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -61,7 +63,8 @@ async function main(): Promise<number> {
   return faults.length === 0 ? 0 : 1;
 }
 
-// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by exiting.
+// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by
+// exiting.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

@@ -1,6 +1,6 @@
 /**
- * Preloaded into the nodes of a soak test only. On SIGUSR2 it runs a full garbage collection and writes the live memory to
- * the configured file.
+ * Preloaded into the nodes of a soak test only. On SIGUSR2 it runs a full garbage collection and writes the
+ * live memory to the configured file.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';

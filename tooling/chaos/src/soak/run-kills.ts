@@ -23,8 +23,8 @@ const KILL_INTERVAL_MS = 60_000;
 const DOWN_MS = 10_000;
 const NODE_COUNT = 3;
 /**
- * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It becomes the leader only as a last
- * resort.
+ * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It
+ * becomes the leader only as a last resort.
  */
 const DASHBOARD_NODE = NODE_COUNT - 1;
 /** About a hundred writes a second. */
@@ -33,13 +33,13 @@ const LIGHT_PACE = Object.freeze({ clients: 1, depth: 4, pauseMs: 60 });
 const CHECKPOINT_OPTIONS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
 const HEALTHY_TEXT = `All ${NODE_COUNT} nodes are healthy`;
 /**
- * The growth of live memory is checked only in runs of at least this many rounds. By half that number, all keys are written and the hot
- * code is compiled.
+ * The growth of live memory is checked only in runs of at least this many rounds. By half that number, all
+ * keys are written and the hot code is compiled.
  */
 const MIN_MEMORY_CHECK_ROUNDS = 10;
 /**
- * Resource growth is checked only in runs of at least this many rounds. In a shorter run, heaps are still growing because of uncollected
- * garbage.
+ * Resource growth is checked only in runs of at least this many rounds. In a shorter run, heaps are still
+ * growing because of uncollected garbage.
  */
 const MIN_GROWTH_CHECK_ROUNDS = 30;
 const REPORT_EVERY_ROUNDS = 5;
@@ -51,8 +51,8 @@ interface UsageSample {
 }
 
 /**
- * Kills a node every minute, alternating between the leader and a follower, while another node's dashboard is open in a
- * browser.
+ * Kills a node every minute, alternating between the leader and a follower, while another node's dashboard is
+ * open in a browser.
  *
  * @returns the problems found, one line each.
  */
@@ -154,8 +154,8 @@ function needlessElections(round: number, settled: number, now: number): string[
 }
 
 /**
- * Lists the resources that grew between the end of the run's first third and its last rounds. During the first third, heaps are still
- * growing to their steady size.
+ * Lists the resources that grew between the end of the run's first third and its last rounds. During the
+ * first third, heaps are still growing to their steady size.
  */
 function findGrowth(looks: readonly UsageSample[]): string[] {
   const some = Math.floor(looks.length / 10);

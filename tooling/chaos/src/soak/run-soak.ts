@@ -15,21 +15,21 @@ export interface SoakOptions {
 }
 
 /**
- * The fraction of the run that is free of faults at the start, and again at the end. At the start, logs, checkpoints and heaps grow to
- * their steady size.
+ * The fraction of the run that is free of faults at the start, and again at the end. At the start, logs,
+ * checkpoints and heaps grow to their steady size.
  */
 const CALM_FRACTION = 0.15;
 /** The final fraction of a calm period, during which resource use is sampled. */
 const SAMPLED_FRACTION = 1 / 3;
 const POLL_INTERVAL_MS = 1_000;
 /**
- * Resource growth is checked only in runs of at least this length. In a shorter run, logs and heaps have not reached their steady size
- * at the first sample.
+ * Resource growth is checked only in runs of at least this length. In a shorter run, logs and heaps have not
+ * reached their steady size at the first sample.
  */
 const MIN_GROWTH_CHECK_MS = 30 * 60_000;
 /**
- * The growth of live memory is checked only in runs of at least this length. After half this time, all keys are written and the hot code
- * is compiled.
+ * The growth of live memory is checked only in runs of at least this length. After half this time, all keys
+ * are written and the hot code is compiled.
  */
 const MIN_MEMORY_CHECK_MS = 10 * 60_000;
 const NODE_COUNT = 3;

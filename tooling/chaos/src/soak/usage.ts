@@ -14,8 +14,8 @@ export interface Usage {
 const MIB = 1024 * 1024;
 
 /**
- * The growth allowed for each figure. It covers normal fluctuation, such as uncollected garbage, a new segment, or a temporary dashboard
- * row.
+ * The growth allowed for each figure. It covers normal fluctuation, such as uncollected garbage, a new
+ * segment, or a temporary dashboard row.
  */
 const ALLOWED_GROWTH = Object.freeze({
   memoryBytes: { factor: 1.25, and: 32 * MIB },

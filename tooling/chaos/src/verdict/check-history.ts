@@ -11,7 +11,10 @@ export interface Verdict {
   readonly steps: number;
 }
 
-/** Checks linearizability per key. A history that cannot be decided within the budget fails, because it proves nothing. */
+/**
+ * Checks linearizability per key. A history that cannot be decided within the budget fails, because it proves
+ * nothing.
+ */
 export function checkHistory(history: readonly KvOperation[], budget = 5_000_000): Verdict {
   const keys = new Set(history.flatMap(({ input }) => kvModel.keysOf?.(input) ?? []));
   const verdict = checkLinearizability(kvModel, history, { budget });
@@ -27,8 +30,9 @@ export function checkHistory(history: readonly KvOperation[], budget = 5_000_000
 }
 
 /**
- * For each list that was never deleted, checks that every acknowledged append appears in all later reads. The linearizability check
- * covers this too, but this function is too simple to share that checker's bugs, and it reports which values were lost.
+ * For each list that was never deleted, checks that every acknowledged append appears in all later reads. The
+ * linearizability check covers this too, but this function is too simple to share that checker's bugs, and it
+ * reports which values were lost.
  */
 export function lostAppends(history: readonly KvOperation[]): string[] {
   const removed = new Set(history.flatMap(({ input }) => (input.op === 'delete' ? [input.key] : [])));

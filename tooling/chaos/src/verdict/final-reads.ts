@@ -7,7 +7,10 @@ import { get } from '../load/request.ts';
 
 const READ_BATCH_SIZE = 100;
 
-/** Reads every used key at every node with a linearizable read, and adds those reads to the history. Returns the problems found. */
+/**
+ * Reads every used key at every node with a linearizable read, and adds those reads to the history. Returns
+ * the problems found.
+ */
 export async function readEverything(
   nodes: readonly ChaosNode[],
   record: OperationRecorder,

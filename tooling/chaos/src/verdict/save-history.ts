@@ -3,7 +3,10 @@ import type { KvOperation } from '../load/client-record.ts';
 
 const OPERATIONS_PER_WRITE = 10_000;
 
-/** Streams a history to a file as a JSON array with one operation per line, without building the whole text in memory. */
+/**
+ * Streams a history to a file as a JSON array with one operation per line, without building the whole text in
+ * memory.
+ */
 export function saveHistory(file: string, history: readonly KvOperation[]): void {
   const handle = openSync(file, 'w', 0o600);
   try {

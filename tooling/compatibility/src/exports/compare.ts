@@ -1,9 +1,9 @@
 /**
- * Finds API changes that break a program written against an older release. An addition is compatible unless existing programs would have
- * to supply it, like a new required option.
+ * Finds API changes that break a program written against an older release. An addition is compatible unless
+ * existing programs would have to supply it, like a new required option.
  *
- * A type that no entry point exports is *hidden*. Programs cannot name it, so it counts only with its structure, and only where an export
- * leads to it.
+ * A type that no entry point exports is *hidden*. Programs cannot name it, so it counts only with its
+ * structure, and only where an export leads to it.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
 import {
@@ -17,7 +17,10 @@ import {
 } from './structure.ts';
 import { type Declaration, nameOf, type Surface } from './surface.ts';
 
-/** How programs use a type: they construct its values (`made`: options, plugins) or receive them (`taken`: results, events). */
+/**
+ * How programs use a type: they construct its values (`made`: options, plugins) or receive them (`taken`:
+ * results, events).
+ */
 interface Role {
   readonly made: boolean;
   readonly taken: boolean;
@@ -29,10 +32,11 @@ const CONSTRUCTED_ROLE: Role = { made: true, taken: false };
 /** Returns the breaking changes, each as `where: what is wrong`. */
 export function breaksBetween(then: Surface, now: Surface): string[] {
   const comparison = new Comparison(then, now);
-  // A type's role follows from the functions that accept or return it. Types that no function mentions count as `taken`: programs only
-  // receive them.
+  // A type's role follows from the functions that accept or return it. Types that no function mentions count
+  // as `taken`: programs only receive them.
   for (const module of then.modules) comparison.compareValues(module);
-  // The next pass also visits options as `taken`, although the API never hands them out. So it finds no further handles.
+  // The next pass also visits options as `taken`, although the API never hands them out. So it finds no
+  // further handles.
   const handles = new Set(comparison.handles);
   for (const module of then.modules) comparison.compareTypes(module);
   return comparison.result(handles);
@@ -40,7 +44,10 @@ export function breaksBetween(then: Surface, now: Surface): string[] {
 
 class Comparison {
   readonly #breaks = new Set<string>();
-  /** What programs must now supply in the values that they pass: a line for the report, and the place of the value's type. */
+  /**
+   * What programs must now supply in the values that they pass: a line for the report, and the place of the
+   * value's type.
+   */
   readonly #additions = new Map<string, string>();
   /** The ids of the hidden types whose values programs get from the API, and at most pass back. */
   readonly handles = new Set<string>();
@@ -50,7 +57,9 @@ class Comparison {
   readonly #comparedPairs = new Set<string>();
   /** The pairs of differently named types whose comparison is in progress. */
   readonly #pairsInProgress = new Set<string>();
-  /** The released name of each renamed type that is still exported under that name, by the type's new name. */
+  /**
+   * The released name of each renamed type that is still exported under that name, by the type's new name.
+   */
   readonly #releasedNames = new Map<string, string>();
 
   constructor(then: Surface, now: Surface) {
@@ -203,7 +212,10 @@ class Comparison {
     }
   }
 
-  /** Leaves out the added overloads that no released call selects, because they need a further argument or a value of a new type. */
+  /**
+   * Leaves out the added overloads that no released call selects, because they need a further argument or a
+   * value of a new type.
+   */
   #reachableOverloads(then: readonly Signature[], now: readonly Signature[]): readonly Signature[] {
     if (now.length <= then.length) return now;
     const maxArguments = Math.max(
@@ -220,7 +232,10 @@ class Comparison {
     return now.filter((signature) => !added.includes(signature));
   }
 
-  /** Returns true if the options require a value of a new interface, which adds a required member to the interfaces that it extends. */
+  /**
+   * Returns true if the options require a value of a new interface, which adds a required member to the
+   * interfaces that it extends.
+   */
   #needsNewType(options: Shape): boolean {
     if (options.kind === 'intersection') return options.of.some((part) => this.#needsNewType(part));
     if (options.kind !== 'object') return false;
@@ -239,7 +254,10 @@ class Comparison {
     return [formatShape(now), this.#withReleasedNames(formatShape(now))].includes(formatShape(then));
   }
 
-  /** Returns true if `then` and `now` refer to the same declaration, or to the same type from an external library. */
+  /**
+   * Returns true if `then` and `now` refer to the same declaration, or to the same type from an external
+   * library.
+   */
   #compareReferences(then: Reference, now: Reference, role: Role, where: string): boolean {
     const [old, fresh] = [this.#released.refersTo(then), this.#current.refersTo(now)];
     if (old !== null && fresh !== null) {
@@ -339,8 +357,8 @@ class Comparison {
 }
 
 /**
- * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.rest.test.ts` has the compiler
- * compare them.
+ * These types are derived from the table of operations, which only the compiler can evaluate.
+ * `old-programs.rest.test.ts` has the compiler compare them.
  */
 const OPERATION_TYPE_NAMES = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
 
@@ -371,7 +389,10 @@ function isDiscriminable(shape: Shape, key: string): boolean {
   return isLiteral(key) || (shape.kind !== 'text' && key.startsWith('{ '));
 }
 
-/** Returns true if `shape` extends only `base`, and only by optional members. Each of the two types is then assignable to the other. */
+/**
+ * Returns true if `shape` extends only `base`, and only by optional members. Each of the two types is then
+ * assignable to the other.
+ */
 function onlyAddsOptions(shape: ObjectShape | null, base: Shape): boolean {
   if (shape === null || shape.bases.map(formatShape).join() !== formatShape(base)) return false;
   return [...shape.members.values()].every(({ optional }) => optional);

@@ -27,8 +27,8 @@ const SCOPE = '@smalti/';
 const SUFFIX = '.d.ts';
 
 /**
- * Returns the file name for a module's declarations, such as `core.steps.d.ts` for `@smalti/core/steps`. Packages without a scope have
- * `smalti` in their name, and a dot in a module's name becomes `_`.
+ * Returns the file name for a module's declarations, such as `core.steps.d.ts` for `@smalti/core/steps`.
+ * Packages without a scope have `smalti` in their name, and a dot in a module's name becomes `_`.
  */
 export function fileOf(module: string): string {
   return module.replace(SCOPE, '').replaceAll('.', '_').replaceAll('/', '.') + SUFFIX;

@@ -1,6 +1,6 @@
 /**
- * Rolls up a module's exports into one text: its declarations and those they refer to, without comments. The result
- * does not depend on how the package is divided into files.
+ * Rolls up a module's exports into one text: its declarations and those they refer to, without comments. The
+ * result does not depend on how the package is divided into files.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -89,7 +89,10 @@ function isAbsolutePath(module: string): boolean {
   return module.startsWith('/') || /^[A-Z]:/i.test(module);
 }
 
-/** Rewrites `import("module").Name` and `namespace.Name` as named imports, the only kind that the roll-up follows. */
+/**
+ * Rewrites `import("module").Name` and `namespace.Name` as named imports, the only kind that the roll-up
+ * follows.
+ */
 export function withNamedImports(source: string): string {
   const imports = new Set<string>();
   const named = (name: string, local: string, module: string): string => {

@@ -21,8 +21,8 @@ export type Shape =
 export interface ObjectShape {
   readonly kind: 'object';
   /**
-   * The members by name. `new` is the constructor, `()` is a call signature, `[]` is an index signature, and `static x` belongs to the
-   * class itself.
+   * The members by name. `new` is the constructor, `()` is a call signature, `[]` is an index signature, and
+   * `static x` belongs to the class itself.
    */
   readonly members: ReadonlyMap<string, Member>;
   readonly bases: readonly Reference[];

@@ -2,7 +2,10 @@
 import { type Member, type ObjectShape, type Reference, type Shape, withArgs } from './shape.ts';
 import type { Surface } from './surface.ts';
 
-/** TypeScript's utility types. Each is a function that takes another type's members and the selected names, and derives the new members. */
+/**
+ * TypeScript's utility types. Each is a function that takes another type's members and the selected names,
+ * and derives the new members.
+ */
 const UTILITY_TYPES: Readonly<Record<string, (members: Members, names: ReadonlySet<string>) => Members>> = {
   Partial: (members) => members.map(([name, member]) => [name, { ...member, optional: true }]),
   Required: (members) => members.map(([name, member]) => [name, { ...member, optional: false }]),
@@ -52,7 +55,9 @@ export function resolveObject(surface: Surface, shape: Shape): ObjectShape | nul
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
-/** Applies a utility type to an object. Returns null for other types, or if the argument cannot be resolved. */
+/**
+ * Applies a utility type to an object. Returns null for other types, or if the argument cannot be resolved.
+ */
 function applyUtilityType(surface: Surface, { name, args: [of, named] }: Reference): ObjectShape | null {
   const make = UTILITY_TYPES[name];
   const object = of === undefined ? null : resolveObject(surface, of);
@@ -63,7 +68,10 @@ function applyUtilityType(surface: Surface, { name, args: [of, named] }: Referen
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
-/** Returns an object's members, including inherited ones. A base type from outside these packages counts as one member. */
+/**
+ * Returns an object's members, including inherited ones. A base type from outside these packages counts as
+ * one member.
+ */
 export function membersOf(surface: Surface, { members, bases }: ObjectShape): ReadonlyMap<string, Member> {
   const inherited = bases.flatMap((base): (readonly [string, Member])[] => {
     const found = resolveObject(surface, base);
@@ -75,7 +83,10 @@ export function membersOf(surface: Surface, { members, bases }: ObjectShape): Re
   return new Map([...inherited, ...members]);
 }
 
-/** Returns the discriminant of a union member. For an object, the discriminant consists of its literal fields, as in `{ type: 'added' }`. */
+/**
+ * Returns the discriminant of a union member. For an object, the discriminant consists of its literal fields,
+ * as in `{ type: 'added' }`.
+ */
 export function discriminantOf(surface: Surface, shape: Shape): string {
   const object = resolveObject(surface, shape);
   if (object === null) return formatShape(shape);
@@ -88,7 +99,8 @@ export function discriminantOf(surface: Surface, shape: Shape): string {
   if (discriminants.length > 0)
     return `{ ${discriminants.map(([name, , text]) => `${name}: ${text}`).join(', ')} }`;
   if (shape.kind === 'reference') return shape.name;
-  // An object that gains an optional field is still the same member of its union, and its fields are compared as usual.
+  // An object that gains an optional field is still the same member of its union, and its fields are compared
+  // as usual.
   const required = [...membersOf(surface, object)].filter(([, each]) => !each.optional);
   if (shape.kind !== 'object' || required.length === 0) return formatShape(shape);
   return `{ ${required.map(([name]) => name).join(', ')} }`;

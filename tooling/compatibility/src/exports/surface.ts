@@ -81,7 +81,10 @@ export class Surface {
     );
   }
 
-  /** Returns whether some module exports a declaration of this name. Each entry point has its own copy of a package's declarations. */
+  /**
+   * Returns whether some module exports a declaration of this name. Each entry point has its own copy of a
+   * package's declarations.
+   */
   isExported(declaration: Declaration): boolean {
     this.#exportedNames ??= new Set(
       [...this.#modules.values()].flatMap(({ exported }) => [...exported.values()]),

@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import type { Observation } from './observation.ts';
 
 /**
- * A script that prints the help of all commands in one process, because startup takes far longer than printing. It runs the program
- * again by importing it under a different URL.
+ * A script that prints the help of all commands in one process, because startup takes far longer than
+ * printing. It runs the program again by importing it under a different URL.
  */
 const SCRIPT = `
 const [program, url, ...commands] = process.argv.slice(1);
@@ -24,7 +24,10 @@ for (const command of ['', ...commands]) {
   await import(url + '?' + command);
 }`;
 const USAGE_PREFIX = 'Usage: smalti ';
-/** Matches only single-word defaults. A default of several words counts as help text, which may be reworded between releases. */
+/**
+ * Matches only single-word defaults. A default of several words counts as help text, which may be reworded
+ * between releases.
+ */
 const DEFAULT_PATTERN = /\(default: (\S*)\)/;
 const FLAG_PATTERN = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 

@@ -86,7 +86,10 @@ POST /admin/stored-schedules/resume?queue=log:invoices&schedule=running
 /** The headers that programs rely on. */
 const STABLE_HEADER_PATTERN = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
-/** Collects a node's HTTP responses, using the admin token. The node must have the id n1, and must be the leader. */
+/**
+ * Collects a node's HTTP responses, using the admin token. The node must have the id n1, and must be the
+ * leader.
+ */
 export async function observeResponses(
   release: Release,
   address: string,

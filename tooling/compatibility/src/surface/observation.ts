@@ -1,4 +1,7 @@
-/** An observed external interface, such as a set of responses, represented as a tree of names. Null matches anything. */
+/**
+ * An observed external interface, such as a set of responses, represented as a tree of names. Null matches
+ * anything.
+ */
 export type Observation = string | number | null | { readonly [name: string]: Observation };
 
 /** Matches node ids, which vary between responses. */

@@ -11,7 +11,8 @@ import { observeReplies } from './redis.ts';
 import { run } from './run.ts';
 
 /**
- * Collects the external interface of `smalti` from a group that runs on the archived data directories. This deletes the group's data.
+ * Collects the external interface of `smalti` from a group that runs on the archived data directories. This
+ * deletes the group's data.
  * @param withExits whether to run the commands of `exits.ts`, each of which starts a process.
  */
 export async function observeSurface(
@@ -29,7 +30,10 @@ export async function observeSurface(
   };
 }
 
-/** Collects the routes and commands for operating the service that `member` runs. It adds failed tasks, and retries them. */
+/**
+ * Collects the routes and commands for operating the service that `member` runs. It adds failed tasks, and
+ * retries them.
+ */
 export async function observeService(
   member: LibraryProcess<Api>,
   program: string,

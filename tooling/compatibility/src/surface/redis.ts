@@ -4,8 +4,8 @@ import { linesUpTo, type Release } from '../released.ts';
 import type { Observation } from './observation.ts';
 
 /**
- * Every command, ordered so that each gets a meaningful reply. For a command marked with `?`, only the reply type is compared. Commands
- * joined by `|` share a connection.
+ * Every command, ordered so that each gets a meaningful reply. For a command marked with `?`, only the reply
+ * type is compared. Commands joined by `|` share a connection.
  */
 const COMMANDS = {
   '0.1.0': `
@@ -315,7 +315,9 @@ export async function observeReplies(release: Release, address: string): Promise
   return Object.fromEntries(seen);
 }
 
-/** Sends the commands on a new connection. The server's own tests cover how an error affects later commands. */
+/**
+ * Sends the commands on a new connection. The server's own tests cover how an error affects later commands.
+ */
 async function call(address: string, commands: string): Promise<Reply> {
   const client = await RespClient.connect(address);
   try {

@@ -67,8 +67,8 @@ async function expectOldJobs(release: Release, http: string, deadId: string): Pr
       ['dead', 'dead', 2],
     ]);
     expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
-    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ only in the last digit,
-    // unless they are random.
+    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ
+    // only in the last digit, unless they are random.
     const running = hasVersion5(release) ? await collect(queue.list('running')) : [];
     const takenId = running[0]?.id ?? listed[0]?.id.replace(/1$/, '0') ?? null;
     expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
@@ -123,8 +123,8 @@ it.each(RELEASES.filter(hasLibrary))(
       return await start(name, MEMBER);
     };
     /**
-     * Waits until every process has completed one more of each: a write, an enqueued job, a finished job and an acquisition of the
-     * contended lock.
+     * Waits until every process has completed one more of each: a write, an enqueued job, a finished job and
+     * an acquisition of the contended lock.
      */
     const progress = async (): Promise<void> => {
       const from = journal.read().length;
@@ -159,7 +159,8 @@ it.each(RELEASES.filter(hasLibrary))(
     await lead(a);
     await progress();
 
-    // The leader is upgraded first. The whole API works on a new follower of an old leader, and the other way round.
+    // The leader is upgraded first. The whole API works on a new follower of an old leader, and the other way
+    // round.
     a = await upgrade('a', a);
     await lead(b);
     await a.call('tour', 'old leader');

@@ -75,7 +75,10 @@ class Node {
     return fetch(`http://${this.options.http}${path}`, { headers });
   }
 
-  /** Writes and verifies a fresh backup file. The node must lead, because this also waits until the archive has the checkpoint. */
+  /**
+   * Writes and verifies a fresh backup file. The node must lead, because this also waits until the archive
+   * has the checkpoint.
+   */
   async backUp() {
     // A later checkpoint can overtake this one. The archived log then leads to it only from an earlier one.
     await this.#untilArchived(1);

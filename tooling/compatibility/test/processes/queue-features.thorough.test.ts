@@ -163,7 +163,8 @@ describe('after the upgrade', () => {
     const { old, queue } = queuesOf('limited');
     const [windowMs, forMs] = [100, 300];
     await queue.configure({ queueConcurrency: 2, keyRateLimit: { limit: 1, windowMs }, keyConcurrency: 9 });
-    // The group time of a put is part of the job's id, and that of a start is the lease's token, both in microseconds.
+    // The group time of a put is part of the job's id, and that of a start is the lease's token, both in
+    // microseconds.
     const { ids } = await queue.putAll([...'aaaabbbbcccc'], { key: String });
     await queue.pause({ forMs });
     const starts: { by: string; key: string; at: number }[] = [];

@@ -84,7 +84,8 @@ it.each([{ paging: false }, { paging: true }])(
     await Promise.all(nodes.map((node) => node.process.call('checkpoint')));
     await lead(a);
 
-    // An upgraded node writes a checkpoint and a log as the leader. It is then rolled back, and the release reads both.
+    // An upgraded node writes a checkpoint and a log as the leader. It is then rolled back, and the release
+    // reads both.
     await restart(a, 'service', 'close');
     await a.process.call('checkpoint');
     await lead(a);
@@ -95,7 +96,8 @@ it.each([{ paging: false }, { paging: true }])(
     await lead(b);
     await restart(b, 'service', 'close');
     await lead(b);
-    // Restarting the last old node moves the client to an upgraded one, which then forwards its calls to the old leader.
+    // Restarting the last old node moves the client to an upgraded one, which then forwards its calls to the
+    // old leader.
     await restart(c, 'machine', 'close');
     await lead(c);
     expect(await versions()).toEqual([1, 1, 1]);

@@ -70,8 +70,9 @@ function resetClocks(): void {
 }
 
 /**
- * Sets the clocks of this process and of its children to an hour after the release's data was written, whatever today's date is. Some of
- * the data expires by design, such as the totals of a job queue. Returns the facts about the data.
+ * Sets the clocks of this process and of its children to an hour after the release's data was written,
+ * whatever today's date is. Some of the data expires by design, such as the totals of a job queue. Returns
+ * the facts about the data.
  */
 function travelTo(release: Release): StoredFacts {
   resetClocks();
@@ -114,7 +115,10 @@ async function checkThroughClient(
   });
 }
 
-/** Checks what machine version 5 added, through today's client. Returns how a watch resumes from the position in each place. */
+/**
+ * Checks what machine version 5 added, through today's client. Returns how a watch resumes from the position
+ * in each place.
+ */
 async function checkVersion5(
   cluster: Cluster,
   { version5 }: StoredFacts,
@@ -155,7 +159,10 @@ async function checkVersion7(
   for (const place of places) await reader.call('check', version7[place]);
 }
 
-/** Restores a backup file or an archive of the unpacked data into the cluster's only node, and starts that node. */
+/**
+ * Restores a backup file or an archive of the unpacked data into the cluster's only node, and starts that
+ * node.
+ */
 async function restore(cluster: Cluster, name: string, ...flags: string[]): Promise<ClusterNode> {
   const [node] = cluster.nodes as [ClusterNode];
   node.wipe();
@@ -222,7 +229,8 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
   it.runIf(THOROUGH)('accepts writes, and keeps everything after a power loss', async () => {
     await withClient(cluster.node('n1'), async (client) => {
       const count = (...words: string[]) => call(client, 'SMALTI.EXEC', facts.session, ...words);
-      // The sequence number was already used, so the command returns its original result and is not applied again.
+      // The sequence number was already used, so the command returns its original result and is not applied
+      // again.
       expect(await count('2', '1', 'INCRBY', 'counted once', '10')).toBe(15);
       expect(await count('3', '2', 'INCRBY', 'counted once', '1')).toBe(16);
       expect(await call(client, 'SET', 'written today', 'yes')).toBe('OK');
@@ -262,7 +270,8 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
       const { archive } = (await n1.status()) as { archive?: { ageMs: number | null } | null };
       return archive?.ageMs !== null;
     });
-    // The status has `checkpoints.requested` only after a request, and a restarted group may have no backup due that makes one.
+    // The status has `checkpoints.requested` only after a request, and a restarted group may have no backup
+    // due that makes one.
     await observeResponse(n1.http, 'POST', '/admin/checkpoint', TOKEN);
     // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
@@ -459,8 +468,8 @@ it.runIf(THOROUGH).each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')
     travelTo(release);
     await using cluster = await Cluster.plan({ timing: FAST_ELECTIONS });
     unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
-    // Deleting n3's node record makes its directory look rolled back. The directory then lacks the generation that n1 and
-    // n2 have recorded for n3.
+    // Deleting n3's node record makes its directory look rolled back. The directory then lacks the generation
+    // that n1 and n2 have recorded for n3.
     rmSync(join(cluster.node('n3').location.data, 'node-record'));
     cluster.launch();
     await cluster.ready(WAIT_TIMEOUT_MS);
@@ -475,8 +484,8 @@ it.runIf(THOROUGH).each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')
       });
       const record = store.record?.bytes ?? new Uint8Array(0);
       await awaitCallback<void>((done) => store.close(done));
-      // The real group has recovered by now, but the node record still shows the rollback for every other group. Query it with a made-up
-      // group id.
+      // The real group has recovered by now, but the node record still shows the rollback for every other
+      // group. Query it with a made-up group id.
       return isRolledBack(record, toGroupId('00'.repeat(32)));
     };
     expect(await Promise.all(cluster.nodes.map(wasRolledBack))).toEqual([false, false, true]);

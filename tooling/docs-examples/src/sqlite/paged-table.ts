@@ -10,7 +10,10 @@ import {
   textCodec,
 } from 'smalti';
 
-/** An install blocks the event loop while it writes its changes. With more than this many, the table is rebuilt in time slices. */
+/**
+ * An install blocks the event loop while it writes its changes. With more than this many, the table is
+ * rebuilt in time slices.
+ */
 const MAX_CHANGES = 100_000;
 /** Above this many changes, the table is also rebuilt if more than half of its rows differ. */
 const FEW_CHANGES = 5_000;
@@ -29,8 +32,9 @@ const idOf = (key: Uint8Array) => Number(textCodec.decode(key));
 const values = jsonCodec<Values>();
 
 /**
- * An SQLite table that follows a state machine's checkpoints. Every transaction keeps one invariant: the table equals the checkpoint
- * whose root is in `base`, except for the ids in `written`. So the database may be ahead of the log, or behind it.
+ * An SQLite table that follows a state machine's checkpoints. Every transaction keeps one invariant: the
+ * table equals the checkpoint whose root is in `base`, except for the ids in `written`. So the database may
+ * be ahead of the log, or behind it.
  */
 export class PagedTable {
   /** Has the same items as the table, and tells a checkpoint which of them have changed. */
@@ -77,7 +81,10 @@ export class PagedTable {
     this.#db.exec('COMMIT');
   }
 
-  /** Reads a row for a command. SQLite has no checksums, so the row comes from the store, whose reads are verified. */
+  /**
+   * Reads a row for a command. SQLite has no checksums, so the row comes from the store, whose reads are
+   * verified.
+   */
   get(id: number): Values | undefined {
     const value = this.#store.get(keyOf(id));
     return value && values.decode(value);
@@ -93,7 +100,10 @@ export class PagedTable {
     this.#put(this.#name, id, value);
   }
 
-  /** Runs one SELECT statement. As a subquery, `sql` cannot be an ATTACH, BEGIN or VACUUM INTO, which a read-only connection allows. */
+  /**
+   * Runs one SELECT statement. As a subquery, `sql` cannot be an ATTACH, BEGIN or VACUUM INTO, which a
+   * read-only connection allows.
+   */
   select(sql: string, parameters: Values): Row[] {
     const query = this.#readOnly.prepare(`SELECT * FROM (${sql}\n) LIMIT ${MAX_RESULT_ROWS + 1}`);
     const rows = query.all(...parameters);
@@ -110,7 +120,8 @@ export class PagedTable {
     return {
       length: captured.length,
       spans: () => captured.spans(),
-      // Queries read the table, so compare the items with it. After an error here, the node has the table rebuilt.
+      // Queries read the table, so compare the items with it. After an error here, the node has the table
+      // rebuilt.
       items: (from, to) => {
         const items = captured.items(Math.max(from - 1, 0), to).slice();
         const after = from === 0 ? -1 : idOf((items.shift() as SnapshotItem).key);
@@ -154,7 +165,10 @@ export class PagedTable {
     return Object.assign(snapshot, { install });
   }
 
-  /** Builds a new table beside the one that queries read. The node calls `append`, `installSnapshot`, `stored` and `release`, in that order. */
+  /**
+   * Builds a new table beside the one that queries read. The node calls `append`, `installSnapshot`, `stored`
+   * and `release`, in that order.
+   */
   emptySnapshot(): Incoming {
     this.#db.exec(`DROP TABLE IF EXISTS incoming; CREATE TABLE incoming ${this.#columns}`);
     return {
@@ -188,7 +202,10 @@ export class PagedTable {
     this.#db.close();
   }
 
-  /** Records that the checkpoint `root` has the writes up to `serial`. By default it has all, also those of earlier processes. */
+  /**
+   * Records that the checkpoint `root` has the writes up to `serial`. By default it has all, also those of
+   * earlier processes.
+   */
   #rebase(root: string | null, serial = Number.MAX_SAFE_INTEGER): void {
     this.#sql('UPDATE base SET root = ?').run(root);
     this.#sql('DELETE FROM written WHERE serial <= ?').run(serial);
@@ -222,7 +239,10 @@ export class PagedTable {
   }
 }
 
-/** Returns the definition of the table in a file, or undefined if the file is missing, unreadable or from another program. */
+/**
+ * Returns the definition of the table in a file, or undefined if the file is missing, unreadable or from
+ * another program.
+ */
 function definitionIn(file: string): unknown {
   let db: DatabaseSync | undefined;
   try {

@@ -9,7 +9,10 @@ import {
 import { decodeRoot, walkTree } from '@smalti/core/checkpoint';
 import { type AsyncSessionContext, importItems } from '@smalti/sync-kit';
 
-/** Yields a checkpoint as pages of text: a line with the root chunk, then a line `KEY VALUE` for each item, all in hex. */
+/**
+ * Yields a checkpoint as pages of text: a line with the root chunk, then a line `KEY VALUE` for each item,
+ * all in hex.
+ */
 export async function* dump<Message>(
   cx: SyncContext<AnyStateMachine, Message>,
   root: ChunkName,
@@ -38,7 +41,10 @@ export async function* dump<Message>(
 
 const MAX_LINE_LENGTH = 128 * 1024 * 1024;
 
-/** Installs the checkpoint of `anchor` from its dump. `nextPage` fetches one page, and throws if there is none. */
+/**
+ * Installs the checkpoint of `anchor` from its dump. `nextPage` fetches one page, and throws if there is
+ * none.
+ */
 export async function installDump<Message>(
   cx: AsyncSessionContext<AnyStateMachine, Message>,
   anchor: Anchor,

@@ -12,7 +12,10 @@ import { build } from 'rolldown';
 import { defineService, mapOf, openSmalti } from 'smalti';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-/** Serves the page with React's development build, in which StrictMode mounts each component twice. Returns its origin. */
+/**
+ * Serves the page with React's development build, in which StrictMode mounts each component twice. Returns
+ * its origin.
+ */
 async function servePage(): Promise<string> {
   const { output } = await build({
     input: join(import.meta.dirname, 'react-page.js'),

@@ -10,7 +10,10 @@ type Flag = CommandDescription['flags'][number];
 /** The flags of this command are exactly those that all commands that query nodes have in common. */
 const SHARED_FLAGS_COMMAND = 'status';
 
-/** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link SHARED_FLAGS_COMMAND}. */
+/**
+ * Lists each `smalti` command with its flags. The shared flags are listed only once, under
+ * {@link SHARED_FLAGS_COMMAND}.
+ */
 export function formatCliCommands(): string {
   const commands = commandDescriptions();
   const common = commands.find(({ name }) => name === SHARED_FLAGS_COMMAND)?.flags ?? [];

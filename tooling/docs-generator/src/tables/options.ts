@@ -22,7 +22,10 @@ export function settingNamesTable(): string {
   return table(['flag', 'variable', 'key in the file', 'option'], rows);
 }
 
-/** Lists the fields of an interface without their types. It is used for the tables of status fields and of limits. */
+/**
+ * Lists the fields of an interface without their types. It is used for the tables of status fields and of
+ * limits.
+ */
 export function fieldsTable(path: string, name: string, head: readonly [string, string]): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(

@@ -1,4 +1,7 @@
-/** Converts the public API with TypeDoc: the exports of the entry points, and every type that their signatures reach. */
+/**
+ * Converts the public API with TypeDoc: the exports of the entry points, and every type that their signatures
+ * reach.
+ */
 import { join, relative } from 'node:path';
 import {
   Application,
@@ -37,7 +40,10 @@ export interface Api {
   entryOf(reflection: Reflection): Entry | undefined;
   /** Returns the entries of the types that a declaration or parameter names. */
   typesUsedBy(reflection: Reflection): Entry[];
-  /** Returns the members that a type or property takes from other types, by inheritance, intersection or mapping. */
+  /**
+   * Returns the members that a type or property takes from other types, by inheritance, intersection or
+   * mapping.
+   */
   inheritedBy(entry: Entry): Entry[];
   /** Returns the fields of a property's mapped type. A field that no type declares has only its name. */
   fieldsOf(entry: Entry): (Entry | string)[];
@@ -70,7 +76,8 @@ export async function readApi(root: string, entryPoints: ReadonlyMap<string, str
     [],
   );
   let api: Api | undefined;
-  // TypeDoc would convert only exported names, so it gets no entry points, and receives the symbols one by one.
+  // TypeDoc would convert only exported names, so it gets no entry points, and receives the symbols one by
+  // one.
   converter.on(Converter.EVENT_BEGIN, (context) => {
     context.setActiveProgram(program);
     api = new ConvertedApi(root, context, findExports(root, program, entryPoints));
@@ -266,7 +273,10 @@ class ConvertedApi implements Api {
   }
 }
 
-/** Orders properties as their sources do. The compiler orders those of `Pick` and `Omit` by when it first met each name, in any type. */
+/**
+ * Orders properties as their sources do. The compiler orders those of `Pick` and `Omit` by when it first met
+ * each name, in any type.
+ */
 function compareDeclarations(a: ts.Symbol, b: ts.Symbol): number {
   const fileOf = ({ declarations }: ts.Symbol): string => declarations?.[0]?.getSourceFile().fileName ?? '';
   const positionOf = ({ declarations }: ts.Symbol): number => declarations?.[0]?.pos ?? 0;
@@ -277,7 +287,10 @@ function compareDeclarations(a: ts.Symbol, b: ts.Symbol): number {
   );
 }
 
-/** Removes `& NoInfer<…>` from a property's type. That part only produces compiler errors, and its expansion is unreadable. */
+/**
+ * Removes `& NoInfer<…>` from a property's type. That part only produces compiler errors, and its expansion
+ * is unreadable.
+ */
 function removeTypeChecks({ type }: DeclarationReflection): void {
   if (type?.type === 'intersection')
     type.types = type.types.filter((each) => each.type !== 'reference' || each.name !== 'NoInfer');

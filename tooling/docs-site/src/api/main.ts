@@ -1,4 +1,7 @@
-/** This package's `generate` command, which writes `docs/api` from the sources, and lists the faults of the doc comments. */
+/**
+ * This package's `generate` command, which writes `docs/api` from the sources, and lists the faults of the
+ * doc comments.
+ */
 import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
 import { readApi } from './entries.ts';
 import { findMissingComments } from './missing-comments.ts';

@@ -10,8 +10,9 @@ import { type Api, type Entry, partsOf, withMembers } from './entries.ts';
 const OPTIONS_NAME = /(options|settings|limits|timing|plugins|declaration|deps|ports|platform|given)$/i;
 
 /**
- * Lists the functions, methods and options that have no doc comment, as `path: name`. The properties of classes and of interfaces with
- * methods need one too. The fields of plain records, such as results and messages, do not.
+ * Lists the functions, methods and options that have no doc comment, as `path: name`. The properties of
+ * classes and of interfaces with methods need one too. The fields of plain records, such as results and
+ * messages, do not.
  */
 export function findMissingComments(api: Api): string[] {
   const options = findOptions(api);
@@ -55,7 +56,10 @@ export function findMissingComments(api: Api): string[] {
   return [...new Set(missing)].sort();
 }
 
-/** Returns the types of options with their members, including inherited members and the members of an option's own type. */
+/**
+ * Returns the types of options with their members, including inherited members and the members of an option's
+ * own type.
+ */
 function findOptions(api: Api): Set<Entry> {
   const passed = api.entries
     .flatMap(withMembers)

@@ -1,4 +1,6 @@
-/** Renders the entries as Markdown pages, which read the same in the repository, in a package and on the site. */
+/**
+ * Renders the entries as Markdown pages, which read the same in the repository, in a package and on the site.
+ */
 import { anchorsOf } from '@smalti/repo-checks';
 import {
   type CommentDisplayPart,
@@ -13,7 +15,10 @@ import { formatDeclaration, formatSignature, formatType, keywordOf } from './sig
 import { API_FOLDER, API_INDEX, isBundled, PARTS, type Subject } from './subjects.ts';
 
 const NOTICE = '<!-- Generated from the doc comments by `pnpm generate`. Do not edit. -->';
-/** Blocks marked `ts` are programs that compile, which a signature is not. The examples are compiled from their comments. */
+/**
+ * Blocks marked `ts` are programs that compile, which a signature is not. The examples are compiled from
+ * their comments.
+ */
 const FENCE = '```typescript';
 const SEPARATE_PACKAGE = 'needs a [separate package](README.md#imports)';
 
@@ -55,7 +60,10 @@ export function findUninstalledImports(pages: ReadonlyMap<string, string>): stri
   );
 }
 
-/** Puts the ordinary overload first, which the sources must often declare last. It has an example, or else the fewest required arguments. */
+/**
+ * Puts the ordinary overload first, which the sources must often declare last. It has an example, or else the
+ * fewest required arguments.
+ */
 function compareOverloads(a: SignatureReflection, b: SignatureReflection): number {
   const required = ({ parameters = [] }: SignatureReflection): number =>
     parameters.filter(({ flags }) => !flags.isOptional).length;
@@ -82,7 +90,10 @@ function describedList(items: readonly (readonly [string, string])[]): string {
   return [...new Set(lines)].join('\n');
 }
 
-/** Formats the import from the entry's first entry point, which belongs to `smalti` if any does, and names the other entry points. */
+/**
+ * Formats the import from the entry's first entry point, which belongs to `smalti` if any does, and names the
+ * other entry points.
+ */
 function formatImport({ exports: [first, ...others] }: Entry): string {
   if (first === undefined) return '';
   const statement = code(
@@ -270,7 +281,10 @@ class PageWriter {
     return texts.join('').replaceAll('](docs/', '](../').trim();
   }
 
-  /** Finds a member of the type that encloses `scope`. The compiler would prefer a global of that name, such as `close`. */
+  /**
+   * Finds a member of the type that encloses `scope`. The compiler would prefer a global of that name, such
+   * as `close`.
+   */
   #findMember(scope: Reflection, name: string): Entry | undefined {
     if (scope.parent?.isProject() === false) return this.#findMember(scope.parent, name);
     const owner = this.#api.entryOf(scope);

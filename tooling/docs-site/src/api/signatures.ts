@@ -26,7 +26,10 @@ export function formatDeclaration(declaration: DeclarationReflection): string {
   );
 }
 
-/** If a line is too long, gives each field of the object types in `type` a line of its own. Nested objects stay on their field's line. */
+/**
+ * If a line is too long, gives each field of the object types in `type` a line of its own. Nested objects
+ * stay on their field's line.
+ */
 function breakLine(line: string, type: SomeType | undefined): string {
   if (line.length <= MAX_LINE_LENGTH) return line;
   const parts = type?.type === 'union' || type?.type === 'intersection' ? type.types : [type];
@@ -93,7 +96,10 @@ function formatTypes(types: readonly SomeType[], separator = ', ', context?: Typ
   return types.map((each) => formatType(each, context)).join(separator);
 }
 
-/** Sorts the variants, with `null` and `undefined` last, because the compiler's order depends on unrelated types. */
+/**
+ * Sorts the variants, with `null` and `undefined` last, because the compiler's order depends on unrelated
+ * types.
+ */
 function formatUnion(types: readonly SomeType[]): string {
   const rank = (text: string): number => ['null', 'undefined'].indexOf(text);
   return types

@@ -6,12 +6,15 @@ export const API_FOLDER = 'docs/api';
 export const API_INDEX = `${API_FOLDER}/README.md`;
 
 /**
- * Entry points without entries: internals, commands, and the parts from which `smalti` is assembled. Their types still get entries
- * when a public signature uses them.
+ * Entry points without entries: internals, commands, and the parts from which `smalti` is assembled. Their
+ * types still get entries when a public signature uses them.
  */
 const UNLISTED = /\/(internal|offline)$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
 
-/** An export of this entry point gets an entry only if a public signature uses it, or another entry point exports it too. */
+/**
+ * An export of this entry point gets an entry only if a public signature uses it, or another entry point
+ * exports it too.
+ */
 export const TYPES_ENTRY_POINT = 'smalti/types';
 
 /** Returns whether an entry point belongs to the package `smalti`, which is all that the README installs. */
@@ -20,7 +23,10 @@ export const isBundled = (entryPoint: string): boolean => !entryPoint.startsWith
 export const isForApplications = (entryPoint: string): boolean =>
   isBundled(entryPoint) && entryPoint !== 'smalti/toolkit' && entryPoint !== TYPES_ENTRY_POINT;
 
-/** These exports of unlisted entry points do get entries, because the documentation tells programs to use them. */
+/**
+ * These exports of unlisted entry points do get entries, because the documentation tells programs to use
+ * them.
+ */
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
   '@smalti/cli': ['runCommand'],
   '@smalti/keyspace': ['KvMachine'],
@@ -68,7 +74,9 @@ export const OPAQUE_TYPES: ReadonlySet<string> = new Set([
   'SmaltiTopic',
 ]);
 
-/** Returns the source file of each public entry point by its import specifier, with those of `smalti` first. */
+/**
+ * Returns the source file of each public entry point by its import specifier, with those of `smalti` first.
+ */
 export function publicEntryPoints(packages: readonly Package[]): Map<string, string> {
   const all = packages
     .filter(({ folder }) => folder.startsWith('packages/'))
@@ -91,7 +99,10 @@ export interface Subject {
   readonly guides: Readonly<Record<string, string>>;
   /** The names of the entries with which the page starts, in the order in which a reader needs them. */
   readonly main: readonly string[];
-  /** Prefixes of source paths, without `packages/` and `src/`. The longest matching prefix of all subjects wins. */
+  /**
+   * Prefixes of source paths, without `packages/` and `src/`. The longest matching prefix of all subjects
+   * wins.
+   */
   readonly sources: readonly string[];
 }
 
@@ -111,7 +122,10 @@ export const COMMON: Subject = {
   sources: [],
 };
 
-/** This page takes the entries that no application needs, but whose sources belong to a subject for applications. */
+/**
+ * This page takes the entries that no application needs, but whose sources belong to a subject for
+ * applications.
+ */
 export const RUNTIME: Subject = {
   file: 'runtime.md',
   title: 'Building blocks of members and machines',

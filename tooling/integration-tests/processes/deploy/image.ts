@@ -33,7 +33,10 @@ export async function build(tag: string, context: string, ...more: readonly stri
   }
 }
 
-/** Builds any missing base images from Debian's packages and the current Node.js, so that no image registry is needed. */
+/**
+ * Builds any missing base images from Debian's packages and the current Node.js, so that no image registry is
+ * needed.
+ */
 async function buildBaseImages(): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), 'smalti-image-'));
   try {

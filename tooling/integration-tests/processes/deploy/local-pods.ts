@@ -11,7 +11,10 @@ import type { Container, StatefulSetManifest } from './manifests.ts';
 
 const SMALTI_BIN = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');
 const DOMAIN = 'default.svc.cluster.local';
-/** The resolver settings that a kubelet writes into a pod. A real kubelet uses the address of the cluster's DNS server. */
+/**
+ * The resolver settings that a kubelet writes into a pod. A real kubelet uses the address of the cluster's
+ * DNS server.
+ */
 const RESOLV_CONF = `nameserver 127.0.0.1\nsearch ${DOMAIN} svc.cluster.local cluster.local\noptions ndots:5\n`;
 const DNSMASQ_FLAGS =
   '-k -C /dev/null --no-resolv --no-hosts -z -a 127.0.0.1 -u root --pid-file= --local=/#/';
@@ -26,9 +29,9 @@ interface Pod {
 }
 
 /**
- * Runs the pods of a StatefulSet as local processes, without an image. Each pod gets a new network namespace at every start. In that
- * namespace, a DNS server on loopback serves the records of the headless service. The volumes are folders, and their paths replace the
- * mount paths in the arguments.
+ * Runs the pods of a StatefulSet as local processes, without an image. Each pod gets a new network namespace
+ * at every start. In that namespace, a DNS server on loopback serves the records of the headless service. The
+ * volumes are folders, and their paths replace the mount paths in the arguments.
  */
 export class LocalPods implements AsyncDisposable {
   /** The addresses that pods get, in the order of their starts. */
@@ -100,7 +103,10 @@ export class LocalPods implements AsyncDisposable {
     );
   }
 
-  /** Runs the `preStop` hook, sends SIGTERM, and returns the exit code. The pod is killed at the end of its grace period. */
+  /**
+   * Runs the `preStop` hook, sends SIGTERM, and returns the exit code. The pod is killed at the end of its
+   * grace period.
+   */
   async stop(id: string): Promise<unknown> {
     const { node, dns, exited } = this.#pods.get(id) as Pod;
     const graceMs = 1_000 * this.#statefulSet.spec.template.spec.terminationGracePeriodSeconds;

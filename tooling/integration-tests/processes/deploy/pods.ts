@@ -18,7 +18,10 @@ interface Pod {
   alive: boolean;
 }
 
-/** Runs the pods of a StatefulSet as kubelets do: each keeps its name and volume, and gets a new address at every start. */
+/**
+ * Runs the pods of a StatefulSet as kubelets do: each keeps its name and volume, and gets a new address at
+ * every start.
+ */
 export class Pods implements AsyncDisposable {
   readonly #statefulSet: StatefulSetManifest;
   readonly #image: string;

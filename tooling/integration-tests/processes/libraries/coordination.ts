@@ -31,8 +31,8 @@ export const redlock: Workload = async (setup) => {
 
 export const rateLimiterFlexible: Workload = async (setup) => {
   const limit = { points: 5, duration: 60 };
-  // If a Redis command failed, the limiter would fall back to its in-memory `insuranceLimiter`. The two limiters would then allow twice
-  // the limit, and the test would notice.
+  // If a Redis command failed, the limiter would fall back to its in-memory `insuranceLimiter`. The two
+  // limiters would then allow twice the limit, and the test would notice.
   const limiters = [
     { storeClient: setup.ioredis(setup.first) },
     { storeClient: await setup.nodeRedis(setup.second), useRedisPackage: true },

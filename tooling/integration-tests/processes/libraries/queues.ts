@@ -72,7 +72,8 @@ export const bullmq: Workload = async (setup) => {
       const start = performance.now();
       const jobs = await limited.queue.addBulk(Array.from({ length: 8 }, () => ({ name: 'job', data: {} })));
       await Promise.all(jobs.map((job) => job.waitUntilFinished(limited.events)));
-      // Eight jobs need four rate limit windows. Only two must pass in full: the first may be nearly over, and the last has just begun.
+      // Eight jobs need four rate limit windows. Only two must pass in full: the first may be nearly over,
+      // and the last has just begun.
       expect(performance.now() - start).toBeGreaterThanOrEqual(400);
     },
     'BullMQ: events': async () => {

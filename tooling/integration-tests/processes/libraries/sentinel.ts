@@ -7,7 +7,9 @@ import { createSentinel } from 'redis';
 import { expect } from 'vitest';
 import type { Workload } from './workload.ts';
 
-/** These clients lose their connections when the leader fails, and emit an error for each attempt to reach it. */
+/**
+ * These clients lose their connections when the leader fails, and emit an error for each attempt to reach it.
+ */
 const ignore = (): void => {};
 
 /** Clients that are given only the leader's address. They learn the other addresses from the leader. */
@@ -70,8 +72,8 @@ export const bullmqWithSentinel: Workload = async (setup) => {
   const connection = { name: 'mymaster', sentinels: setup.all };
   const done = new Set<string | undefined>();
   const queue = new Queue('orders', { connection }).on('error', ignore);
-  // If the reply that hands out a job is lost, the job runs only after its lock has expired. With the default settings, that would take
-  // a minute.
+  // If the reply that hands out a job is lost, the job runs only after its lock has expired. With the default
+  // settings, that would take a minute.
   const times = { lockDuration: 3_000, stalledInterval: 1_000, maxStalledCount: 10 };
   const worker = new Worker('orders', async ({ id }) => void done.add(id), {
     connection,

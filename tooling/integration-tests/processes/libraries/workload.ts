@@ -10,7 +10,9 @@ export type Workload = (setup: LibraryClients) => Promise<Readonly<Record<string
 
 /** Connects the libraries' clients, collects their error events, and closes them at the end. */
 export class LibraryClients {
-  /** `first` and `second` are the addresses of two nodes that stay up. `all` has the addresses of all nodes. */
+  /**
+   * `first` and `second` are the addresses of two nodes that stay up. `all` has the addresses of all nodes.
+   */
   readonly first: Address;
   readonly second: Address;
   readonly all: Address[];

@@ -30,7 +30,10 @@ import {
 } from './model-log.ts';
 
 const ARCHIVE_EVERY_MS = 5_000;
-/** The default retention, with the tolerance for gaps that a node gives it. Small packs make generations short. */
+/**
+ * The default retention, with the tolerance for gaps that a node gives it. Small packs make generations
+ * short.
+ */
 const OPTIONS = { packBytes: 2_048, maxGapMs: ARCHIVE_EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
 /** The default wait of a new leader would last four of the model's days. */
 const WRITER_OPTIONS = { isRequested: false, everyMs: ARCHIVE_EVERY_MS, deleteAfterMs: 2_000 };
@@ -181,7 +184,10 @@ export class ModelNode {
     if (this.#process !== null) this.#process.connection.pausedUntil = this.#cluster.site.sim.now + ms;
   }
 
-  /** Makes the node a follower again. If its peers have compacted the entries that it lacks, it installs a checkpoint. */
+  /**
+   * Makes the node a follower again. If its peers have compacted the entries that it lacks, it installs a
+   * checkpoint.
+   */
   rejoin(): void {
     const commit = this.#commitIndex;
     this.setLeading(false);
@@ -310,7 +316,10 @@ export class ModelNode {
   }
 }
 
-/** Returns the factory of one process's writers. They report each successful upload of a checkpoint to the site. */
+/**
+ * Returns the factory of one process's writers. They report each successful upload of a checkpoint to the
+ * site.
+ */
 function createWriters(
   site: Environment,
   client: ArchiveClient,

@@ -1,4 +1,7 @@
-/** The committed log of a model cluster, and the state after each entry. It is the oracle that restores are compared with. */
+/**
+ * The committed log of a model cluster, and the state after each entry. It is the oracle that restores are
+ * compared with.
+ */
 import {
   type ChunkName,
   cursor,

@@ -1,7 +1,10 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 const UPLOADER = 'packages/backup/src/upload/checkpoint-uploader.ts';
-/** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
+/**
+ * An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log
+ * confirms them adopts them.
+ */
 const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 
 const runUploadSeed = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;

@@ -1,4 +1,7 @@
-/** Compares what an archive offers with the logs of the clusters that write to it, and with what it offered earlier. */
+/**
+ * Compares what an archive offers with the logs of the clusters that write to it, and with what it offered
+ * earlier.
+ */
 import {
   ArchiveClient,
   type ArchivedCheckpoint,
@@ -50,7 +53,9 @@ export class RestoreOracle {
   readonly #random: SimRandom;
   readonly #archive: MemoryArchive;
   readonly #client: ArchiveClient;
-  /** The successful uploads, by generation and root. Other manifests may be incomplete, and need not be kept. */
+  /**
+   * The successful uploads, by generation and root. Other manifests may be incomplete, and need not be kept.
+   */
   readonly #ackedUploads = new Map<string, ArchivedCheckpoint>();
   /** The points that must stay on offer, each until a true time. */
   readonly #guaranteedPoints = new Map<LogPoint, { readonly until: number; readonly reason: string }>();
@@ -63,8 +68,8 @@ export class RestoreOracle {
   /** The logs that have named such a state in a history record. */
   readonly #recordedLogs = new Set<ModelLog>();
   /**
-   * The log that has deleted each root's manifest while no other log had archived or recorded a state of its own. The archive then showed
-   * one history, so only the days of that log count for this checkpoint.
+   * The log that has deleted each root's manifest while no other log had archived or recorded a state of its
+   * own. The archive then showed one history, so only the days of that log count for this checkpoint.
    */
   readonly #soleDeleterByRoot = new Map<string, ModelLog>();
   /** When each root's manifest was last written. */
@@ -137,7 +142,10 @@ export class RestoreOracle {
     return this.logs.some((other) => other.at(index) !== log.at(index));
   }
 
-  /** Returns true if no checkpoint lies between an index and a promised state before a drop in size. A sweep passes over such segments. */
+  /**
+   * Returns true if no checkpoint lies between an index and a promised state before a drop in size. A sweep
+   * passes over such segments.
+   */
   #isAroundDrop(log: ModelLog, index: number): boolean {
     return [...this.beforeDrops].some((point) => {
       const at = point.entry.index;
@@ -207,8 +215,9 @@ export class RestoreOracle {
   }
 
   /**
-   * Layout 1 infers the steps of the clock from the entries that it has, so a gap can hide them. A time may be refused only if a wrong clock
-   * was involved. Where the clock was right, the time must select that point.
+   * Layout 1 infers the steps of the clock from the entries that it has, so a gap can hide them. A time may
+   * be refused only if a wrong clock was involved. Where the clock was right, the time must select that
+   * point.
    */
   async #checkInferredTime(offer: ListedHistory, time: number): Promise<void> {
     const { points } = offer.logs[0] as ModelLog;
@@ -306,7 +315,10 @@ export class RestoreOracle {
     }
   }
 
-  /** Checks that each recent day has its last checkpoint, by the store's clock, and by group time since its last jump. */
+  /**
+   * Checks that each recent day has its last checkpoint, by the store's clock, and by group time since its
+   * last jump.
+   */
   #checkDailyRetention(log: ModelLog, kept: ReadonlySet<string>): void {
     const isOwn = ({ index, root }: ArchivedCheckpoint) =>
       log.at(index)?.checkpoint?.manifest.root === root && (this.#soleDeleterByRoot.get(root) ?? log) === log;
@@ -327,7 +339,8 @@ export class RestoreOracle {
       for (const [day, index] of new Map(dated.map((each) => [dayOf(each.time), each.index]))) {
         const isAsGood = ({ entry, trueTime }: LogPoint) =>
           entry.index >= index && dayOf(trueTime + aheadMs) <= day;
-        // Writing a shared checkpoint again does not make it younger for the other cluster, which may delete it.
+        // Writing a shared checkpoint again does not make it younger for the other cluster, which may delete
+        // it.
         const point = log.at(index) as LogPoint;
         const isShared = this.logs.some((other) => other !== log && other.at(index) === point);
         const since = isShared ? dayOf(point.trueTime + aheadMs) : day;
@@ -347,8 +360,9 @@ async function checkGaps({ history, whole, ranges }: ListedHistory): Promise<voi
 }
 
 /**
- * Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second pass of `time`. After the last
- * range, that may be the clock of any log, because a path without a checkpoint can fit every history.
+ * Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second
+ * pass of `time`. After the last range, that may be the clock of any log, because a path without a checkpoint
+ * can fit every history.
  */
 function mayRepeatInGap(
   { history, logs, ranges }: ListedHistory,
@@ -413,7 +427,10 @@ function checkSkips({ logs, ranges }: ListedHistory, written: readonly Entry[], 
   }
 }
 
-/** Returns true if the copy has the effect of the original. A new cluster leaves the checkpoints of the old one behind. */
+/**
+ * Returns true if the copy has the effect of the original. A new cluster leaves the checkpoints of the old
+ * one behind.
+ */
 function isCopyOf(copy: Entry, original: Entry | undefined): boolean {
   if (copy.index !== original?.index || copy.term !== original.term || copy.stamp !== original.stamp)
     return false;

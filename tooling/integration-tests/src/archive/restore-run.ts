@@ -1,6 +1,7 @@
 /**
- * Simulates ten days of backups under store faults, leader changes, wrong clocks and a second writer. Every point that the archive offers
- * must restore to the state that a cluster had there, and must stay on offer for as long as the default retention promises.
+ * Simulates ten days of backups under store faults, leader changes, wrong clocks and a second writer. Every
+ * point that the archive offers must restore to the state that a cluster had there, and must stay on offer
+ * for as long as the default retention promises.
  */
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
@@ -20,8 +21,9 @@ const CLOCK_ERRORS_MS = [2 * 3_600_000, 3 * DAY_MS, 400 * DAY_MS];
 /** The violated invariants of a run, and what happened during the run. */
 export interface RestoreRun {
   /**
-   * True if retention may have had no checkpoint to delete. The past that two histories share is kept, and so is the history of an original
-   * that has ended. The remaining days can all be retained, especially while group time is days ahead.
+   * True if retention may have had no checkpoint to delete. The past that two histories share is kept, and so
+   * is the history of an original that has ended. The remaining days can all be retained, especially while
+   * group time is days ahead.
    */
   readonly mayKeepAllCheckpoints: boolean;
   readonly problems: readonly string[];
@@ -40,7 +42,9 @@ class ClusterWorkload {
     this.#sim = cluster.site.sim;
   }
 
-  /** Starts the nodes. Each kind of fault is frequent, rare or absent, so that rare combinations occur often. */
+  /**
+   * Starts the nodes. Each kind of fault is frequent, rare or absent, so that rare combinations occur often.
+   */
   start(): void {
     const { cluster } = this;
     const { random, log } = cluster;
@@ -177,12 +181,16 @@ export async function runRestores(seed: number, layout: Layout): Promise<Restore
     await sleepDays(6);
     if (!original.isEnded) oracle.beforeDrops.add(original.cluster.log.deleteByMistake());
   };
-  /** The data directories are copied, and the copy starts later. It replaces the original, or both write until one or none ends. */
+  /**
+   * The data directories are copied, and the copy starts later. It replaces the original, or both write until
+   * one or none ends.
+   */
   const addSecondWriter = async (): Promise<void> => {
     await sleepDays(2);
     const copy = await add('copy', original.cluster);
     await sleepDays(1);
-    // Retention cannot protect an original that is stopped or cut off before it has archived a state of its own.
+    // Retention cannot protect an original that is stopped or cut off before it has archived a state of its
+    // own.
     while (layout === 2 && !oracle.hasDiverged(original.cluster.log)) await sleepDays(0.2);
     const isRollback = random.chance(0.3);
     if (isRollback) destroy(original);

@@ -1,6 +1,6 @@
 /**
- * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do. The nodes pause and crash at
- * random, and the retention policy deletes as much as possible.
+ * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do.
+ * The nodes pause and crash at random, and the retention policy deletes as much as possible.
  */
 import {
   ArchiveClient,
@@ -45,8 +45,8 @@ class Oracle {
   readonly deleted = new Set<string>();
   readonly #objects: ReadonlyMap<string, Uint8Array>;
   /**
-   * The manifests that were written while their archive generation was still the newest. A node that deletes that generation must have
-   * seen these manifests when it listed the archive.
+   * The manifests that were written while their archive generation was still the newest. A node that deletes
+   * that generation must have seen these manifests when it listed the archive.
    */
   readonly #seenByAll = new Set<string>();
   /** The highest checkpoint index whose upload was reported as done. */
@@ -145,13 +145,17 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
       }
       await sleep(random.next() * CHECKPOINT_EVERY_MS);
     }
-    // Let delayed requests arrive. Then this node, with whatever it has cached, must be able to complete an upload.
+    // Let delayed requests arrive. Then this node, with whatever it has cached, must be able to complete an
+    // upload.
     await sleep(600_000);
     archive.faults = 0;
     await uploader.upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
   };
 
-  /** The store goes on listing a pack of the newest backup, but no longer sends it. The next upload must replace that backup. */
+  /**
+   * The store goes on listing a pack of the newest backup, but no longer sends it. The next upload must
+   * replace that backup.
+   */
   const refusePack = async (): Promise<void> => {
     const uploader = new ArchiveUploader(new ArchiveClient(shared, ports), OPTIONS);
     const upload = { ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED };

@@ -6,7 +6,10 @@ import { Access, type NodeService } from '@smalti/node/internal';
 import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
 
-/** A member from the tests of `@smalti/collections`. Its group is simulated by a single state machine, without Raft. */
+/**
+ * A member from the tests of `@smalti/collections`. Its group is simulated by a single state machine, without
+ * Raft.
+ */
 interface HarnessMember {
   readonly client: KeyspaceClient;
   readonly machine: KvMachine;
@@ -21,8 +24,8 @@ const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 type Callback = (error: unknown, value: unknown) => void;
 
 /**
- * Connects a real client to a real client endpoint on this member, and returns the client's backend. The connection takes no virtual
- * time.
+ * Connects a real client to a real client endpoint on this member, and returns the client's backend. The
+ * connection takes no virtual time.
  */
 export function connectClient(member: HarnessMember): RemoteBackend {
   const { client, machine, process } = member;
@@ -70,7 +73,10 @@ export function connectClient(member: HarnessMember): RemoteBackend {
   return remoteBackend(connection);
 }
 
-/** Stands in for the WebSocket between the real client and the real endpoint. `soon` carries its events, in order and never synchronously. */
+/**
+ * Stands in for the WebSocket between the real client and the real endpoint. `soon` carries its events, in
+ * order and never synchronously.
+ */
 function fakeSocketTo(
   endpoint: ClientContext,
   soon: (work: () => void) => void,
@@ -97,7 +103,10 @@ function fakeSocketTo(
   };
 }
 
-/** Adapts the member to the subset of `Group` that the endpoint uses. The connection never breaks, so no client session table is needed. */
+/**
+ * Adapts the member to the subset of `Group` that the endpoint uses. The connection never breaks, so no
+ * client session table is needed.
+ */
 function adaptToGroup({ client, machine, version }: HarnessMember): ClientContext['group'] {
   const applied = () => ({ index: client.applied(), term: 1 });
   const pass = (call: Promise<unknown>, done: Callback): void =>

@@ -16,8 +16,8 @@ export interface Input {
 }
 
 /**
- * These names sort differently in UTF-16 and UTF-8, and the two lone surrogates have the same UTF-8 encoding. They are listed in the
- * order of their WTF-8 bytes.
+ * These names sort differently in UTF-16 and UTF-8, and the two lone surrogates have the same UTF-8 encoding.
+ * They are listed in the order of their WTF-8 bytes.
  */
 export const NAMES = ['a', 'b', '\ud83d', '\ud83e', '\uff5e', '😀'];
 
@@ -75,8 +75,8 @@ export const bank = defineMachine({
 });
 
 /**
- * Computes the bank's expected results with a plain `Map`, and validates each command before it writes. The result of a rejected command
- * is the rejection's reason.
+ * Computes the bank's expected results with a plain `Map`, and validates each command before it writes. The
+ * result of a rejected command is the rejection's reason.
  */
 export class BankModel {
   readonly #balances = new Map<string, number>();

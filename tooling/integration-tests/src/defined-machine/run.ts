@@ -7,7 +7,10 @@ const ROUNDS = 6;
 const CALLS_PER_PHASE = 25;
 const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 
-/** Compares every result of every replica, including results during replay, with the model's result at that log index. */
+/**
+ * Compares every result of every replica, including results during replay, with the model's result at that
+ * log index.
+ */
 class ResultChecker {
   readonly seen = new Set<string>();
   readonly #model = new BankModel();
@@ -46,8 +49,8 @@ class ResultChecker {
   }
 
   /**
-   * Whichever replica is ahead applies each entry first, and does so in log order. The model therefore sees each command once and in
-   * order.
+   * Whichever replica is ahead applies each entry first, and does so in log order. The model therefore sees
+   * each command once and in order.
    */
   #check({ name, input }: MachineCommand, index: number, version: number, result: unknown): void {
     const expected =
@@ -61,8 +64,8 @@ class ResultChecker {
 }
 
 /**
- * Runs the bank on three nodes. In each round one node loses power, falls behind and returns. The first three rounds are a rolling
- * upgrade. Returns the kinds of results that occurred.
+ * Runs the bank on three nodes. In each round one node loses power, falls behind and returns. The first three
+ * rounds are a rolling upgrade. Returns the kinds of results that occurred.
  * @throws Error if a result differs from the model's.
  */
 export async function runBank(seed: number): Promise<ReadonlySet<string>> {

@@ -48,7 +48,9 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
     return this.boot(id, { peers: {}, ...options });
   }
 
-  /** Starts a replica that joins through the running ones, and waits until it is a member that has caught up. */
+  /**
+   * Starts a replica that joins through the running ones, and waits until it is a member that has caught up.
+   */
   async addJoiner(options: Settings = {}): Promise<Replica> {
     const replica = await this.add({ join: this.running.map(({ id }) => id), ...options });
     await this.until(`${replica.id} is a member`, () =>

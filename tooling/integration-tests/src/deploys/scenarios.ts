@@ -1,4 +1,7 @@
-/** Deployment scenarios that run complete nodes on virtual time. Each scenario throws an error that names the broken rule. */
+/**
+ * Deployment scenarios that run complete nodes on virtual time. Each scenario throws an error that names the
+ * broken rule.
+ */
 import type { SmaltiError } from '@smalti/core';
 import { check } from '../scripted-cluster.ts';
 import type { Settings } from '../whole-cluster.ts';

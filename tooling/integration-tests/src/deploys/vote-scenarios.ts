@@ -364,7 +364,8 @@ const DEPARTURE_SCENARIOS = {
   'of ephemeral voters that close at once, the last waits for a successor that is catching up': async (
     fleet,
   ) => {
-    // The simulated network delivers a message all at once, so a link that carries a large one for long looks dead.
+    // The simulated network delivers a message all at once, so a link that carries a large one for long looks
+    // dead.
     await fleet.withPeers({ ...EPHEMERAL, limits: { maxAppendBytes: 32_768 } });
     const [voters, leader] = [fleet.running, fleet.leader as Replica];
     const successor = await fleet.addJoiner(EPHEMERAL);

@@ -20,7 +20,10 @@ const NETWORK = 'faults';
 export type StoreName = 'log' | 'checkpoint store';
 type Stores = ReturnType<TestNode['openStores']>;
 
-/** A whole node with the real write-ahead log and chunk store. Each store has a simulated disk of its own, so that it can fail alone. */
+/**
+ * A whole node with the real write-ahead log and chunk store. Each store has a simulated disk of its own, so
+ * that it can fail alone.
+ */
 export class DiskNode extends TestNode {
   readonly volumes: Readonly<Record<StoreName, SimNode>>;
   /** The warnings and errors that the node has logged. */

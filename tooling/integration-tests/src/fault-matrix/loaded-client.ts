@@ -27,7 +27,10 @@ export async function readKeys(api: unknown, isPaged: boolean): Promise<string[]
   return keys;
 }
 
-/** A real client that writes two new keys every few seconds. On the keyspace, it can also hold a lock and watch the keys. */
+/**
+ * A real client that writes two new keys every few seconds. On the keyspace, it can also hold a lock and
+ * watch the keys.
+ */
 export class LoadedClient {
   /** The writes that were started. `ackedAt` is infinite unless the write has succeeded. */
   readonly writes: { readonly key: string; readonly startedAt: number; ackedAt: number }[] = [];

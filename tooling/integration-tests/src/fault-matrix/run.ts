@@ -5,12 +5,21 @@ import { FAULT_MS, FAULTS, type FaultName } from './faults.ts';
 import { LoadedClient, pagedMachine, readKeys } from './loaded-client.ts';
 
 const WARM_UP_MS = 90_000;
-/** A failing checkpoint store matters only once a checkpoint is due, or the overlay is full. That takes less than this. */
+/**
+ * A failing checkpoint store matters only once a checkpoint is due, or the overlay is full. That takes less
+ * than this.
+ */
 const CHECKPOINT_ONSET_MS = 180_000;
-/** Any other fault must show after the next write and the verdict, or after one relapse if the disk is merely slow. */
+/**
+ * Any other fault must show after the next write and the verdict, or after one relapse if the disk is merely
+ * slow.
+ */
 const ONSET_MS = 30_000;
 const HEALING_MS = 90_000;
-/** After abandoned checkpoints, the leader backs off for up to `abandonMs`. The log stays uncompacted until then, which the nodes report. */
+/**
+ * After abandoned checkpoints, the leader backs off for up to `abandonMs`. The log stays uncompacted until
+ * then, which the nodes report.
+ */
 const MAX_CHECKPOINT_BACKOFF_MS = 600_000;
 /** This is out of step with the load and with the nodes' timers. */
 const SAMPLE_EVERY_MS = 1_700;
@@ -35,7 +44,10 @@ export interface Scenario {
   readonly writeTimeoutMs?: number | undefined;
 }
 
-/** Runs one fault from its start until the cluster has had time to heal, and returns what was observed. It judges nothing. */
+/**
+ * Runs one fault from its start until the cluster has had time to heal, and returns what was observed. It
+ * judges nothing.
+ */
 export function runFault(scenario: Scenario) {
   const hosts = new TestHosts(scenario.seed, Date.UTC(2030, 0, 1));
   const { time } = hosts;

@@ -1,7 +1,10 @@
 import type { Simulation } from '@smalti/simulator';
 import type { DiskNode } from './disk-node.ts';
 
-/** With syncs and event loop turns up to these durations, a group must serve writes within `MAX_FAILOVER_MS` of losing its leader. */
+/**
+ * With syncs and event loop turns up to these durations, a group must serve writes within `MAX_FAILOVER_MS`
+ * of losing its leader.
+ */
 export const MAX_SYNC_MS = 1_000;
 export const MAX_TURN_MS = 300;
 export const MAX_FAILOVER_MS = 60_000;
@@ -17,8 +20,8 @@ export function slowSyncs(node: DiskNode, drawMs: () => number): () => void {
 }
 
 /**
- * Blocks a node's event loop for `drawMs()` in each turn, until the returned function is called. Between two blocks, the node handles
- * only the events that are already waiting. The blocks continue after a restart.
+ * Blocks a node's event loop for `drawMs()` in each turn, until the returned function is called. Between two
+ * blocks, the node handles only the events that are already waiting. The blocks continue after a restart.
  */
 export function slowTurns(sim: Simulation, node: DiskNode, drawMs: () => number): () => void {
   const hosts = [node.host, ...Object.values(node.volumes)];
@@ -28,7 +31,8 @@ export function slowTurns(sim: Simulation, node: DiskNode, drawMs: () => number)
     if (isOver) return;
     const { scheduler } = node.host;
     if (!slowed.has(scheduler)) {
-      // In Node.js, the application's `setImmediate` callback runs between an event and the node's end-of-turn work.
+      // In Node.js, the application's `setImmediate` callback runs between an event and the node's
+      // end-of-turn work.
       const { endOfTurn, nextTurn } = scheduler;
       scheduler.endOfTurn = (work) => (isOver ? endOfTurn : nextTurn)(work);
       slowed.add(scheduler);

@@ -8,7 +8,10 @@ const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 /** This limit makes forwarded batches wait on the leader, which refuses further ones meanwhile. */
 const LIMITS = { maxUncommitted: 4 };
 
-/** Records the numbers that it applies. Its codec rejects those that `isRefused` selects, unless it has accepted them before. */
+/**
+ * Records the numbers that it applies. Its codec rejects those that `isRefused` selects, unless it has
+ * accepted them before.
+ */
 class JournalMachine implements StateMachine<number, null, null> {
   readonly descriptor = {
     name: 'journal',
@@ -55,8 +58,8 @@ interface Write {
 }
 
 /**
- * Members and clients write through leaders that have little capacity, and that each cannot decode other commands, while links are cut
- * and leaders change. Returns the kinds of writers that a leader refused.
+ * Members and clients write through leaders that have little capacity, and that each cannot decode other
+ * commands, while links are cut and leaders change. Returns the kinds of writers that a leader refused.
  * @throws Error if a write is lost, doubled or out of order.
  */
 export async function runRefusedForwards(seed: number): Promise<ReadonlySet<string>> {

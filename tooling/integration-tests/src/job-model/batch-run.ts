@@ -5,7 +5,10 @@ import { BatchOracle, KEEP_RUN_MS } from '@smalti/simulation/batch-oracle';
 import { SimRandom } from '@smalti/simulator';
 
 const QUEUES = ['p', 'q', 'r'];
-/** A member of a batch never waits for a later one in this list, because a cycle would hold its jobs by design. */
+/**
+ * A member of a batch never waits for a later one in this list, because a cycle would hold its jobs by
+ * design.
+ */
 const BATCH_NAMES = ['a', 'b', 'c', 'd'];
 const JOB_TERMS = { attempts: 1_000, leaseMs: 600, maxLostLeases: 3 };
 const STEPS = 900;
@@ -14,7 +17,10 @@ const UPGRADE_STEP = 300;
 
 type Put = Extract<KvCommand, { op: 'putlinked' | 'putstrict' }>;
 
-/** Applies random operations on batches, steps and deadlines to a real state machine. The oracle judges each of them, and each tick. */
+/**
+ * Applies random operations on batches, steps and deadlines to a real state machine. The oracle judges each
+ * of them, and each tick.
+ */
 export class BatchRun {
   readonly #random: SimRandom;
   readonly #coveredCases = new Set<string>();
@@ -22,7 +28,9 @@ export class BatchRun {
     fail: (promise, text) => fail(`${promise}: ${text}`),
     count: (situation) => this.#coveredCases.add(situation),
   });
-  /** With long texts the collections are stored as trees. With short ones they stay in their packed encoding. */
+  /**
+   * With long texts the collections are stored as trees. With short ones they stay in their packed encoding.
+   */
   readonly #padding: string;
   readonly #leases = [{ name: 'p', id: '', token: 1 }];
   #machine = new KvMachine();
@@ -197,7 +205,10 @@ export class BatchRun {
     this.#apply(random.pick<KvCommand>([{ op: 'changejob', name, id, how: 'retry' }, ...others]));
   }
 
-  /** Cancels or opens a run, or asks to drop the results of all runs, as a leader with an outdated choice could. */
+  /**
+   * Cancels or opens a run, or asks to drop the results of all runs, as a leader with an outdated choice
+   * could.
+   */
   #manageRuns(): void {
     const random = this.#random;
     const batch = this.#pickRun(random.pick(BATCH_NAMES));

@@ -24,8 +24,9 @@ interface KnownJob {
 const isOne = (result: KvResult): boolean => result.kind === 'integer' && result.value === 1;
 
 /**
- * Checks the manual's promises on the commands and results of one queue. The model predicts each result, so it has to repeat the machine's
- * rules, and would share a mistake in them. These checks know nothing of slots, wait queues or indexes.
+ * Checks the manual's promises on the commands and results of one queue. The model predicts each result, so
+ * it has to repeat the machine's rules, and would share a mistake in them. These checks know nothing of
+ * slots, wait queues or indexes.
  */
 export class QueueInvariants {
   readonly #name: string;

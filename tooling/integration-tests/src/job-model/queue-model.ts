@@ -1,6 +1,6 @@
 /**
- * A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue (`line`) of its key. A job is `behind`
- * while it waits for a started job with its deduplication key.
+ * A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue
+ * (`line`) of its key. A job is `behind` while it waits for a started job with its deduplication key.
  */
 export interface ModelJob {
   readonly id: string;
@@ -28,7 +28,10 @@ export interface ModelJob {
     | 'removed';
   /** When the job is due, or when its lease ends. */
   at: number;
-  /** Since when the job is due, whatever it has waited for meanwhile. NaN if its wait began before state machine version 6. */
+  /**
+   * Since when the job is due, whatever it has waited for meanwhile. NaN if its wait began before state
+   * machine version 6.
+   */
   dueSince: number;
   /** False while only operations of state machine version 3 have handled the job. */
   isTracked: boolean;
@@ -173,8 +176,8 @@ export class QueueModel {
 
   /**
    * Takes up to `count` jobs.
-   * @param isOld true for the take operation of state machine version 3. That operation does not count lost leases, and does not isolate
-   * jobs that are suspected of crashing a worker.
+   * @param isOld true for the take operation of state machine version 3. That operation does not count lost
+   * leases, and does not isolate jobs that are suspected of crashing a worker.
    */
   take(count: number, leaseMs: number, isOld: boolean, suspect: boolean): ModelJob[] {
     if (this.isPaused || this.pausedUntil > this.time) return [];

@@ -38,14 +38,17 @@ function parseJsonResult<T>(result: KvResult | undefined): T {
 }
 
 /**
- * Applies random operations of all state machine versions to a real state machine and to the model, and compares the two after each
- * operation.
+ * Applies random operations of all state machine versions to a real state machine and to the model, and
+ * compares the two after each operation.
  */
 export class QueueRun {
   readonly #random: Simulation['random'];
   readonly #model = new QueueModel();
   readonly #invariants = new QueueInvariants(name);
-  /** With long payloads the collections are stored as trees. With short ones they stay in their packed encoding. */
+  /**
+   * With long payloads the collections are stored as trees. With short ones they stay in their packed
+   * encoding.
+   */
   readonly #payload: string;
   readonly #leases: { readonly job: ModelJob; readonly token: number }[] = [];
   #machine = new KvMachine();
@@ -117,8 +120,8 @@ export class QueueRun {
   }
 
   /**
-   * Returns the distinct first letters of the keys in the system database. In a checkpoint item's key, that letter follows one prefix
-   * byte.
+   * Returns the distinct first letters of the keys in the system database. In a checkpoint item's key, that
+   * letter follows one prefix byte.
    */
   #keyPrefixes(): string {
     const snapshot = this.#machine.createSnapshot();

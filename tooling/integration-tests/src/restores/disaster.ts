@@ -58,7 +58,10 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
     return { peers: {}, discovery };
   }
 
-  /** Runs the old cluster, stops it, and recovers `id` from its data. The nodes in `survivors` keep their old data. */
+  /**
+   * Runs the old cluster, stops it, and recovers `id` from its data. The nodes in `survivors` keep their old
+   * data.
+   */
   async loseAndRecover(id: string, survivors: readonly string[] = []): Promise<void> {
     await this.ready();
     await this.sim.complete(this.member(id).group.execute(OLD_WRITE));

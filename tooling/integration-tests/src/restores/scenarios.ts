@@ -1,4 +1,6 @@
-/** Scenarios in which a restored node forms a new cluster. Each throws an error that names the broken rule. */
+/**
+ * Scenarios in which a restored node forms a new cluster. Each throws an error that names the broken rule.
+ */
 import { check } from '../scripted-cluster.ts';
 import { Disaster } from './disaster.ts';
 

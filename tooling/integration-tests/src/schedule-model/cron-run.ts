@@ -61,8 +61,9 @@ interface AcceptedFiring {
 }
 
 /**
- * Runs declared and stored schedules with the product's own planning. The commands of processes and leaders arrive late,
- * twice and out of order, as after failovers. Meanwhile schedules change and pause, clocks go wrong, and a worker takes its time.
+ * Runs declared and stored schedules with the product's own planning. The commands of processes and leaders
+ * arrive late, twice and out of order, as after failovers. Meanwhile schedules change and pause, clocks go
+ * wrong, and a worker takes its time.
  */
 export class CronRun {
   readonly #random: SimRandom;
@@ -361,7 +362,10 @@ export class CronRun {
     ok(isCorrection || wasPaused || before.next[0] > changedAt, 'a change has lost an overdue occurrence');
   }
 
-  /** With a leader whose commands arrive at once, no stored schedule may stay overdue, or wait for longer than its period. */
+  /**
+   * With a leader whose commands arrive at once, no stored schedule may stay overdue, or wait for longer than
+   * its period.
+   */
   #checkProgress(): void {
     for (let round = 0; round < 30; round++) {
       this.#time += 2_000;

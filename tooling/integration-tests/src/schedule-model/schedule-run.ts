@@ -5,8 +5,8 @@ import { Simulation } from '@smalti/simulator';
 
 const name = 's';
 /**
- * The schedule is declared with either of these periods, so the period identifies the declaration. Some occurrences fall on both
- * periods.
+ * The schedule is declared with either of these periods, so the period identifies the declaration. Some
+ * occurrences fall on both periods.
  */
 const PERIODS_MS = [40_000, 60_000];
 
@@ -16,9 +16,11 @@ function nextOccurrence(period: number, time: number): Occurrence {
 }
 
 /**
- * Simulates processes that declare the same schedule differently. Their commands arrive late, twice and out of order. Returns the number of runs.
+ * Simulates processes that declare the same schedule differently. Their commands arrive late, twice and out
+ * of order. Returns the number of runs.
  *
- * @throws AssertionError if an occurrence is enqueued twice or is lost, or if the schedule's stored record mixes two declarations.
+ * @throws AssertionError if an occurrence is enqueued twice or is lost, or if the schedule's stored record
+ * mixes two declarations.
  */
 export function runSchedules(seed: number): number {
   const { random } = new Simulation({ seed });

@@ -1,4 +1,7 @@
-/** Scripting scenarios that run complete nodes on virtual time. Each scenario throws an error that names the broken rule. */
+/**
+ * Scripting scenarios that run complete nodes on virtual time. Each scenario throws an error that names the
+ * broken rule.
+ */
 import { check } from '../scripted-cluster.ts';
 import { WholeCluster } from '../whole-cluster.ts';
 import {
@@ -110,7 +113,8 @@ const FIVE_NODE_SCENARIOS = {
   'a script that was logged gets its reply, although two leaders were lost': async (cluster) => {
     const { group, id } = await reluctantMember(cluster);
     const sent = outcomeOf(group.execute(script('innocent', 'returns'), { timeoutMs: 30_000 }));
-    // Each leader receives the script, but neither the leader's confirmation nor its entries reach the sender.
+    // Each leader receives the script, but neither the leader's confirmation nor its entries reach the
+    // sender.
     for (let lost = 0, previous = ''; lost < 2; lost++) {
       const leader = (): string => group.status().leader ?? previous;
       if (lost > 0) await cluster.until('the sender knows the next leader', () => leader() !== previous);

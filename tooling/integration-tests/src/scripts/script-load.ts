@@ -1,4 +1,6 @@
-/** The scripts, the load and the checks that the scripting scenarios share. A small engine stands in for Lua. */
+/**
+ * The scripts, the load and the checks that the scripting scenarios share. A small engine stands in for Lua.
+ */
 import type { ApplyContext, SmaltiError } from '@smalti/core';
 import {
   type KvCommand,
@@ -71,8 +73,9 @@ function digestOf(machine: KvMachine): string {
 }
 
 /**
- * Returns a machine that checks prepared entries, which hold the effects of a script. The leader runs each script on a fork of its state.
- * After applying the entry, each replica must have the same state as that fork.
+ * Returns a machine that checks prepared entries, which hold the effects of a script. The leader runs each
+ * script on a fork of its state. After applying the entry, each replica must have the same state as that
+ * fork.
  */
 export function checkedMachine(forkDigests: Map<string, string>, problems: string[]): KvMachine {
   const entryOf = ({ at }: ApplyContext) => `entry ${at.index} of term ${at.term}`;
@@ -120,7 +123,9 @@ function applyScriptWrites(host: ScriptHost, id: string, ending: Ending): number
   return count;
 }
 
-/** Returns an engine that runs slow scripts on virtual time, and adds their ids to `slowRuns` when they start. */
+/**
+ * Returns an engine that runs slow scripts on virtual time, and adds their ids to `slowRuns` when they start.
+ */
 export function createPausableEngine(cluster: Cluster, leader: string, slowRuns: string[]): ScriptEngine {
   return {
     ...createEngine(cluster, leader),
@@ -139,9 +144,13 @@ export function createPausableEngine(cluster: Cluster, leader: string, slowRuns:
   };
 }
 
-/** Returns the interpreter of the node `leader`. It cannot pause, so a script that exceeds the limits of a round fails. */
+/**
+ * Returns the interpreter of the node `leader`. It cannot pause, so a script that exceeds the limits of a
+ * round fails.
+ */
 export function createEngine(cluster: Cluster, leader: string): ScriptEngine {
-  // Virtual time stands still within a round, so the node's clock is ahead by the time that its scripts have spent, until the round ends.
+  // Virtual time stands still within a round, so the node's clock is ahead by the time that its scripts have
+  // spent, until the round ends.
   const { clock } = cluster.member(leader).node.ports;
   const now = clock.now.bind(clock);
   let roundMs = 0;
@@ -179,7 +188,10 @@ interface Sender {
   readonly counts: (number | undefined)[];
 }
 
-/** Sends scripts, transactions and plain writes that all increment one counter, and checks the outcome of each. */
+/**
+ * Sends scripts, transactions and plain writes that all increment one counter, and checks the outcome of
+ * each.
+ */
 export class Load {
   readonly #cluster: Cluster;
   readonly #returnedCounts = new Set<number>();
@@ -226,7 +238,10 @@ export class Load {
     this.#send(node, { op: 'transaction', conditions: [], steps }, { id, ending: 'returns' });
   }
 
-  /** Sends one script twice with the same client session and sequence number, immediately followed by another script. */
+  /**
+   * Sends one script twice with the same client session and sequence number, immediately followed by another
+   * script.
+   */
   async sendDuplicate(): Promise<void> {
     const { sim, running } = this.#cluster;
     const { id: node, group } = sim.random.pick(running);
@@ -313,7 +328,8 @@ export function outcomeOf(call: Promise<unknown>): Promise<string> {
 /** Sends a script while a tick is in the log, but not applied. */
 export async function runBehindTick(cluster: Cluster, ending: Ending): Promise<void> {
   const { group } = await cluster.untilLeader();
-  // More keys expire at once than the script's writes remove, so the state depends on whether the tick entry has been applied.
+  // More keys expire at once than the script's writes remove, so the state depends on whether the tick entry
+  // has been applied.
   const steps = Array.from({ length: 100 }, (_, at) => setCommand(`key ${at}`, '', 500));
   const { at } = await group.execute({ op: 'transaction', conditions: [], steps });
   cluster.sim.network.set({ delay: [50, 50] });

@@ -6,8 +6,8 @@ import { readKeys } from '../fault-matrix/loaded-client.ts';
 import { MAX_FAILOVER_MS, MAX_SYNC_MS, MAX_TURN_MS, slowSyncs, slowTurns } from '../fault-matrix/slowness.ts';
 
 /*
- * Whole nodes with the default timeouts are slow from their first start to the end of the run. The group serves writes at that speed,
- * and must serve them again within a minute of losing its leader.
+ * Whole nodes with the default timeouts are slow from their first start to the end of the run. The group
+ * serves writes at that speed, and must serve them again within a minute of losing its leader.
  */
 
 /** Creating or opening the stores takes dozens of syncs. */
@@ -27,7 +27,10 @@ export interface SlowPlan {
   readonly deadFollowers: number;
   readonly syncMs: number;
   readonly turnMs: number;
-  /** All durations are close to the maximum, or each node has its own speed, or each sync and turn has its own duration. */
+  /**
+   * All durations are close to the maximum, or each node has its own speed, or each sync and turn has its own
+   * duration.
+   */
   readonly spread: 'none' | 'by node' | 'by event';
   readonly losses: readonly Loss[];
 }
@@ -124,12 +127,15 @@ class SlowRun {
     return () => random.between(spread === 'by event' ? 0 : 0.9, 1) * nodeMs;
   }
 
-  /** Leadership may move to a faster node, but not among equally slow ones, whether they are idle, busy or hang together. */
+  /**
+   * Leadership may move to a faster node, but not among equally slow ones, whether they are idle, busy or
+   * hang together.
+   */
   async #checkSteadyLeader(): Promise<void> {
     const { term } = (await this.#leader()).status;
     await this.#writeFor(STEADY_MS);
-    // The hang begins in an idle group, so that it blocks the same write on every disk. If the followers had already stored that write,
-    // only the leader would wait for its disk, and it would be right to step down.
+    // The hang begins in an idle group, so that it blocks the same write on every disk. If the followers had
+    // already stored that write, only the leader would wait for its disk, and it would be right to step down.
     await this.#sleep(STEADY_MS);
     await this.#hangAllDisks();
     if (this.#plan.spread !== 'by node' && this.#nodes.some(({ status }) => status.term > term))
@@ -161,7 +167,10 @@ class SlowRun {
     };
   }
 
-  /** Writes until a working node leads, and each working node has had a new write acknowledged. Returns how long that took. */
+  /**
+   * Writes until a working node leads, and each working node has had a new write acknowledged. Returns how
+   * long that took.
+   */
   async #writeUntilServed(event: string, limitMs: number): Promise<number> {
     const startAt = this.#sim.now;
     let ledSince = startAt;

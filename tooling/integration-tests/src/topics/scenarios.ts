@@ -1,4 +1,7 @@
-/** Publish/subscribe scenarios that run complete nodes on virtual time. Each scenario throws an error that names the broken rule. */
+/**
+ * Publish/subscribe scenarios that run complete nodes on virtual time. Each scenario throws an error that
+ * names the broken rule.
+ */
 import type { Collections } from '@smalti/collections';
 import type { SmaltiError } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult, type ScriptEngine } from '@smalti/keyspace';
@@ -13,7 +16,10 @@ const MIB = 1024 * 1024;
 /** The placeholder that stands for a `lagged` event in the list of received values. */
 const LAGGED = 'lagged';
 
-/** Stands in for Lua. A script increments a counter, publishes its first argument, and fails if its second argument requests that. */
+/**
+ * Stands in for Lua. A script increments a counter, publishes its first argument, and fails if its second
+ * argument requests that.
+ */
 const FAKE_LUA_ENGINE: ScriptEngine = {
   compile: () => null,
   run({ args: [id = '', ending] }, host) {
@@ -55,7 +61,9 @@ function checkEqual(actual: readonly string[], expected: readonly string[], rule
   check(actual.join() === expected.join(), `${rule}: received [${actual}], expected [${expected}]`);
 }
 
-/** Checks that each publisher's numbers arrive in ascending order. A value has the form `publisher number`. */
+/**
+ * Checks that each publisher's numbers arrive in ascending order. A value has the form `publisher number`.
+ */
 function checkOrder(received: readonly string[]): void {
   const last = new Map<string, number>();
   for (const [publisher = '', number] of received.map((value) => value.split(' '))) {
@@ -365,7 +373,8 @@ async function checkMixedPaths(cluster: Cluster): Promise<void> {
   }
   checkEqual(received, expected, 'one path overtook the other');
 
-  // A member that cannot apply the log still receives direct messages, and a silent member delays its sender only once.
+  // A member that cannot apply the log still receives direct messages, and a silent member delays its sender
+  // only once.
   cluster.sim.network.cut(leader, follower);
   await runScript(cluster, leader, 'unseen');
   await cluster.sleep(50);

@@ -1,4 +1,7 @@
-/** A cluster whose log stores break their contract by completing writes out of order, and which loses power under load. */
+/**
+ * A cluster whose log stores break their contract by completing writes out of order, and which loses power
+ * under load.
+ */
 import type { GroupLog, LogWrite } from '@smalti/core';
 import { LogState } from '@smalti/core/storage';
 import type { SimNode } from '@smalti/simulator';
@@ -14,8 +17,9 @@ const SLOW_WRITE_MS = 40;
 const SLOW_WRITE_SHARE = 0.2;
 
 /**
- * Makes a store issue its writes concurrently, as a pool of database connections would. Each write is on disk when it completes, but
- * recovery ends at the first one that is missing. The log must be neither pruned nor reset.
+ * Makes a store issue its writes concurrently, as a pool of database connections would. Each write is on disk
+ * when it completes, but recovery ends at the first one that is missing. The log must be neither pruned nor
+ * reset.
  * @param onOvertake is called when a write completes before an earlier one.
  */
 function completeOutOfOrder(store: MemoryStore, { ports }: SimNode, onOvertake: () => void): void {

@@ -205,7 +205,8 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
       bad.attempt(() => old.machine.query(undefined));
       bad.attempt(() => old.wakeAfter(1));
     };
-    // Use the revoked context twice: while the next sync session is fetching the same missing entries, and after that session has ended.
+    // Use the revoked context twice: while the next sync session is fetching the same missing entries, and
+    // after that session has ended.
     await cluster.sim.runUntil(() => cluster.syncStatus(joiner).session?.strategy === 'log-replay', 10_000);
     uses();
     await expectUnharmed(at);

@@ -147,7 +147,8 @@ describe('a session', () => {
     expect(got.length).toBeGreaterThan(5);
     expect(got.map(({ message }) => message.type)).toEqual(got.map(() => 'give'));
     expect(got).toEqual(handed.map(({ message, sender }) => ({ message, sender })));
-    // The other nodes have no sync session, and only acted as sync providers. A short session may end before all are connected.
+    // The other nodes have no sync session, and only acted as sync providers. A short session may end before
+    // all are connected.
     for (const other of cluster.ids.filter((other) => other !== id)) {
       expect(callLog.callsOn(other, 'session.receive')).toEqual([]);
       const answers = got.filter(({ sender }) => sender === other);

@@ -6,7 +6,10 @@ import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
 const GAP = 500;
 
-/** Halfway through the catch-up, try every kind of false response. At the beginning and near the end, try only two kinds. */
+/**
+ * Halfway through the catch-up, try every kind of false response. At the beginning and near the end, try only
+ * two kinds.
+ */
 const liesAt = (share: number): readonly Lie[] => (share === 0.5 ? LIES : ['damaged', 'silent']);
 const storesAt = (share: number) =>
   share === 0.5 ? oneIn(2, ['wal', 'memory'] as const) : (['memory'] as const);
@@ -19,7 +22,10 @@ interface Scenario {
   readonly provider: string;
 }
 
-/** Sets up a node that missed many entries and has restarted under load. It has fetched the fraction `share` of those entries. */
+/**
+ * Sets up a node that missed many entries and has restarted under load. It has fetched the fraction `share`
+ * of those entries.
+ */
 async function setUp(seed: number, share: number, storage: 'memory' | 'wal', gap = GAP): Promise<Scenario> {
   const cluster = await new LedgerCluster({ seed, storage }).ready();
   const { sim } = cluster;

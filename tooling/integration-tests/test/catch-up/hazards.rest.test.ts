@@ -19,8 +19,8 @@ describe('the end of the log', () => {
       const phantoms = old.group.status().log.last;
       const leader = await cluster.untilLeader();
       await grow(cluster, leader, 3);
-      // At first, the new leader's log is no longer than the old leader's log, including that log's uncommitted tail. Later it grows
-      // longer.
+      // At first, the new leader's log is no longer than the old leader's log, including that log's
+      // uncommitted tail. Later it grows longer.
       expect(leader.group.status().log.last).toBeLessThanOrEqual(phantoms);
       await grow(cluster, leader, 40);
       cluster.heal();
@@ -111,7 +111,8 @@ describe('elections', () => {
     await cluster.boot(joiner.id);
     const from = sim.now;
     expect(await sim.runUntil(() => cluster.syncStatus(joiner.id).totals.done > 0, 60_000)).toBe(true);
-    // The catch-up lasts more than six maximum election timeouts, and a single reply takes longer than one such timeout.
+    // The catch-up lasts more than six maximum election timeouts, and a single reply takes longer than one
+    // such timeout.
     expect(sim.now - from).toBeGreaterThan(3000);
     await cluster.converge();
     expect(cluster.tap.countOf('pre-vote')).toBe(elections);
@@ -153,7 +154,8 @@ describe('requests and responses', () => {
     const { id: provider } = await cluster.untilLeader();
     const joiner = cluster.others(cluster.member(provider))[0]?.id ?? '';
     cluster.kill(joiner);
-    // Depose the node that serves the sync, so that an entry of its old term could plausibly follow the joiner's log.
+    // Depose the node that serves the sync, so that an entry of its old term could plausibly follow the
+    // joiner's log.
     cluster.isolate(provider);
     await sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== provider, 10_000);
     cluster.heal();
@@ -244,7 +246,8 @@ describe('memory', () => {
     let peak = 0;
     for (const { details } of callLog.callsOn(slow.id, 'session.buffer')) {
       const { position, count, bytes } = details as Progress;
-      // An append that does not continue the previous one makes the node discard its buffered entries and start again.
+      // An append that does not continue the previous one makes the node discard its buffered entries and
+      // start again.
       kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;
       peak = Math.max(peak, kept);

@@ -63,14 +63,15 @@ describe('a joiner catches up', () => {
     expect(await sim.runUntil(() => last.machine.value === 39_800, 20_000), cluster.describe()).toBe(true);
     await cluster.converge();
     expectEqual(cluster);
-    // The first peer to connect may get up to four requests, so only a gap of more than four batches is certain to be served by several
-    // peers.
+    // The first peer to connect may get up to four requests, so only a gap of more than four batches is
+    // certain to be served by several peers.
     for (const { id } of [joiner, last]) expectShared(cluster, id, 4 * batchEntries < 200 ? 2 : 1);
     expect(cluster.tap.violations).toEqual([]);
   });
 
   it('and a leader that pushed all entries would be detected', async () => {
-    // The tap assumes a small in-memory log window, but the leader's real window is large, so the leader pushes all entries.
+    // The tap assumes a small in-memory log window, but the leader's real window is large, so the leader
+    // pushes all entries.
     const cluster = await catchUpCluster({ join: { limits: { windowBytes: 1_000_000 } } }).ready();
     const [late] = await cluster.followers();
     cluster.kill(late.id);

@@ -7,7 +7,10 @@ const env: { readonly SIM_SEEDS?: string; readonly SIM_FIRST?: string; readonly 
 const SEEDS = Number(env.SIM_SEEDS ?? often(4, 10));
 const FIRST_SEED = 1000 + Number(env.SIM_FIRST ?? 1);
 
-/** The leader's in-memory log window holds only the newest entry, so a node that missed a committed entry must fetch it. */
+/**
+ * The leader's in-memory log window holds only the newest entry, so a node that missed a committed entry must
+ * fetch it.
+ */
 const windowBytes = 1;
 
 describe('acknowledged writes survive random faults while nodes catch up', () => {

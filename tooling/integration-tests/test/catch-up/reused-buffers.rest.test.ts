@@ -47,7 +47,9 @@ function override<T extends object>(target: T, own: Partial<T>, binds = false): 
   });
 }
 
-/** Delays the bulk messages of each bond. `hold` returns the function to call after the message was passed on. */
+/**
+ * Delays the bulk messages of each bond. `hold` returns the function to call after the message was passed on.
+ */
 function delaying(
   transport: Transport,
   later: (send: () => void) => void,

@@ -16,7 +16,9 @@ function slowDown({ sim, ids }: KvCluster, id: string, transitMs: number): void 
   }
 }
 
-/** Counts the data that a node is sent, in copies of the large value, and lists the senders of large messages. */
+/**
+ * Counts the data that a node is sent, in copies of the large value, and lists the senders of large messages.
+ */
 function recordCopies({ tap }: KvCluster, id: string) {
   const copies = { count: 0, senders: [] as string[] };
   tap.listen(({ from, to, body }) => {

@@ -3,7 +3,10 @@ import { describe, it } from 'vitest';
 import { items, singleWrites } from '../../src/kv-cluster.ts';
 import { batchBytesFor, compactedCluster, expectInstalled } from '../../src/kv-rows.ts';
 
-/** This value length equals the smallest sync reply size that can be requested, so no two such values fit in one reply. */
+/**
+ * This value length equals the smallest sync reply size that can be requested, so no two such values fit in
+ * one reply.
+ */
 const LONG_VALUE_BYTES = 4 * 1024;
 
 describe('responses', () => {

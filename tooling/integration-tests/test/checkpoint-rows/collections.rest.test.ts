@@ -20,7 +20,10 @@ const SMALL_REPLIES = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 /** The initial items, the items added while a reader joins, and the approximate items per reply. */
 type Row = readonly [count: number, more: number, batch: number];
 
-/** Thorough mode runs every test case in both write modes. A default run uses only the first case, in one write mode. */
+/**
+ * Thorough mode runs every test case in both write modes. A default run uses only the first case, in one
+ * write mode.
+ */
 function withWriteModes(everyDay: Row, ...thorough: readonly Row[]) {
   const modes = THOROUGH ? WRITE_MODES : WRITE_MODES.slice(-1);
   return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
@@ -29,8 +32,8 @@ function withWriteModes(everyDay: Row, ...thorough: readonly Row[]) {
 }
 
 /**
- * Checks that the read-only node installed a checkpoint, and that its maps, sets, vecs and queues hold these items, as on all other
- * nodes.
+ * Checks that the read-only node installed a checkpoint, and that its maps, sets, vecs and queues hold these
+ * items, as on all other nodes.
  */
 async function expectItems(
   cluster: KvCluster,

@@ -40,8 +40,8 @@ it('a field of a large hash changes few chunks of a checkpoint', () => {
   const changed = [...after].filter(([name]) => !before.has(name)).map(([, bytes]) => bytes.length);
   const all = [...after.values()].reduce((sum, { length }) => sum + length, 0);
   expect(all).toBeGreaterThan(FIELDS * 40);
-  // Only two leaves of the Merkle tree change, with their ancestors: the leaf that holds the field, and the leaf that holds the Redis
-  // hash's header.
+  // Only two leaves of the Merkle tree change, with their ancestors: the leaf that holds the field, and the
+  // leaf that holds the Redis hash's header.
   expect(changed.length).toBeLessThan(12);
   expect(changed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(24 * 1024);
 });

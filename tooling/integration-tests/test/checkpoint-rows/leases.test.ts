@@ -7,8 +7,8 @@ const LEASE_CHECK_MS = 6_000;
 const LEASE_MS = 60_000;
 
 /**
- * A checkpoint commit that blocks in the read-only node's store, as on a hung disk. The sync session keeps installing until the commit
- * completes.
+ * A checkpoint commit that blocks in the read-only node's store, as on a hung disk. The sync session keeps
+ * installing until the commit completes.
  */
 interface BlockedCommit {
   readonly cluster: KvCluster;
@@ -18,8 +18,8 @@ interface BlockedCommit {
 }
 
 /**
- * Sets up a read-only node (reader) that is stuck installing a checkpoint. The voters have since taken two more checkpoints, but still
- * keep the log after the reader's checkpoint.
+ * Sets up a read-only node (reader) that is stuck installing a checkpoint. The voters have since taken two
+ * more checkpoints, but still keep the log after the reader's checkpoint.
  */
 async function blockInstall(): Promise<BlockedCommit & { readonly index: number }> {
   const cluster = await compactedCluster(bulkWrite(items(2_000)));
@@ -50,8 +50,8 @@ async function blockInstall(): Promise<BlockedCommit & { readonly index: number 
 
 const ENDS: readonly (readonly [string, number, (held: BlockedCommit) => void])[] = [
   ['as soon as that is done', LEASE_CHECK_MS, ({ end }) => end()],
-  // The sync session's final message uses the bulk lane and may be lost with the connection. The checkpoint lease then ends only when it
-  // expires.
+  // The sync session's final message uses the bulk lane and may be lost with the connection. The checkpoint
+  // lease then ends only when it expires.
   ['when that has ended with its node', LEASE_MS + LEASE_CHECK_MS, ({ reader }) => void reader.node.close()],
 ];
 

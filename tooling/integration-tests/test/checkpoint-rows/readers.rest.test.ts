@@ -168,7 +168,8 @@ describe('a read while a checkpoint is fetched and installed', () => {
     await sim.complete(over);
     await cluster.converge();
     expectInstalled(cluster, reader);
-    // Reads see nothing at first, then the checkpoint, then each write in order. Each position has the same value on all nodes.
+    // Reads see nothing at first, then the checkpoint, then each write in order. Each position has the same
+    // value on all nodes.
     const answers = [...seen.keys()];
     expect(answers.slice(0, 2)).toEqual(['', '1']);
     expect(answers.length).toBeGreaterThan(5);

@@ -12,7 +12,10 @@ import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
 
-/** Returns the root hashes that were computed at each checkpoint marker entry, and the nodes that computed them. */
+/**
+ * Returns the root hashes that were computed at each checkpoint marker entry, and the nodes that computed
+ * them.
+ */
 function rootsOf(cluster: KvCluster): Map<number, { roots: Set<string>; nodes: Set<string> }> {
   const found = new Map<number, { roots: Set<string>; nodes: Set<string> }>();
   for (const { id, index, root } of cluster.committedCheckpoints) {
@@ -95,8 +98,8 @@ describe('roots', () => {
     await cluster.writeEach(singleWrites(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
     const [partly = 0, atLeader, atSlow] = read();
-    // One node is still chunking its state snapshot, the leader has finished, and the slow node is still busy with the previous
-    // checkpoint.
+    // One node is still chunking its state snapshot, the leader has finished, and the slow node is still busy
+    // with the previous checkpoint.
     expect([atLeader, atSlow]).toEqual([20_001, 0]);
     expect(partly).toBeGreaterThan(0);
     expect(partly).toBeLessThan(20_000);
@@ -144,9 +147,9 @@ describe('roots', () => {
 });
 
 /**
- * Returns a cluster in which every node has just taken a state snapshot of 20,000 items for its second checkpoint. The leader chunks its
- * snapshot at once, and one follower needs a few seconds. The third node is slowest, and must finish the first checkpoint before it
- * starts the second.
+ * Returns a cluster in which every node has just taken a state snapshot of 20,000 items for its second
+ * checkpoint. The leader chunks its snapshot at once, and one follower needs a few seconds. The third node is
+ * slowest, and must finish the first checkpoint before it starts the second.
  */
 async function snapshottedCluster(): Promise<{
   readonly cluster: KvCluster;

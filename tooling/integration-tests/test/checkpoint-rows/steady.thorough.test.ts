@@ -13,18 +13,19 @@ const BYTES_PER_MS = (VALUE_BYTES + ENTRY_OVERHEAD_BYTES) / WRITE_INTERVAL_MS;
 const EVERY_BYTES = 128 * KIB;
 const KEEP_BYTES = 32 * KIB;
 /**
- * The maximum time from a checkpoint marker entry until that checkpoint's outcome is known. The state is small, and a leader waits at
- * least this long for a node that has not finished chunking the state.
+ * The maximum time from a checkpoint marker entry until that checkpoint's outcome is known. The state is
+ * small, and a leader waits at least this long for a node that has not finished chunking the state.
  */
 const MAX_CHECKPOINT_MS = 5_000;
 /**
- * A joiner is online within this time. Until then, the joiner's lease on a checkpoint may prevent compaction of the log after that
- * checkpoint.
+ * A joiner is online within this time. Until then, the joiner's lease on a checkpoint may prevent compaction
+ * of the log after that checkpoint.
  */
 const JOIN_MS = 2_000;
 /**
- * A log reaches back to the second-newest agreed checkpoint, or to `KEEP_BYTES` before the newest. It grows until the next checkpoint is
- * begun, and then until that checkpoint is agreed and no node needs the earlier log.
+ * A log reaches back to the second-newest agreed checkpoint, or to `KEEP_BYTES` before the newest. It grows
+ * until the next checkpoint is begun, and then until that checkpoint is agreed and no node needs the earlier
+ * log.
  */
 const MAX_LOG_BYTES =
   Math.max(KEEP_BYTES, EVERY_BYTES) + EVERY_BYTES + (MAX_CHECKPOINT_MS + JOIN_MS) * BYTES_PER_MS;

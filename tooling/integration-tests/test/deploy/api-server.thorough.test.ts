@@ -1,4 +1,7 @@
-/* Validates kubernetes.yaml with a real API server. `micromamba create -c conda-forge kubernetes-server etcd` installs the two programs. */
+/*
+ * Validates kubernetes.yaml with a real API server. `micromamba create -c conda-forge kubernetes-server etcd`
+ * installs the two programs.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';

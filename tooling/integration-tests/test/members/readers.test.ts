@@ -72,8 +72,8 @@ describe('read-only nodes', () => {
     const cluster = await Ledgers.voters(autopilot({ forgetAfterMs: 30_000 }));
     for (const id of ['r1', 'r2']) await cluster.boot(id, READER);
     await cluster.untilLearners(2);
-    // Let the read-only nodes (readers) learn that they are members. Otherwise a reader would not be notified of its removal, and would
-    // ask to join.
+    // Let the read-only nodes (readers) learn that they are members. Otherwise a reader would not be notified
+    // of its removal, and would ask to join.
     await cluster.converge();
     cluster.kill('r1');
     await cluster.sim.runFor(25_000);

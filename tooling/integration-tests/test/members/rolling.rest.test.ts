@@ -18,7 +18,10 @@ async function cluster(): Promise<Ledger> {
   }).ready();
 }
 
-/** Restarts all nodes, including the leader, one after the other with new options, while clients write and read. */
+/**
+ * Restarts all nodes, including the leader, one after the other with new options, while clients write and
+ * read.
+ */
 async function restartAll(of: Ledger, clients: Clients, options: JoinExtras): Promise<void> {
   const { sim } = of;
   const { group } = of.member('n1').group.status();

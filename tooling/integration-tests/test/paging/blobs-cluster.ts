@@ -60,7 +60,10 @@ export class BlobsCluster extends SimCluster<MachineCommand, MachineQuery, unkno
     this.sliceMs = sliceMs;
   }
 
-  /** Writes rows of this size through the leader, by default under new keys. Returns the virtual milliseconds that the call has taken. */
+  /**
+   * Writes rows of this size through the leader, by default under new keys. Returns the virtual milliseconds
+   * that the call has taken.
+   */
   async write(bytes: number, { key = `key ${this.writes}`, rows = 1 } = {}): Promise<number> {
     const { group } = await this.untilLeader();
     const began = this.sim.now;

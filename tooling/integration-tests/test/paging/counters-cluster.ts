@@ -112,7 +112,10 @@ export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, D
   }
 }
 
-/** Returns a cluster with two checkpoints and a compacted log, with the leaves that both share and those of the second alone. */
+/**
+ * Returns a cluster with two checkpoints and a compacted log, with the leaves that both share and those of
+ * the second alone.
+ */
 export async function setUp(
   size = 3,
   options: (id: string) => Options = () => ({ paging: PAGING }),

@@ -13,7 +13,10 @@ import { PagedStore } from '@smalti/machine';
 /** Adds to the counters `from`, inclusive, to `to`, exclusive, or deletes them if `amount` is 0. */
 export type Addition = readonly [from: number, to: number, amount: number];
 
-/** The data that a {@link DatabaseMachine} keeps across restarts. The rows equal the checkpoint `root`, except for the keys in `written`. */
+/**
+ * The data that a {@link DatabaseMachine} keeps across restarts. The rows equal the checkpoint `root`, except
+ * for the keys in `written`.
+ */
 export class Database {
   rows = new Map<string, string>();
   written = new Map<string, number>();
@@ -37,7 +40,10 @@ export const keyOf = (i: number) => `key ${String(i).padStart(5, '0')}`;
 export const rowOf = (count: number) => String(count).padEnd(60);
 const { encode, decode } = textCodec;
 
-/** A state machine with its own database, which follows the checkpoints through `changesSince`. A query returns the sum of all counters. */
+/**
+ * A state machine with its own database, which follows the checkpoints through `changesSince`. A query
+ * returns the sum of all counters.
+ */
 export class DatabaseMachine implements SnapshotStateMachine<Addition, null, number> {
   readonly descriptor = {
     name: 'database',

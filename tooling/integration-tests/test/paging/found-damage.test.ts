@@ -2,7 +2,10 @@ import type { ChunkName } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { Cluster, type Options, PAGING } from './counters-cluster.ts';
 
-/** Returns an idle group with two checkpoints that share no leaf, and the store of a follower, or of the sole voter. */
+/**
+ * Returns an idle group with two checkpoints that share no leaf, and the store of a follower, or of the sole
+ * voter.
+ */
 async function idleCluster(size: number, options: Options = {}) {
   const cluster = await new Cluster(size, () => options).ready();
   await cluster.add(0, 300);

@@ -22,7 +22,10 @@ const SOURCES = {
 };
 type Source = keyof typeof SOURCES;
 
-/** A machine with a database reads the whole view while it opens or installs it, or declines the view to have its items appended. */
+/**
+ * A machine with a database reads the whole view while it opens or installs it, or declines the view to have
+ * its items appended.
+ */
 const VIEW_USES = ['on demand', 'open', 'install', 'declined'] as const;
 
 function countersThatRead(use: (typeof VIEW_USES)[number]): DefinedMachine {
@@ -70,7 +73,9 @@ class Victim {
   readonly #source: (typeof SOURCES)[Source];
   readonly #leaks = new Leaks();
   readonly #problems: string[] = [];
-  /** A read must give at least the total of an earlier read, and at most that of the writes that were sent. */
+  /**
+   * A read must give at least the total of an earlier read, and at most that of the writes that were sent.
+   */
   readonly #totals = { min: 2 * ROWS, max: 2 * ROWS };
   #acknowledgedTotal = 2 * ROWS;
 
@@ -152,7 +157,9 @@ class Victim {
     }
   }
 
-  /** Runs the simulation, and reads after each event at which a replay has not reached the earlier state yet. */
+  /**
+   * Runs the simulation, and reads after each event at which a replay has not reached the earlier state yet.
+   */
   async runFor(ms: number): Promise<void> {
     const [{ sim }, { group }] = [this.cluster, this.cluster.member(this.id)];
     const [end, before] = [sim.now + ms, group.status().applied.index];
@@ -179,7 +186,10 @@ class Victim {
       .catch(() => {});
   }
 
-  /** Reads until the node has served for a while. It must then agree with its peers, and have every acknowledged write. */
+  /**
+   * Reads until the node has served for a while. It must then agree with its peers, and have every
+   * acknowledged write.
+   */
   async expectRecovery(): Promise<void> {
     const { cluster, id } = this;
     const { sim } = cluster;

@@ -4,7 +4,10 @@ import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it, vi } from 'vitest';
 import { BlobsCluster, KIB } from './blobs-cluster.ts';
 
-/** Returns a cluster with a follower that is offline after a restart. It has the whole log, but its checkpoints are too slow for the writes. */
+/**
+ * Returns a cluster with a follower that is offline after a restart. It has the whole log, but its
+ * checkpoints are too slow for the writes.
+ */
 async function setUp(strategy: () => AnyStateSync = snapshotSync) {
   const checkpoints = { paging: { overlayBytes: 4 * KIB } };
   const cluster = await new BlobsCluster({ size: 3, checkpoints, sync: () => [strategy()] }).ready();

@@ -52,7 +52,10 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
     await this.sim.runFor(1_000);
   }
 
-  /** Adds 3 to the counter 200 in three checkpoints, after which the log no longer serves a node that has missed them. */
+  /**
+   * Adds 3 to the counter 200 in three checkpoints, after which the log no longer serves a node that has
+   * missed them.
+   */
   async advance(): Promise<void> {
     for (let round = 0; round < 3; round++) {
       await this.add(200, 201);
@@ -85,7 +88,10 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
   }
 }
 
-/** Returns a cluster with 301 in 300 counters, two checkpoints and a compacted log, and one of its nodes, which follows if there are several. */
+/**
+ * Returns a cluster with 301 in 300 counters, two checkpoints and a compacted log, and one of its nodes,
+ * which follows if there are several.
+ */
 async function setUp(size = 3, options: Omit<CheckpointOptions, 'store'> = {}) {
   const cluster = await new Cluster(size, options).ready();
   await cluster.add(0, 300);
@@ -293,7 +299,10 @@ describe('the full pass', () => {
     expect(db.rebuilds).toBe(1);
   });
 
-  /** Returns a cluster in which some followers have a wrong row, and their full passes have begun and pause for `PAUSE_MS`. */
+  /**
+   * Returns a cluster in which some followers have a wrong row, and their full passes have begun and pause
+   * for `PAUSE_MS`.
+   */
   async function setUpInPausedPasses(count: number) {
     const { cluster } = await setUp(3, { fullEveryMs: PERIOD_MS, abandonMs: PAUSE_MS / 4 });
     const followers = (await cluster.followers()).slice(0, count).map(({ id, machine, sim, group }) => {

@@ -17,7 +17,10 @@ const texts = defineMachine({
   queries: { get: ({ rows }, key: string) => rows.get(key) },
 });
 
-/** Returns a snapshot with a million copies of a snapshot's only item, numbered in the end of their keys. That is faster than commands. */
+/**
+ * Returns a snapshot with a million copies of a snapshot's only item, numbered in the end of their keys. That
+ * is faster than commands.
+ */
 function repeatItem(snapshot: Snapshot): Snapshot {
   const { key, value } = snapshot.items(0, 1)[0] as SnapshotItem;
   expect(key.length + value.length).toBe(120);

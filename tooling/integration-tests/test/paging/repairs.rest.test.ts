@@ -2,7 +2,9 @@ import { type ChunkName, SmaltiError } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
 import { Cluster, counters, type Options, PAGING, setUp, slowDown } from './counters-cluster.ts';
 
-/** Returns nodes with two checkpoints that share no leaf, and by default a compacted log. The total is 600. */
+/**
+ * Returns nodes with two checkpoints that share no leaf, and by default a compacted log. The total is 600.
+ */
 async function rewrittenCluster(options: Options = { paging: PAGING }, size = 3) {
   const cluster = await new Cluster(size, () => options).ready();
   await cluster.add(0, 300);
@@ -30,7 +32,10 @@ function failReads(cluster: Cluster, id: string): () => void {
   return () => Object.assign(store, { get, getNow });
 }
 
-/** Fails the reads of these chunks until they are put again, while the store still has them. Returns those that are still unreadable. */
+/**
+ * Fails the reads of these chunks until they are put again, while the store still has them. Returns those
+ * that are still unreadable.
+ */
 function badSectors(cluster: Cluster, id: string, chunks: readonly (ChunkName | undefined)[]) {
   const store = cluster.store(id);
   const { get, getNow, put } = store;

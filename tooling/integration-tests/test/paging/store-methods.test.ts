@@ -4,7 +4,10 @@ import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { expect, it, vi } from 'vitest';
 import { Cluster, counters, PAGING } from './counters-cluster.ts';
 
-/** Restarts a follower whose checkpoint store has further methods. It has missed a change and the compaction of the log. */
+/**
+ * Restarts a follower whose checkpoint store has further methods. It has missed a change and the compaction
+ * of the log.
+ */
 async function restartBehind(methodsOf: (store: SnapshotStore) => Partial<SnapshotStore>, rows = 10) {
   const cluster = await new Cluster(3, () => ({ paging: PAGING })).ready();
   await cluster.add(0, rows);

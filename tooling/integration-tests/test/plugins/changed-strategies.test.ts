@@ -41,7 +41,10 @@ class RestartableNode {
     return this.run((node) => increment(node, sync, options));
   }
 
-  /** Makes the store look as if it had been written by a release that does not record the signatures of its sync strategies. */
+  /**
+   * Makes the store look as if it had been written by a release that does not record the signatures of its
+   * sync strategies.
+   */
   forgetRecord(): void {
     Reflect.deleteProperty(this.data ?? {}, 'record');
   }

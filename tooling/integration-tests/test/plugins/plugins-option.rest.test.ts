@@ -20,7 +20,9 @@ const OPTIONS = {
   timing: { heartbeatMs: 5, electionMinMs: 15, electionMaxMs: 30 },
 };
 
-/** Opens a single-node group that listens on no port, and returns the number of times that it has been opened. */
+/**
+ * Opens a single-node group that listens on no port, and returns the number of times that it has been opened.
+ */
 async function start(name: string, plugins: Plugins): Promise<number> {
   const transport = memoryHub(nodePlatform());
   await using smalti = await openSmalti({

@@ -9,7 +9,10 @@ import { Operator, tokenFlags } from '../../processes/operator.ts';
 
 const LONG_TIMEOUT = { timeout: 90_000 };
 
-/** Bootstraps a group on the first node and joins the others to it. `own` returns each node's additional flags. */
+/**
+ * Bootstraps a group on the first node and joins the others to it. `own` returns each node's additional
+ * flags.
+ */
 async function bootstrapCluster(
   cluster: Cluster,
   own: (node: ClusterNode) => readonly string[],

@@ -78,7 +78,10 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     return Number(new RegExp(`^${name}(?:{.*})? (.+)$`, 'm').exec(body)?.[1]);
   }
 
-  /** Resolves when the age of the last backup shows that it contains all writes so far, and a checkpoint has them too. */
+  /**
+   * Resolves when the age of the last backup shows that it contains all writes so far, and a checkpoint has
+   * them too.
+   */
   async function backedUp(): Promise<void> {
     const since = performance.now();
     await until('the writes are archived', async () => {
@@ -95,7 +98,10 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     client.close();
   }
 
-  /** Starts an observer, and returns the fraction of the checkpoint that the observer has fetched from the bucket. */
+  /**
+   * Starts an observer, and returns the fraction of the checkpoint that the observer has fetched from the
+   * bucket.
+   */
   async function joinAs(id: string): Promise<number> {
     const bytes = await metricOf(leader, 'smalti_checkpoint_size_bytes');
     const node = cluster.node(id);
@@ -113,7 +119,8 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
 
   /**
    * Flips one bit of `value` in every pack that has it, and returns a function that repairs the packs.
-   * An arbitrary byte would not do: the bucket also has log segments and superseded chunks, which a restore does not need.
+   * An arbitrary byte would not do: the bucket also has log segments and superseded chunks, which a restore
+   * does not need.
    */
   async function corrupt(value: string): Promise<() => Promise<void>> {
     const archive = server.open('orders');
@@ -160,7 +167,8 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
 
   it('gives a new member the rest from its peers if the bucket fails in the middle', async () => {
     await backedUp();
-    // The leader reads whole packs, so a range request that does not start at byte 0 comes from the new member.
+    // The leader reads whole packs, so a range request that does not start at byte 0 comes from the new
+    // member.
     let reads = 0;
     server.chooseAction = ({ url, headers: { range } }) =>
       url?.includes('/packs/') && !range?.startsWith('bytes=0-') && reads++ >= 3 ? 'reset' : 'pass';

@@ -52,8 +52,8 @@ describe('a group that is backed up from a follower', () => {
     expect(bootstrapped.group).toBe(last.group);
     expect(bootstrapped.cluster).not.toBe(last.cluster);
 
-    // The restored node has the old group's key, and is given the address of one of the old nodes. As a sole voter, it would grant the
-    // same locks as the old cluster does.
+    // The restored node has the old group's key, and is given the address of one of the old nodes. As a sole
+    // voter, it would grant the same locks as the old cluster does.
     const stranger = old.node('n3');
     first.launch(['--bootstrap', '--peers', `n1=${first.listen},${stranger.id}=${stranger.listen}`]);
     expect((await first.ended).code).toBe(1);

@@ -50,8 +50,8 @@ it('five nodes whose logs are compacted under steady writes bring an empty joine
   await load.stop();
   expect(load.failed).toEqual([]);
 
-  // When idle, a log holds the entries between the two newest checkpoints, plus later entries that are too few to trigger another
-  // checkpoint.
+  // When idle, a log holds the entries between the two newest checkpoints, plus later entries that are too
+  // few to trigger another checkpoint.
   await until('all logs are short', async () => {
     const lengths = await Promise.all(
       five.map(async (node) => {

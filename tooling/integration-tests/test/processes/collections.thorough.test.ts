@@ -47,7 +47,10 @@ class CollectionsMember {
   }
 }
 
-/** The number of items before a process joins, and while it does. These take minutes, so they run only on request. */
+/**
+ * The number of items before a process joins, and while it does. These take minutes, so they run only on
+ * request.
+ */
 const ROWS: readonly (readonly [before: number, during: number, mode: WriteMode])[] = [
   [1, 0, 'one call'],
   [1_000, 500, 'single calls'],

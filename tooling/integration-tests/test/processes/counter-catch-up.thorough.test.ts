@@ -4,7 +4,10 @@ import { LocalCluster, type LocalNode } from '../../processes/local-cluster.ts';
 
 const LONG_TIMEOUT = { timeoutMs: 20_000 };
 
-/** Sends one add command for each number from 0 to 199. The state machine rejects adding 0, but that command still takes a log entry. */
+/**
+ * Sends one add command for each number from 0 to 199. The state machine rejects adding 0, but that command
+ * still takes a log entry.
+ */
 async function addAll({ group }: LocalNode): Promise<void> {
   const adds = Array.from({ length: 200 }, (_, i) => group.execute(i, LONG_TIMEOUT).catch(ignoreZero));
   await Promise.all(adds);

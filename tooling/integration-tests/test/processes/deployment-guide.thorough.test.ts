@@ -182,7 +182,8 @@ it(
       await pods.until(id, 'livenessProbe');
     }
     for (const id of ids) await pods.until(id, 'readinessProbe');
-    // The client knows the addresses of all current and future pods, which stand in for the single address of a Kubernetes service.
+    // The client knows the addresses of all current and future pods, which stand in for the single address of
+    // a Kubernetes service.
     await using smalti = await connectSmalti(pods.addresses.map((address) => `${address}:8001`));
     const counter = smalti.cell<number>('counter');
     expect(await counter.increment()).toMatchObject({ value: 1 });

@@ -50,7 +50,8 @@ it(`H7: INCR ${INCREMENTS} times through proxies that cut connections, while lea
   timeout: 120_000,
 }, async () => {
   await using cluster = await Cluster.start({ timing: FAST_ELECTIONS });
-  // `open` and `answersOne` deliver the reply to a connection's first request. `cutOne` and `cutTwo` drop that reply.
+  // `open` and `answersOne` deliver the reply to a connection's first request. `cutOne` and `cutTwo` drop
+  // that reply.
   await using open = await CuttingProxy.start(cluster.nodes[0]?.resp ?? '', 1);
   await using cutOne = await CuttingProxy.start(cluster.nodes[1]?.resp ?? '', 0);
   await using cutTwo = await CuttingProxy.start(cluster.nodes[2]?.resp ?? '', 0);

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runToEnd } from '../../processes/program.ts';
 
 /**
- * An address from a range reserved for documentation, so no machine has it. The node assumes that it might be assigned later, so the
- * exit code is 1 and not 2.
+ * An address from a range reserved for documentation, so no machine has it. The node assumes that it might be
+ * assigned later, so the exit code is 1 and not 2.
  */
 const UNASSIGNED_ADDRESS = '192.0.2.1:9001';
 let directory: string;

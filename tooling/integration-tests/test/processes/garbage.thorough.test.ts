@@ -14,8 +14,9 @@ import {
 } from '../../processes/garbage.ts';
 
 /**
- * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request
- * gets twice as long. The value is twice the time that nodes take on an idle machine.
+ * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the
+ * group port. A slow request gets twice as long. The value is twice the time that nodes take on an idle
+ * machine.
  */
 const WAIT_TIMEOUT_MS = 12_000;
 

@@ -8,7 +8,10 @@ import { Namespaces } from '../../processes/namespaces.ts';
 import { Prober, successfulAnswers } from '../../processes/prober.ts';
 import { Load } from '../../processes/writers.ts';
 
-/** The minimum number of writes and reads that a client sends to the isolated leader, before and after the leader notices its isolation. */
+/**
+ * The minimum number of writes and reads that a client sends to the isolated leader, before and after the
+ * leader notices its isolation.
+ */
 const MIN_PROBES = 15;
 
 /** These tests require Linux and root. */

@@ -12,8 +12,8 @@ const ROOT = resolve(import.meta.dirname, '../../../..');
 const FENCE = pathToFileURL(join(ROOT, 'tooling/docs-examples/src/database/fenced-write.ts'));
 
 /**
- * A program that writes a report on request, while it holds the lock. It keeps running afterwards, because the other processes need it
- * for a majority.
+ * A program that writes a report on request, while it holds the lock. It keeps running afterwards, because
+ * the other processes need it for a majority.
  */
 const PROGRAM = `
 import { DatabaseSync } from 'node:sqlite';

@@ -39,7 +39,8 @@ it(
     expect(await operator.mustRun('transfer', 'n5')).toMatch(/^n5 is the leader\n/);
     await load.untilMore(200);
 
-    // One of these two nodes is the leader. It transfers leadership first, and is then notified of its removal like the other node.
+    // One of these two nodes is the leader. It transfers leadership first, and is then notified of its
+    // removal like the other node.
     const [four, five] = [cluster.node('n4'), cluster.node('n5')];
     await operator.mustRun('remove', 'n4', 'n5');
     expect(await Promise.all([four.ended, five.ended])).toEqual([

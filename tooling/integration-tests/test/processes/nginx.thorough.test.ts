@@ -24,7 +24,10 @@ const AUTHORIZED = { authorization: `Bearer ${PASSWORD}` };
 const PAGE_ORIGIN = 'https://app.example.com';
 const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
-/** Writes the shipped file with this test's addresses, and a main configuration that includes it. Returns the flags that select them. */
+/**
+ * Writes the shipped file with this test's addresses, and a main configuration that includes it. Returns the
+ * flags that select them.
+ */
 function configure(directory: string, addresses: readonly string[], port: number): string[] {
   const site = CONFIGURATION.replaceAll(/10\.0\.0\.(\d):8001/g, (_, n) => addresses[n - 1] ?? '')
     .replace('listen 443', `listen 127.0.0.1:${port}`)
@@ -63,7 +66,10 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
   let flags: string[];
   let port: number;
 
-  /** Sends the path exactly as given, which `fetch` does not. Resolves when the headers of the response have arrived. */
+  /**
+   * Sends the path exactly as given, which `fetch` does not. Resolves when the headers of the response have
+   * arrived.
+   */
   function send(path: string, method = 'GET', headers: OutgoingHttpHeaders = AUTHORIZED, body = '') {
     return new Promise<IncomingMessage>((resolve, reject) => {
       request({ host: '127.0.0.1', port, path, method, headers, agent: false }, resolve)

@@ -24,8 +24,8 @@ it('H50: the node with the least memory limits the size of the state, and all no
   const set = async (writer: RespClient, key: string): Promise<Reply> => await writer.call('SET', key, VALUE);
   const isRefused = (reply: Reply): boolean =>
     reply instanceof Error && /^OOM command not/.test(reply.message);
-  // Write through this node, so that it applies each write before the next. Otherwise the other nodes could get ahead by more data than
-  // this node has memory for.
+  // Write through this node, so that it applies each write before the next. Otherwise the other nodes could
+  // get ahead by more data than this node has memory for.
   const filler = await connectTo(small);
   let keys = 0;
   while (!isRefused(await set(filler, `key ${keys}`))) {
@@ -35,8 +35,8 @@ it('H50: the node with the least memory limits the size of the state, and all no
   filler.close();
   expect(keys).toBeGreaterThan(32);
 
-  // Every node refuses the write and names the member that is out of memory. A few more writes may succeed first, because V8 may still
-  // find some space.
+  // Every node refuses the write and names the member that is out of memory. A few more writes may succeed
+  // first, because V8 may still find some space.
   for (const node of cluster.nodes) {
     const client = await connectTo(node);
     let extra = 0;

@@ -11,7 +11,10 @@ import { Cluster } from '../../processes/cluster.ts';
 
 const [key, password] = ['t'.repeat(32), 'the password of the backend'];
 
-/** A web page that watches a map and shows its contents. It connects to the first address first, and records each socket that it opens. */
+/**
+ * A web page that watches a map and shows its contents. It connects to the first address first, and records
+ * each socket that it opens.
+ */
 const PAGE = `<!doctype html><meta charset="utf-8"><pre id="prices"></pre><output></output>
 <script type="module">
 import { connectSmalti } from '/client.js';
@@ -34,7 +37,10 @@ try {
 }
 </script>`;
 
-/** Starts a web backend that serves the page, the browser bundle of `smalti/client`, and tickets. Returns its origin. */
+/**
+ * Starts a web backend that serves the page, the browser bundle of `smalti/client`, and tickets. Returns its
+ * origin.
+ */
 async function serveApplication(bundle: string): Promise<string> {
   const server = createServer(async ({ url }, response) => {
     response.setHeader('content-type', url === '/client.js' ? 'text/javascript' : 'text/html');

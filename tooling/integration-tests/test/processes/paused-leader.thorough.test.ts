@@ -25,7 +25,8 @@ it('H34: a leader that was paused for three election timeouts returns fresh data
     expect(await writer.call('SET', 'round', `fresh ${round}`)).toBe('OK');
     writer.close();
     await until;
-    // Queue the reads in the paused leader's socket, so that it handles them on resuming, before it learns what it has missed.
+    // Queue the reads in the paused leader's socket, so that it handles them on resuming, before it learns
+    // what it has missed.
     const waiting = Array.from({ length: 20 }, () => reader.call('GET', 'round'));
     old.resume();
     const after = Array.from({ length: 20 }, () => reader.call('GET', 'round'));

@@ -42,7 +42,8 @@ it('H49: two of three nodes are lost permanently: a new cluster has all the data
   const look = ['recover', third.location.data, '--id', 'n3', '--key-file', cluster.keyFile];
   const recover = [...look, '--data', data, '--listen', third.listen];
 
-  // Recovery is refused while the third node and one other are running, because the two could still form a majority.
+  // Recovery is refused while the third node and one other are running, because the two could still form a
+  // majority.
   const inUse = await operator.run([...look, '--dry-run'], []);
   expect([inUse.code, inUse.error]).toEqual([1, expect.stringContaining('STORAGE_LOCKED')]);
   await Promise.all([first, third].map((node) => node.kill()));
@@ -54,7 +55,8 @@ it('H49: two of three nodes are lost permanently: a new cluster has all the data
   ]);
   await second.kill();
 
-  // The recover command reports what the third node's directory holds, and changes nothing without confirmation.
+  // The recover command reports what the third node's directory holds, and changes nothing without
+  // confirmation.
   const found = JSON.parse(await operator.mustRun(...look, '--dry-run', '--json'));
   expect(found).toMatchObject({
     cluster: before?.cluster,

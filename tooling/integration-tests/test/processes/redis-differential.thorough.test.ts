@@ -42,7 +42,10 @@ function normalize(reply: Reply, isSet = false): unknown {
   return isSet ? all.sort() : all;
 }
 
-/** For a command that reports a key's lifetime, returns the unit of its reply in milliseconds. Returns null for other commands. */
+/**
+ * For a command that reports a key's lifetime, returns the unit of its reply in milliseconds. Returns null
+ * for other commands.
+ */
 function ttlUnitMs([name = '']: Words): number | null {
   const unit = { ttl: 1_000, pttl: 1 }[name.toLowerCase()];
   return unit ?? null;
@@ -121,8 +124,8 @@ describe('a real Redis and the cluster', needs('redisServer'), () => {
   it('agree on the names, arities and keys of the supported commands', async () => {
     const all = (await nodes[1].call('COMMAND')) as readonly (readonly Reply[])[];
     expect(await nodes[0].call('COMMAND', 'COUNT')).toBe(all.length);
-    // Redis has SENTINEL only when it runs as a Sentinel. Redis also lists the channels of sharded pub/sub commands as keys, because
-    // Redis Cluster needs their hash slots.
+    // Redis has SENTINEL only when it runs as a Sentinel. Redis also lists the channels of sharded pub/sub
+    // commands as keys, because Redis Cluster needs their hash slots.
     // WAITAOF and the expiry of hash fields are newer than Redis 7.0.
     const ours = all.filter(
       ([name]) =>

@@ -35,8 +35,8 @@ let setup: LibraryClients;
 const failures = new Map<string, string[]>();
 
 /**
- * Each round (one use of a library) repeats in its own loop, and all loops run concurrently. The leader is killed once every round has
- * completed once. Each loop ends with a round that began after the next election.
+ * Each round (one use of a library) repeats in its own loop, and all loops run concurrently. The leader is
+ * killed once every round has completed once. Each loop ends with a round that began after the next election.
  */
 beforeAll(async () => {
   cluster = await Cluster.start();

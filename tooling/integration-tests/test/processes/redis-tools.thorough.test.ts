@@ -164,7 +164,10 @@ describe('ioredis', () => {
       const accounts = ['x', 'y', 'z'].map((name) => `account ${protocol} ${name}`);
       const balances = async (): Promise<number[]> => (await clients[0]?.mget(accounts))?.map(Number) ?? [];
       const refused = [0, 0, 0];
-      /** Write based on an earlier read, as an application does. Only WATCH prevents lost updates between two such calls. */
+      /**
+       * Write based on an earlier read, as an application does. Only WATCH prevents lost updates between two
+       * such calls.
+       */
       const move = async (client: Redis, i: number, from = '', to = ''): Promise<void> => {
         for (;;) {
           await client.watch(from, to);

@@ -201,7 +201,8 @@ describe('a service on three processes', { timeout: 180_000 }, () => {
     }, 50);
     try {
       await backend.commands.fill({ key: 'fatal', length: 36 }, CALL_OPTIONS);
-      // Without a backoff, the viewers end a node as soon as the group has a quorum, so all three never serve together.
+      // Without a backoff, the viewers end a node as soon as the group has a quorum, so all three never serve
+      // together.
       const isServing = async () => {
         const statuses = await Promise.all(nodes.map((node) => node.status().catch(() => null)));
         if (crashes < 3 || !statuses.every((status) => status?.online)) return false;

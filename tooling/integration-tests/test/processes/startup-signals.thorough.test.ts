@@ -9,13 +9,19 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 const ROOT = join(import.meta.dirname, '../../../..');
 const SCRIPTS = ['packages/smalti/bin/smalti.js', 'apps/node-cluster/bin/smalti.js'];
 
-/** Makes a program process 1, as in a container. Where that is not permitted, an unhandled signal shows in the exit status instead. */
+/**
+ * Makes a program process 1, as in a container. Where that is not permitted, an unhandled signal shows in the
+ * exit status instead.
+ */
 const UNSHARE = ['unshare', '--map-root-user', '--pid', '--fork', '--kill-child'];
 const AS_PROCESS_1 = spawnSync('unshare', [...UNSHARE.slice(1), 'true']).status === 0 ? UNSHARE : [];
 
 const SEND = "console.error('signal sent'); process.kill(process.pid, process.env.SIGNAL);";
 
-/** A preloaded module that sends `SIGNAL` to its own process when the first large module has been read, before it is compiled. */
+/**
+ * A preloaded module that sends `SIGNAL` to its own process when the first large module has been read, before
+ * it is compiled.
+ */
 const SIGNAL_WHILE_LOADING = `
 import { registerHooks } from 'node:module';
 let isSent = false;
@@ -34,7 +40,10 @@ const SIGNAL_FROM_CONFIG = `
 ${SEND}
 await new Promise(() => setInterval(() => {}, 60_000));`;
 
-/** Starts a node, and resolves with its exit status, or with 'reloaded' or 'running' as soon as its log shows that. */
+/**
+ * Starts a node, and resolves with its exit status, or with 'reloaded' or 'running' as soon as its log shows
+ * that.
+ */
 async function startNode(script: string, signal: string, from: 'loader' | 'config'): Promise<unknown> {
   const cwd = mkdtempSync(join(tmpdir(), 'smalti-signals-'));
   writeFileSync(join(cwd, 'key'), 'k'.repeat(32), { mode: 0o600 });

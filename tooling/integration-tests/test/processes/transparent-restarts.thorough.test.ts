@@ -10,8 +10,8 @@ const PAUSE_MS = 2;
 const WRITES_PER_PHASE = 20;
 
 /**
- * A program that increments a counter through one node. Its client library has the default settings, so it reconnects and resends
- * unanswered commands.
+ * A program that increments a counter through one node. Its client library has the default settings, so it
+ * reconnects and resends unanswered commands.
  */
 class CountingClient implements AsyncDisposable {
   count = 0;

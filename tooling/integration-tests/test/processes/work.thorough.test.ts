@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { programsOfReadme, withPrograms } from '../../processes/smalti-programs.ts';
 
 /**
- * Returns a program that waits for a line on stdin, then runs the README's examples of transactions and jobs. If that line is `hang`,
- * sending an email never completes.
+ * Returns a program that waits for a line on stdin, then runs the README's examples of transactions and jobs.
+ * If that line is `hang`, sending an email never completes.
  */
 function program(): string {
   const work = programsOfReadme()

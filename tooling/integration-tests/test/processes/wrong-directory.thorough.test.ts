@@ -93,8 +93,8 @@ describe('H35: a data directory that is not this node’s', () => {
     expect((await second.status()).online).toBe(true);
     expect((await first.status()).online).toBe(false);
     await first.kill();
-    // Compare only the identity files. The log may grow, because it lists the addresses of its own cluster's members, and one of those
-    // members is still running.
+    // Compare only the identity files. The log may grow, because it lists the addresses of its own cluster's
+    // members, and one of those members is still running.
     const identity = (tree: Record<string, string>) =>
       Object.entries(tree).filter(([name]) => /identity/.test(name));
     expect(identity(treeHash(first.location.data))).toEqual(identity(before));

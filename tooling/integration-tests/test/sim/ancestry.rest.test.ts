@@ -46,7 +46,9 @@ async function stepClocks(cluster: TallyCluster, ms: number, settleMs = 15_000):
   await cluster.sim.runFor(settleMs);
 }
 
-/** Steps the clocks by a minute. The read makes an idle leader send heartbeats after it has noticed the step. */
+/**
+ * Steps the clocks by a minute. The read makes an idle leader send heartbeats after it has noticed the step.
+ */
 async function stepClocksAndRead(cluster: TallyCluster, leader: TallyMember['group']): Promise<void> {
   await stepClocks(cluster, MINUTE_MS, 300);
   leader.query('word', 'strong').catch(() => {});

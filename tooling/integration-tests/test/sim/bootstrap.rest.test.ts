@@ -11,7 +11,10 @@ function clusterIds(cluster: CounterCluster): readonly (string | null)[] {
   return [...new Set(all)].filter((each) => each !== null);
 }
 
-/** Returns a cluster that `initialMembers` bootstrap and other nodes then join one by one. Its counter is at 6. */
+/**
+ * Returns a cluster that `initialMembers` bootstrap and other nodes then join one by one. Its counter is
+ * at 6.
+ */
 async function joinedCluster(
   others: readonly string[],
   initialMembers: readonly string[] = ['n1'],
@@ -270,7 +273,8 @@ describe('the identity of a node', () => {
     expect(status.incarnation).not.toBe(incarnation);
     expect(status).toMatchObject({ voter: false, trouble: expect.stringContaining('not counted') });
     expect(again.machine.value).toBe(6);
-    // Two of the three voters are left. When one of them crashes, the wiped node must not count towards a quorum.
+    // Two of the three voters are left. When one of them crashes, the wiped node must not count towards a
+    // quorum.
     const leader = await cluster.untilLeader();
     const [other] = cluster.others(leader).filter(({ id }) => id !== again.id);
     cluster.crash(other?.id ?? '');

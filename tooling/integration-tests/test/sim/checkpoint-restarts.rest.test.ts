@@ -9,7 +9,10 @@ import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 import type { TallyMember } from '../../src/tally-cluster.ts';
 import { TallyMachine } from '../../src/tally-machine.ts';
 
-/** Options for frequent checkpoints, with the log compacted right up to each checkpoint. Little of the log is held in memory. */
+/**
+ * Options for frequent checkpoints, with the log compacted right up to each checkpoint. Little of the log is
+ * held in memory.
+ */
 const FREQUENT_CHECKPOINTS = { everyEntries: 20, keepBytes: 0 };
 const SMALL_WINDOW = { limits: { windowBytes: 4_096 } };
 
@@ -209,8 +212,8 @@ describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it 
       cluster.check();
       await cluster.write(3, cluster.member('n3'));
     }
-    // A crash before the checkpoint is marked as agreed changes nothing. If the crash comes after that point, the node restores the
-    // state by itself when it restarts.
+    // A crash before the checkpoint is marked as agreed changes nothing. If the crash comes after that point,
+    // the node restores the state by itself when it restarts.
     expect(found).toEqual(new Set(['log from 1, 0 words', 'log from 106, 5 words']));
   }, 60_000);
 });

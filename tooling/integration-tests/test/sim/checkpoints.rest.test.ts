@@ -92,7 +92,8 @@ describe('checkpoints of a group', () => {
     const reported = events.filter((event) => event.type === 'checkpoint');
     expect(reported).toMatchObject([{ stage: 'agreed' }, { stage: 'diverged', root: taken?.root }]);
     expect((await cluster.untilLeader()).id).not.toBe(odd.id);
-    // The diverged node continues as a replica, so the group still commits when one of the other nodes is down.
+    // The diverged node continues as a replica, so the group still commits when one of the other nodes is
+    // down.
     const [one, other] = others as [TallyMember, TallyMember];
     cluster.crash(one.id);
     await cluster.sim.complete(other.group.execute('still', { timeoutMs: 30_000 }), 60_000);

@@ -30,7 +30,10 @@ function idIn(error: unknown): CommandId {
   return id;
 }
 
-/** Kills the leader every virtual second, unless the leader is the node `spared`, and restarts the killed node half a second later. */
+/**
+ * Kills the leader every virtual second, unless the leader is the node `spared`, and restarts the killed node
+ * half a second later.
+ */
 function killLeaders(cluster: CounterCluster, spared: string): () => number {
   const { sim } = cluster;
   let kills = 0;

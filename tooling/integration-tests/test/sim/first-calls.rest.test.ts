@@ -8,7 +8,9 @@ import { WholeCluster } from '../../src/whole-cluster.ts';
 
 type Cluster = WholeCluster<KvCommand, KvQuery, KvResult, KvMachine>;
 
-/** Runs a scenario on a new group that has a leader, while n3 is paused before it has reported its version. */
+/**
+ * Runs a scenario on a new group that has a leader, while n3 is paused before it has reported its version.
+ */
 function withLateMember(
   scenario: (cluster: Cluster, apis: Record<'member' | 'client', Smalti>) => Promise<void>,
 ) {

@@ -117,8 +117,8 @@ describe('twenty idle groups on three nodes', () => {
 
   it('send a few frames per interval, regardless of their number, and hold no elections', async () => {
     const before = idle.terms();
-    // In each heartbeat interval, allow one coalesced heartbeat and its reply for each direction, pair of nodes and link. Add a margin
-    // for transport keepalives.
+    // In each heartbeat interval, allow one coalesced heartbeat and its reply for each direction, pair of
+    // nodes and link. Add a margin for transport keepalives.
     const max = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
     expect(await idle.framesPerSecond()).toBeLessThan(max);
     await idle.cluster.sim.runFor(60_000);

@@ -21,8 +21,8 @@ async function write(of: Cluster, id: string, ...numbers: readonly number[]): Pr
 }
 
 /**
- * Restarts a node, so that its directory has a new generation. All peers remember that generation, and older copies of the
- * directory lack it.
+ * Restarts a node, so that its directory has a new generation. All peers remember that generation, and older
+ * copies of the directory lack it.
  */
 async function restart(of: Cluster, id: string): Promise<void> {
   of.kill(id);
@@ -73,7 +73,8 @@ describe('a directory that was rolled back from a copy', () => {
     await all.converge();
     expect(all.member('n2').machine.entries).toEqual([1, 2, 3]);
     expect(all.member('n2').group.status()).toMatchObject({ doubt: false, trouble: null });
-    // The node has started a new series of generations, so peers that remember older generations do not report a rollback again.
+    // The node has started a new series of generations, so peers that remember older generations do not
+    // report a rollback again.
     await restart(all, 'n2');
     all.kill('n1');
     all.kill('n3');
@@ -132,8 +133,8 @@ describe('a directory that was rolled back from a copy', () => {
     const original = all.copyDisk('n1');
     await all.boot('n1');
     await all.sim.runFor(3_000);
-    // The peers cannot tell whether the running n1 uses the original directory or the copy. Kill n3, so that it misses the write that n1
-    // acknowledges.
+    // The peers cannot tell whether the running n1 uses the original directory or the copy. Kill n3, so that
+    // it misses the write that n1 acknowledges.
     all.kill('n3');
     await all.untilLeader();
     await write(all, 'n1', 1);

@@ -77,7 +77,8 @@ describe('the calls of one handle', () => {
     const leader = await cluster.untilLeader();
     const [one, two] = cluster.others(leader);
     if (one === undefined || two === undefined) throw new Error('no followers');
-    // Follower `two` fills the leader's capacity for forwarded commands, while follower `one` sends its commands in small steps.
+    // Follower `two` fills the leader's capacity for forwarded commands, while follower `one` sends its
+    // commands in small steps.
     const ends: Promise<unknown>[] = [];
     const noise = two.group.handle();
     const handle = one.group.handle();

@@ -14,7 +14,10 @@ const LIMITS = {
   maxInflightBytes: 2_048,
 };
 
-/** A caller and its results. Each command is a different number, so that applied commands can be distinguished. */
+/**
+ * A caller and its results. Each command is a different number, so that applied commands can be
+ * distinguished.
+ */
 class Client {
   readonly member: CounterMember;
   readonly handle: GroupHandle<number, void, number>;
@@ -121,7 +124,8 @@ it('H20: at ten times the capacity of a cluster the excess is refused, nothing i
   const shares = [...greedy, patient].map((client) => client.acknowledged.length);
   expect(Math.min(...shares)).toBeGreaterThan(0.5 * Math.max(...shares));
   expect(patient.refused).toBe(0);
-  // Well-behaved clients are never refused. They wait at most for the queues of both nodes, not for the whole offered load.
+  // Well-behaved clients are never refused. They wait at most for the queues of both nodes, not for the whole
+  // offered load.
   const perMs = acknowledged.length / FLOOD_MS;
   for (const { refused, slowestMs } of polite) {
     expect(refused).toBe(0);

@@ -1,4 +1,6 @@
-/** Most of these tests run Raft's side of a service with hand-written hooks, which can end a round anywhere. */
+/**
+ * Most of these tests run Raft's side of a service with hand-written hooks, which can end a round anywhere.
+ */
 import { type ApplyContext, noopMachine, type SyncProviderContext, textCodec } from '@smalti/core';
 import {
   checkDescriptor,
@@ -21,7 +23,10 @@ import { counters, setUp, TOTAL } from '../paging/counters-cluster.ts';
 /** With these turns, every command is quick. */
 const turns = () => ({ isPaused: () => false, waitMs: () => null });
 
-/** The leader replaces each word with an entry that names the position, the time and the state for which it was prepared. */
+/**
+ * The leader replaces each word with an entry that names the position, the time and the state for which it
+ * was prepared.
+ */
 class WordService {
   readonly descriptor = {
     ...noopMachine().descriptor,

@@ -10,7 +10,8 @@ describe('a marker between a command and its skip', () => {
     const cluster = poisonCluster({
       storage: 'wal',
       checkpoints: { keepBytes: 0, everyMs: 3_600_000, abandonMs: 60_000 },
-      // The election timeout is long, so that restarted nodes find the existing leader before they start an election.
+      // The election timeout is long, so that restarted nodes find the existing leader before they start an
+      // election.
       join: { timing: { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 6_000 } },
     });
     await cluster.ready();
@@ -22,7 +23,8 @@ describe('a marker between a command and its skip', () => {
     const at = await untilFailed(cluster);
     const leader = await cluster.untilLeader();
     const others = cluster.others(leader).map(({ id }) => id);
-    // Only the leader's log has the skip entry when the other nodes restart with a program that can apply the command.
+    // Only the leader's log has the skip entry when the other nodes restart with a program that can apply the
+    // command.
     for (const id of others) cluster.kill(id);
     const skip = capture(leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 }));
     for (const id of others) {

@@ -211,7 +211,8 @@ describe('a leader that fails while it skips a command', () => {
     await sim.runFor(3_000);
     expect(back.group.status()).toMatchObject({ applied: { index: at - 1 }, skipped: [], trouble: null });
     expect(back.group.status().committed.index).toBeGreaterThanOrEqual(at);
-    // The other nodes continued without the skip entry, so that entry is truncated and the command is applied.
+    // The other nodes continued without the skip entry, so that entry is truncated and the command is
+    // applied.
     await cluster.untilLeader();
     cluster.heal();
     expect(await sim.runUntil(() => back.machine.query(POISON) === 1, 30_000)).toBe(true);
@@ -312,12 +313,14 @@ describe('a member that restarts with code that can apply the command, before it
     const { sim } = cluster;
     const [one, two] = cluster.others(leader) as [TallyMember, TallyMember];
     cluster.upgraded.add(one.id);
-    // The restarted node finds the commit index on its disk, and no peer has noticed yet that the node was down.
+    // The restarted node finds the commit index on its disk, and no peer has noticed yet that the node was
+    // down.
     const back = await cluster.restart(one.id);
     await sim.runUntil(() => back.group.status().applied.index >= at, 1_000);
     expect(back.machine.query(POISON)).toBe(1);
     expect(leader.group.status().role).toBe('leader');
-    // Both nodes receive and confirm the leader's requests long before the skip entry is durable on their disks.
+    // Both nodes receive and confirm the leader's requests long before the skip entry is durable on their
+    // disks.
     if (hangs) for (const { sim: node } of [back, two]) node.disk.hangSyncs();
     const skip = leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 });
     const ask = () => capture(back.group.query(POISON, 'strong', { timeoutMs: 20_000 }));

@@ -31,7 +31,10 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
 }
 
 const HOUR_MS = 3_600_000;
-/** The time until a leader whose clock has jumped learns the clock readings of the other nodes, in milliseconds. */
+/**
+ * The time until a leader whose clock has jumped learns the clock readings of the other nodes, in
+ * milliseconds.
+ */
 const PROPAGATION_MS = 1_000;
 
 type LeaseMember = Member<Lease, string, boolean, LeaseMachine>;
@@ -45,7 +48,10 @@ function groupTime({ group }: LeaseMember): number {
   return group.status().clock.groupTime ?? Number.NaN;
 }
 
-/** Makes all clocks jump, as after the hosts were suspended, and waits until the leader has learned the new readings. */
+/**
+ * Makes all clocks jump, as after the hosts were suspended, and waits until the leader has learned the new
+ * readings.
+ */
 async function jumpAll(cluster: LeaseCluster, ms: number): Promise<void> {
   for (const member of cluster.running) jumpClock(member, ms);
   await cluster.sim.runFor(PROPAGATION_MS);
@@ -284,7 +290,8 @@ describe('ticks', () => {
     expect(successor).not.toBe(leader.id);
     await cluster.untilLeader();
     cluster.heal();
-    // By the new leader's clock the lease is valid. The old leader's clock was wrong, and its tick had no effect.
+    // By the new leader's clock the lease is valid. The old leader's clock was wrong, and its tick had no
+    // effect.
     expect((await cluster.sim.complete(lost)).result).toBe(true);
     await cluster.converge();
     for (const { machine } of cluster.running) expect(machine.ticks).toBe(0);

@@ -1,4 +1,7 @@
-/* Runs the tests of `@smalti/collections` again, with a client and its endpoint between the typed API and the member. */
+/*
+ * Runs the tests of `@smalti/collections` again, with a client and its endpoint between the typed API and the
+ * member.
+ */
 
 import { readdirSync } from 'node:fs';
 import { Collections } from '@smalti/collections';
@@ -19,7 +22,10 @@ Object.assign(backend, {
   microtaskTurns: MICROTASK_TURNS,
 });
 
-/** These tests make thousands of the calls that other files cover too. The default run has them only on a member. */
+/**
+ * These tests make thousands of the calls that other files cover too. The default run has them only on a
+ * member.
+ */
 const isSlow = (file: string) =>
   /(leaks|changes|change-chains|corrections|runs|contention|fairness|expiry|parked-steps|thorough)\.test\.ts$/.test(
     file,

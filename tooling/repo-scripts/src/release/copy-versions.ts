@@ -1,5 +1,6 @@
 /**
- * Copies the packages' versions to the places that `changeset version` does not update: source files and the root package.json.
+ * Copies the packages' versions to the places that `changeset version` does not update: source files and the
+ * root package.json.
  *
  * Usage: node run.js release/copy-versions
  */

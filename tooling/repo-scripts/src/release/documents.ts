@@ -11,10 +11,10 @@ export interface Links {
 }
 
 /**
- * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links to, and the reference pages of those.
- * The API pages with the package's exports ship too. The index brings all pages.
- * Links are rewritten to point into the package, to other packages' pages, or to the repository. Any other link becomes plain
- * text.
+ * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links
+ * to, and the reference pages of those. The API pages with the package's exports ship too. The index brings
+ * all pages. Links are rewritten to point into the package, to other packages' pages, or to the repository.
+ * Any other link becomes plain text.
  *
  * @param shipped returns whether a path in the package is published.
  */

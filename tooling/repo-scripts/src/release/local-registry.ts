@@ -10,8 +10,8 @@ interface PublishRequest {
 }
 
 /**
- * An npm registry on 127.0.0.1 that serves the packages published to it. Requests for other packages are redirected to this machine's
- * configured registry.
+ * An npm registry on 127.0.0.1 that serves the packages published to it. Requests for other packages are
+ * redirected to this machine's configured registry.
  */
 export class LocalRegistry implements AsyncDisposable {
   readonly #server: Server;

@@ -1,7 +1,7 @@
 /**
- * Packs all packages for publishing into `.release` and tests them: it publishes them to a local registry, and installs them
- * from there into empty folders with each package manager. Without `--publish`, nothing is uploaded. With it, the versions that npm lacks
- * are published, and those without a tag are tagged.
+ * Packs all packages for publishing into `.release` and tests them: it publishes them to a local registry,
+ * and installs them from there into empty folders with each package manager. Without `--publish`, nothing is
+ * uploaded. With it, the versions that npm lacks are published, and those without a tag are tagged.
  *
  * Usage: node run.js release/main [--publish [--no-provenance]]
  */

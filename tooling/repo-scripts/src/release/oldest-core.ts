@@ -1,7 +1,8 @@
 /**
- * The oldest version of `@smalti/core` that each official plugin works with, which starts the published range of its peer dependency. The
- * manifests cannot hold it, because `changeset version` would raise it with each release. `oldest-core.thorough.test.ts` in tooling/compatibility
- * checks this table against the released versions.
+ * The oldest version of `@smalti/core` that each official plugin works with, which starts the published range
+ * of its peer dependency. The manifests cannot hold it, because `changeset version` would raise it with each
+ * release. `oldest-core.thorough.test.ts` in tooling/compatibility checks this table against the released
+ * versions.
  */
 export const OLDEST_CORE: Readonly<Record<string, string>> = {
   '@smalti/log-replay': '0.1.6',
@@ -17,7 +18,10 @@ export const OLDEST_CORE: Readonly<Record<string, string>> = {
   '@smalti/transport-ws': '0.1.6',
 };
 
-/** Returns the range of `core` that a plugin accepts. Until the next release, the additions to `core` carry its `current` version. */
+/**
+ * Returns the range of `core` that a plugin accepts. Until the next release, the additions to `core` carry
+ * its `current` version.
+ */
 export function coreRangeOf(plugin: string, current: string): string {
   const oldest = OLDEST_CORE[plugin];
   if (oldest === undefined)

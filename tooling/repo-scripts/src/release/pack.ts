@@ -17,8 +17,9 @@ export async function packFolders(
 }
 
 /**
- * Publishes a folder's packages to a local registry in the usual way, and returns the environment for installing from it. A
- * single npm process publishes them all, because starting npm takes longer than publishing.
+ * Publishes a folder's packages to a local registry in the usual way, and returns the environment for
+ * installing from it. A single npm process publishes them all, because starting npm takes longer than
+ * publishing.
  */
 export async function publishTo(
   registry: LocalRegistry,

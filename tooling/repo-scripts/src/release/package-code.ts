@@ -1,6 +1,7 @@
 /**
- * Writes the `dist` of a separate package as it is published. Node.js spends most of an import on finding and linking modules, so the
- * compiled modules are joined into a few chunks. Source maps and declaration maps lead to the package's `src`.
+ * Writes the `dist` of a separate package as it is published. Node.js spends most of an import on finding and
+ * linking modules, so the compiled modules are joined into a few chunks. Source maps and declaration maps
+ * lead to the package's `src`.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative } from 'node:path';
@@ -11,7 +12,10 @@ import { declarationsOf, licensesOf, readPublicDeclaration } from '../packing.js
 /** Packages include this library instead of depending on it, because they use about 2% of its 3 MB. */
 export const INCLUDED_LIBRARY = 'protobufjs';
 
-/** These packages find commands, threads or templates by relative paths, so they keep the layout of their build. */
+/**
+ * These packages find commands, threads or templates by relative paths, so they keep the layout of their
+ * build.
+ */
 const UNBUNDLED_PACKAGES = [
   '@smalti/compliance',
   '@smalti/node-cluster',
@@ -52,14 +56,18 @@ export async function writePackageCode(manifest: Manifest, from: string, to: str
   }
 }
 
-/** Returns the bundled files by their paths in `dist`. The entry points share chunks, so each module and its state exist once. */
+/**
+ * Returns the bundled files by their paths in `dist`. The entry points share chunks, so each module and its
+ * state exist once.
+ */
 async function bundleModules(dist: string, entries: readonly string[]) {
   const { output } = await build({
     cwd: dist,
     tsconfig: false,
     platform: 'neutral',
     resolve: { mainFields: ['main'] },
-    // The server's `command.bundle.js` holds copies of all its dependencies, so it is built again from `command.js`.
+    // The server's `command.bundle.js` holds copies of all its dependencies, so it is built again from
+    // `command.js`.
     input: Object.fromEntries(entries.map((path) => [path, join(dist, path.replace('.bundle.js', '.js'))])),
     external: (id, importer) =>
       !(id.startsWith('.') || isAbsolute(id) || id.startsWith(INCLUDED_LIBRARY) || isLibrary(importer ?? '')),

@@ -9,16 +9,17 @@ import { root } from '../turbo.ts';
 type Release = Pick<Manifest, 'name' | 'version'>;
 
 /**
- * npm takes this package as its project. The root's `devEngines` and workspaces are meant for pnpm, and in the temporary folder another
- * user could leave an `.npmrc` that names another registry.
+ * npm takes this package as its project. The root's `devEngines` and workspaces are meant for pnpm, and in
+ * the temporary folder another user could leave an `.npmrc` that names another registry.
  */
 const NPM_PROJECT = import.meta.dirname;
 
 const CHANGESET = join(root, 'node_modules/@changesets/cli/bin.js');
 
 /**
- * Has `publishMissing` publish the versions that the registry lacks, and then tags all versions in `checkout`, so that a second run completes
- * an interrupted release. It does nothing while any package has a development version, because the others may then have unreleased changes too.
+ * Has `publishMissing` publish the versions that the registry lacks, and then tags all versions in
+ * `checkout`, so that a second run completes an interrupted release. It does nothing while any package has a
+ * development version, because the others may then have unreleased changes too.
  */
 export async function completeRelease(
   packages: readonly Release[],
@@ -37,7 +38,8 @@ export async function completeRelease(
   const missing = await findUnpublished(packages, env);
   if (missing.length > 0) await publishMissing(missing);
   else console.log('there is nothing to publish: npm has these versions');
-  // Changesets reports new tags to its GitHub action. It ignores a failure of git, so its exit code proves nothing.
+  // Changesets reports new tags to its GitHub action. It ignores a failure of git, so its exit code proves
+  // nothing.
   spawnSync(process.execPath, [CHANGESET, 'git-tag'], { cwd: checkout, env, stdio: 'inherit' });
   const tags = git('tag').split('\n');
   const untagged = packages
@@ -66,7 +68,10 @@ export async function findUnpublished(
   return unpublished;
 }
 
-/** In GitHub Actions, sets the root's `repository` to the workflow's, because npm rejects provenance that names any other. */
+/**
+ * In GitHub Actions, sets the root's `repository` to the workflow's, because npm rejects provenance that
+ * names any other.
+ */
 export function withWorkflowUrl(repository: Repository, env: NodeJS.ProcessEnv): Repository {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: name } = env;
   if (!server || !name) return repository;
@@ -82,7 +87,10 @@ export function findProvenanceProblem(env: NodeJS.ProcessEnv): string | null {
   return `cannot publish with provenance: ${missing} is not set; publish from GitHub Actions with the permission "id-token: write", or pass --no-provenance`;
 }
 
-/** Publishes the tarballs of these packages from `folder`. npm gets the terminal, so that it can ask for a second factor. */
+/**
+ * Publishes the tarballs of these packages from `folder`. npm gets the terminal, so that it can ask for a
+ * second factor.
+ */
 export async function publish(
   packages: readonly Release[],
   folder: string,

@@ -1,4 +1,7 @@
-/** Stages packages for publishing, with resolved dependency versions, the repository URL, the license and their documents. */
+/**
+ * Stages packages for publishing, with resolved dependency versions, the repository URL, the license and
+ * their documents.
+ */
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -24,7 +27,10 @@ const BUNDLE_FIELDS = [
   ...DEPENDENCY_FIELDS,
 ];
 
-/** Stages each of the packages in a subfolder of `to`, and returns those folders. The packages must have been built. */
+/**
+ * Stages each of the packages in a subfolder of `to`, and returns those folders. The packages must have been
+ * built.
+ */
 export async function stagePackages(
   root: string,
   repository: Repository,
@@ -97,7 +103,10 @@ interface TypedEntry {
   readonly import?: TypedEntry;
 }
 
-/** Returns the fields by which TypeScript finds the declarations under `moduleResolution: node10`, which ignores `exports`. */
+/**
+ * Returns the fields by which TypeScript finds the declarations under `moduleResolution: node10`, which
+ * ignores `exports`.
+ */
 function typesWithoutExports({ exports = {} }: Manifest): object {
   const typed = Object.entries(exports as Record<string, TypedEntry>).flatMap(([entry, target]) => {
     const { types } = target.import ?? target;

@@ -1,7 +1,7 @@
 /**
- * Installs the committed state of this repository with each supported package manager, as the README and the manual
- * describe: from git, or from the tarball that `npm pack` builds. Each installation must run the README's program and
- * `smalti start`.
+ * Installs the committed state of this repository with each supported package manager, as the README and the
+ * manual describe: from git, or from the tarball that `npm pack` builds. Each installation must run the
+ * README's program and `smalti start`.
  *
  * Usage: node run.js release/try-install [--base-port 17000] [--only yarn]
  */
@@ -51,8 +51,8 @@ const gitUrl = `git+${pathToFileURL(gitDirectory)}`;
 let tarball: string | undefined;
 
 /**
- * Finds the first line of a document that runs `npm <verb>` on a git URL. Returns its arguments, with the URL replaced by this
- * repository's.
+ * Finds the first line of a document that runs `npm <verb>` on a git URL. Returns its arguments, with the URL
+ * replaced by this repository's.
  */
 function documentedArgs(document: string, verb: string): string[] {
   const text = machine.runSync('git', ['-C', gitDirectory, 'show', `HEAD:${document}`]);

@@ -14,8 +14,8 @@ interface EarlierRelease {
 }
 
 /**
- * Creates a plugin of each kind in an empty folder, as its author would, installs its dependencies, and runs its suite and
- * build.
+ * Creates a plugin of each kind in an empty folder, as its author would, installs its dependencies, and runs
+ * its suite and build.
  *
  * @param release makes the new plugins depend on the packages of this earlier release.
  */
@@ -60,7 +60,9 @@ function hasFirstSuites({ version }: EarlierRelease): boolean {
   return version === '0.1.0' || version === '0.2.0';
 }
 
-/** Makes a new plugin depend on an earlier release. The first storage suites do not know the ability `files`. */
+/**
+ * Makes a new plugin depend on an earlier release. The first storage suites do not know the ability `files`.
+ */
 function pinToRelease(release: EarlierRelease, folder: string): void {
   editFile(join(folder, 'package.json'), (text) =>
     text.replace(/"(@smalti\/[\w-]+)": "[^"]+"/g, (_, name) => `"${name}": "${release.versionOf(name)}"`),

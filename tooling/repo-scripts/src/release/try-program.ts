@@ -11,8 +11,8 @@ const CLOSE_STATEMENT = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
 /**
- * Runs the program from the README of the `smalti` package, changing only its addresses. It starts one process for each machine
- * that the program lists.
+ * Runs the program from the README of the `smalti` package, changing only its addresses. It starts one
+ * process for each machine that the program lists.
  * @throws Error with the output of the processes if one does not read back what it wrote.
  *
  * @param project the folder in which the package is installed.

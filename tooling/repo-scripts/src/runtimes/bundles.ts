@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { root } from '../turbo.ts';
 
-/** Copies the all-in-one `smalti` package, which must have been built, and the test program `app.mjs` into a project. */
+/**
+ * Copies the all-in-one `smalti` package, which must have been built, and the test program `app.mjs` into a
+ * project.
+ */
 export function installInto(project: string): void {
   for (const name of ['dist', 'package.json']) {
     cpSync(join(root, name), join(project, 'node_modules/smalti', name), { recursive: true });

@@ -1,6 +1,6 @@
 /**
- * Runs the all-in-one `smalti` package under the bundlers, runtimes, process managers and test runners that the
- * documentation names. Needs Linux.
+ * Runs the all-in-one `smalti` package under the bundlers, runtimes, process managers and test runners that
+ * the documentation names. Needs Linux.
  *
  * Usage: pnpm test:runtimes [--project DIR] [WORD...]
  * `--project` keeps the installed tools for the next run, and the words select cases by name.
@@ -29,7 +29,10 @@ const TOOLS = [
   'vitest@5.1.1',
 ];
 
-/** Returns a test file that checks the disk threads, and runs a failover and a TTL with real and with fake timers. */
+/**
+ * Returns a test file that checks the disk threads, and runs a failover and a TTL with real and with fake
+ * timers.
+ */
 function testFileSource(header: string, fakeTimers: string): string {
   return `${header}
 test('disk calls', async () => {
@@ -55,7 +58,10 @@ const REQUIRES =
 const JEST = ['node_modules/jest/bin/jest.js', '--testTimeout=60000'];
 const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000'];
 
-/** Returns a test file in which real members work under fake timers that nobody advances. `runner` names the object that fakes them. */
+/**
+ * Returns a test file in which real members work under fake timers that nobody advances. `runner` names the
+ * object that fakes them.
+ */
 function fakeTimersSource(header: string, runner: string): string {
   return `${header}
 const { mkdtempSync } = process.getBuiltinModule('node:fs');
@@ -87,7 +93,10 @@ await first.once('restart').wait();
 await first.close();
 await (await openSmalti(options)).once('restarted').set(true);`;
 
-/** Runs the program `client.js` under the given JavaScript runtime, against a Smalti node that runs on Node.js. */
+/**
+ * Runs the program `client.js` under the given JavaScript runtime, against a Smalti node that runs on
+ * Node.js.
+ */
 async function tryClient(program: string, ...args: readonly string[]): Promise<void> {
   const [address, dead] = [await freeAddress(), await freeAddress()];
   rmSync(join(project, 'data-client'), { recursive: true, force: true });

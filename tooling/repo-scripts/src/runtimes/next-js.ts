@@ -11,8 +11,8 @@ import { env, node, project, run, TIMEOUT_MS, write } from './project.ts';
 export const NEXT_JS_BIN = join(project, 'node_modules/next/dist/bin/next');
 
 /**
- * Writes the source file of a route. The route counts its calls in a durable node that listens on a port, and answers with `version` and
- * the count.
+ * Writes the source file of a route. The route counts its calls in a durable node that listens on a port, and
+ * answers with `version` and the count.
  */
 function writeRoute(version: string, listen: string): void {
   write(

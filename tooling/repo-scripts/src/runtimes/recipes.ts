@@ -1,4 +1,6 @@
-/** Runs the code blocks of the deployment guide's recipes. Only the path of the data directory is replaced. */
+/**
+ * Runs the code blocks of the deployment guide's recipes. Only the path of the data directory is replaced.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,8 +19,8 @@ const DATA_FOLDER = 'data-recipe';
 const MAIL_LOG = join(project, 'mails.log');
 
 /**
- * Stands for the application's `mail.js`, and logs each attempt. The mail `slow` is sent two seconds after the process has been asked to
- * stop, which is later than pm2 kills by default.
+ * Stands for the application's `mail.js`, and logs each attempt. The mail `slow` is sent two seconds after
+ * the process has been asked to stop, which is later than pm2 kills by default.
  */
 const MAIL_SOURCE = `import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -52,7 +54,9 @@ function codeBlocks(page: string, heading: string): string[] {
   );
 }
 
-/** Runs `work` while these files are in the project. Other cases share the project, so nothing is left behind. */
+/**
+ * Runs `work` while these files are in the project. Other cases share the project, so nothing is left behind.
+ */
 async function withFiles(files: Record<string, string>, work: () => Promise<void>): Promise<void> {
   const names = [
     ...Object.keys(files),
@@ -89,7 +93,10 @@ async function request(url: string, init?: RequestInit): Promise<string> {
   return await response.text();
 }
 
-/** Builds and runs a standalone server twice. The first one receives SIGTERM during a job, while another job waits. */
+/**
+ * Builds and runs a standalone server twice. The first one receives SIGTERM during a job, while another job
+ * waits.
+ */
 export function tryNextJsRecipe(...buildFlags: readonly string[]): Promise<void> {
   const [route = '', instrumentation = '', workers = '', command = ''] = codeBlocks(
     'operating/deployment.md',

@@ -11,7 +11,9 @@ export interface Change {
 export interface TextMutation extends Change {
   /** The name used on the command line. */
   readonly id: string;
-  /** Additional changes that disable other checks of the same condition, which would otherwise mask the bug. */
+  /**
+   * Additional changes that disable other checks of the same condition, which would otherwise mask the bug.
+   */
   readonly also?: readonly Change[];
 }
 
@@ -21,15 +23,23 @@ export interface PointMutation extends Pick<TextMutation, 'id' | 'also'> {
   readonly marks: Readonly<Record<string, string>>;
 }
 
-/** Runs one seed, and returns or throws its problems. It must load the product with `import()`, because the bug is planted first. */
+/**
+ * Runs one seed, and returns or throws its problems. It must load the product with `import()`, because the
+ * bug is planted first.
+ */
 export type SeededRun = (seed: number) => Promise<readonly string[]> | Promise<void>;
 
-/** A known bug, and the finder that must find it. A file `planted-bugs.ts` exports a list of them as `BUGS`. */
+/**
+ * A known bug, and the finder that must find it. A file `planted-bugs.ts` exports a list of them as `BUGS`.
+ */
 export type Bug = (TextMutation | PointMutation) & {
   readonly what: string;
   /** The finder is a seeded run, or the path of a test file relative to the repository root. */
   readonly run: SeededRun | string;
-  /** A problem of the seeded run must match this pattern. In a test file, the pattern selects the tests by name, and one of them must fail. */
+  /**
+   * A problem of the seeded run must match this pattern. In a test file, the pattern selects the tests by
+   * name, and one of them must fail.
+   */
   readonly symptom: RegExp;
   /** The search starts at this seed, which found the bug last. Default: 1. */
   readonly seed?: number;
@@ -42,7 +52,10 @@ type BugRow<B = Bug> = B extends Bug
   ? Omit<B, 'id' | 'run' | 'symptom'> & Partial<Pick<B, 'symptom'>>
   : never;
 
-/** Returns the bugs that one finder must find, from a table by id. Bugs with the same `run` and seed share their control run. */
+/**
+ * Returns the bugs that one finder must find, from a table by id. Bugs with the same `run` and seed share
+ * their control run.
+ */
 export function bugsFor(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
   return Object.entries(rows).map(([id, row]) => ({ id, run, symptom, ...row }));
 }

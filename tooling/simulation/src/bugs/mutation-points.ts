@@ -1,6 +1,7 @@
 /**
- * A comment of the form `mark: NAME` in the product's source names the operand that follows it, so that a planted bug can replace that
- * operand. A mutation point costs nothing at run time, and survives renaming and moving the code around it.
+ * A comment of the form `mark: NAME` in the product's source names the operand that follows it, so that a
+ * planted bug can replace that operand. A mutation point costs nothing at run time, and survives renaming and
+ * moving the code around it.
  */
 import { globSync } from 'node:fs';
 import { parseSync } from 'oxc-parser';

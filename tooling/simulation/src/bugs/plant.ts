@@ -35,8 +35,8 @@ export function mutateSources(bug: TextMutation | PointMutation): ReadonlyMap<st
 }
 
 /**
- * Returns the sources with which a finder runs. The engine's own assertions are off for a bug in the engine, because they would stop the
- * node before the finder could show that its check works.
+ * Returns the sources with which a finder runs. The engine's own assertions are off for a bug in the engine,
+ * because they would stop the node before the finder could show that its check works.
  */
 export function sourcesForSearch(bug: TextMutation | PointMutation): ReadonlyMap<string, string> {
   const sources = new Map(mutateSources(bug));
@@ -45,7 +45,10 @@ export function sourcesForSearch(bug: TextMutation | PointMutation): ReadonlyMap
   return sources;
 }
 
-/** Loads the packages of the changed files from source from now on, with the changes. None of their modules may be imported yet. */
+/**
+ * Loads the packages of the changed files from source from now on, with the changes. None of their modules
+ * may be imported yet.
+ */
 export function plant(sources: ReadonlyMap<string, string>): void {
   const byUrl = new Map([...sources].map(([file, source]) => [pathToFileURL(join(ROOT, file)).href, source]));
   loadFromSource([...byUrl.keys()]);

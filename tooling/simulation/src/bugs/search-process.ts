@@ -1,6 +1,7 @@
 /**
- * Runs the seeds of one bug until one shows its symptom: `node search-process.ts <request as JSON>`. Each search needs a process of its own,
- * because modules cannot be unloaded. The parent receives a message for each seed that has a problem.
+ * Runs the seeds of one bug until one shows its symptom: `node search-process.ts <request as JSON>`. Each
+ * search needs a process of its own, because modules cannot be unloaded. The parent receives a message for
+ * each seed that has a problem.
  */
 import { enableCompileCache, registerHooks } from 'node:module';
 import type { SeededRun } from './bug.ts';
@@ -28,7 +29,8 @@ for (let seed = first; seed < first + count; seed++) {
   const matching = problems.find((problem) => bug.symptom.test(problem));
   const text = matching ?? problems[0];
   if (text === undefined) continue;
-  // A module that failed to load throws again here and ends the process, so its error never passes for a symptom.
+  // A module that failed to load throws again here and ends the process, so its error never passes for a
+  // symptom.
   for (const url of loadedFiles) await import(url);
   const problem: SeedProblem = { seed, text, isSymptom: matching !== undefined };
   await new Promise((sent) => process.send?.(problem, sent));

@@ -13,7 +13,9 @@ const DEFAULT_MAX_SEEDS = 40;
 const SEARCH_TIMEOUT_MS = 3_000_000;
 /** A test may have moved to the thorough run, whose fresh seeds are fixed here. */
 const TEST_ENVIRONMENT = { SMALTI_THOROUGH: '1', SMALTI_SEED: '1' };
-/** A busy machine can cause this failure, so it is no symptom. The product's own timeouts have other messages. */
+/**
+ * A busy machine can cause this failure, so it is no symptom. The product's own timeouts have other messages.
+ */
 const VITEST_TIMEOUT_PATTERN = /(Test|Hook) timed out in \d+ms/;
 
 /** The job of `search-process.ts`. */
@@ -38,7 +40,10 @@ export interface Verdict {
   readonly lines: readonly string[];
 }
 
-/** Runs the finders of bugs. A bug is found if its finder shows the symptom with the bug, and passes a control run without it. */
+/**
+ * Runs the finders of bugs. A bug is found if its finder shows the symptom with the bug, and passes a control
+ * run without it.
+ */
 export class BugSearch {
   /** The problem of each control run, or null if it passed, by finder and by seed or test name. */
   readonly #controlRuns = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();

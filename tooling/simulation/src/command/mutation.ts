@@ -115,7 +115,8 @@ function selectMutations(
   }
   const folders = all.filter(({ length }) => length > 0);
   if (folders.length === 0) return `--in: no mutations in ${within}, only in ${FOLDERS.join(', ')}`;
-  // Sorted by package, because a package's test process stays loaded until another package's tests are needed.
+  // Sorted by package, because a package's test process stays loaded until another package's tests are
+  // needed.
   const chosen = shuffleEvenly(folders, seed).slice(0, count);
   return chosen.sort((a, b) => packageOf(a.file).localeCompare(packageOf(b.file)));
 }

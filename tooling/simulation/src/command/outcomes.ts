@@ -4,8 +4,8 @@ import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 
 /**
- * Results are reported in plan order. This many plans per thread may be dispatched while an earlier plan is still running. Some plans
- * take ten times as long as others.
+ * Results are reported in plan order. This many plans per thread may be dispatched while an earlier plan is
+ * still running. Some plans take ten times as long as others.
  */
 const MAX_SEEDS_AHEAD = 8;
 

@@ -3,8 +3,8 @@ import { type Fault, pollUntil } from './fault.ts';
 const POLL_INTERVAL_MS = 100;
 
 /**
- * Replaces the machines one by one. Each node moves with its directory to a new address, as soon as the configuration lists the new
- * addresses of the nodes that moved earlier.
+ * Replaces the machines one by one. Each node moves with its directory to a new address, as soon as the
+ * configuration lists the new addresses of the nodes that moved earlier.
  */
 export const addressChanges: Fault = {
   name: 'moving members',

@@ -7,7 +7,10 @@ const NON_LOG_SHARE = 1 / 3;
 /** The probability that the node is running when the bit flips. */
 const WHILE_RUNNING_SHARE = 1 / 4;
 
-/** Flips a bit of synced data, usually while the node is down. The node must detect it, and stay down if it needs that data. */
+/**
+ * Flips a bit of synced data, usually while the node is down. The node must detect it, and stay down if it
+ * needs that data.
+ */
 export const bitRot: Fault = {
   name: 'bit rot',
   weight: 0.5,

@@ -132,7 +132,10 @@ export const STAGED_FAULTS: readonly Fault[] = [
   removedFile,
 ];
 
-/** Faults that apply only if no other fault has damaged a disk, which is rare in a run with the general faults: see `plan.ts`. */
+/**
+ * Faults that apply only if no other fault has damaged a disk, which is rare in a run with the general
+ * faults: see `plan.ts`.
+ */
 export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   bitRot,
   directoryRollback,
@@ -145,7 +148,10 @@ export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   removedFile,
 ];
 
-/** The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync strategies, paging. See `plan.ts`. */
+/**
+ * The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync
+ * strategies, paging. See `plan.ts`.
+ */
 const SPECIAL_FAULTS: readonly Fault[] = [
   downgrade,
   invalidMessages,

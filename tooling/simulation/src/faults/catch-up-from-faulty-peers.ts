@@ -4,7 +4,10 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 import { falsifyResponses, WEIGHTED_LIES } from './faulty-peer.ts';
 
-/** The fraction of the other nodes that send false sync responses. It does not apply if all nodes send the same kind of false response. */
+/**
+ * The fraction of the other nodes that send false sync responses. It does not apply if all nodes send the
+ * same kind of false response.
+ */
 const FAULTY_PEER_SHARE = 0.8;
 /** The kinds of false sync response that do the most harm when all peers send them. */
 const UNANIMOUS_LIES: readonly Lie[] = ['empty', 'empty', 'damaged', 'silent', 'never pruned'];

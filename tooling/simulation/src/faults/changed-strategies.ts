@@ -2,8 +2,8 @@ import { ADDED_STRATEGIES, type AddedStrategy } from '../world/added-strategies.
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /**
- * Restarts a node with a different set of additional sync strategies. This fault occurs many times in a run, so strategies are added and
- * removed as in a rolling restart.
+ * Restarts a node with a different set of additional sync strategies. This fault occurs many times in a run,
+ * so strategies are added and removed as in a rolling restart.
  */
 export const changedStrategies: Fault = {
   name: 'other strategies',

@@ -3,12 +3,15 @@ import { type Fault, pollUntil } from './fault.ts';
 const POLL_INTERVAL_MS = 50;
 /** The probability that a connection is dropped between two checks. */
 const RESET_PROBABILITY = 1 / 12;
-/** One in every `BIDIRECTIONAL_EVERY` slow links is slow in both directions, so that requests queue up as well as responses. */
+/**
+ * One in every `BIDIRECTIONAL_EVERY` slow links is slow in both directions, so that requests queue up as well
+ * as responses.
+ */
 const BIDIRECTIONAL_EVERY = 3;
 
 /**
- * The links to one node, and to any other node that is catching up, have too little bandwidth. Responses queue up, arrive late, and are
- * lost with the connection.
+ * The links to one node, and to any other node that is catching up, have too little bandwidth. Responses
+ * queue up, arrive late, and are lost with the connection.
  */
 export const congestedLinks: Fault = {
   name: 'crowded lines',

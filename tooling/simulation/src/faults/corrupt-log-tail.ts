@@ -6,8 +6,8 @@ import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 const SECTOR_BYTES = 512;
 
 /**
- * Flips a bit in the most recently synced data of a stopped node. This looks like a torn write, so the node drops the entry and
- * continues "in doubt": it knows that it may have lost acknowledged entries.
+ * Flips a bit in the most recently synced data of a stopped node. This looks like a torn write, so the node
+ * drops the entry and continues "in doubt": it knows that it may have lost acknowledged entries.
  */
 export const corruptLogTail: Fault = {
   name: 'rotten tail',

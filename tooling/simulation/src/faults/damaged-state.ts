@@ -7,8 +7,8 @@ import { drawTarget, type Fault, pollUntil, resolveTarget } from './fault.ts';
 const POLL_INTERVAL_MS = 100;
 
 /**
- * Corrupts the checkpoint of a stopped node whose log was compacted, so that it cannot restore its state on restart. The node must
- * participate without a state and fetch a checkpoint from its peers.
+ * Corrupts the checkpoint of a stopped node whose log was compacted, so that it cannot restore its state on
+ * restart. The node must participate without a state and fetch a checkpoint from its peers.
  */
 export const damagedState: Fault = {
   name: 'damaged state',

@@ -1,8 +1,9 @@
 import type { Fault } from './fault.ts';
 
 /**
- * A leader has only one follower left, and that follower's disk write is slow. Meanwhile another leader overwrites the entries being
- * written, so the write's completion no longer proves that the follower has them.
+ * A leader has only one follower left, and that follower's disk write is slow. Meanwhile another leader
+ * overwrites the entries being written, so the write's completion no longer proves that the follower has
+ * them.
  */
 export const delayedWrite: Fault = {
   name: 'late disk',

@@ -12,8 +12,8 @@ const WAIT_TIMEOUT_MS = 10_000;
 const GENERATION_SPREAD_MS = 1_500;
 
 /**
- * Rolls a voter's directory back to an older copy, just when the voter has an entry that most other voters lack. Those voters remember a
- * newer generation for the directory.
+ * Rolls a voter's directory back to an older copy, just when the voter has an entry that most other voters
+ * lack. Those voters remember a newer generation for the directory.
  */
 export const directoryRollback: Fault = {
   name: 'older directory',
@@ -43,7 +43,9 @@ export const directoryRollback: Fault = {
   },
 };
 
-/** Calls back once all other voters have been connected to this process for long enough, which may be never. */
+/**
+ * Calls back once all other voters have been connected to this process for long enough, which may be never.
+ */
 function whenGenerationIsKnown(world: World, member: Member, known: () => void): void {
   const { sim } = world;
   const began = sim.now;

@@ -1,8 +1,8 @@
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /**
- * A node is downgraded after the new state machine version has become active. It must stop applying entries, or refuse to start, until
- * it is upgraded again.
+ * A node is downgraded after the new state machine version has become active. It must stop applying entries,
+ * or refuse to start, until it is upgraded again.
  */
 export const downgrade: Fault = {
   name: 'old program',
@@ -12,7 +12,8 @@ export const downgrade: Fault = {
     const { programs, settings } = world;
     const member = resolveTarget(world, params);
     const { id } = member;
-    // In runs with poison commands, the simulated operator already decides which program the failed nodes run.
+    // In runs with poison commands, the simulated operator already decides which program the failed nodes
+    // run.
     if (
       !programs.isVersionRaised ||
       settings.poison !== undefined ||

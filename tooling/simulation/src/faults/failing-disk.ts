@@ -13,7 +13,8 @@ function diskFault(name: string, kinds: readonly DiskOperationKind[], max: numbe
     inject: (world, params) => {
       const member = resolveTarget(world, params);
       const { kind, after } = params;
-      // The checkpoint store treats an unreadable chunk as lost, so a failed read counts as corruption in the fault budget.
+      // The checkpoint store treats an unreadable chunk as lost, so a failed read counts as corruption in the
+      // fault budget.
       if (kind === 'read' && !world.budget.tryCorrupt(member.id)) return null;
       member.mayExit = true;
       member.sim.disk.fail({ kind: kind as DiskOperationKind, after: Number(after) });

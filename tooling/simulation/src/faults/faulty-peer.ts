@@ -5,7 +5,9 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
-/** The kinds of false sync response to sample from. Those that are hardest to detect are listed more often. */
+/**
+ * The kinds of false sync response to sample from. Those that are hardest to detect are listed more often.
+ */
 export const WEIGHTED_LIES: readonly Lie[] = [
   ...LIES,
   'phantoms',

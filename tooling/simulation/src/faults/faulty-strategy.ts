@@ -4,7 +4,10 @@ import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 /** The probability that all nodes have the bug. */
 const ALL_NODES_SHARE = 1 / 2;
 
-/** Sync strategies misbehave for a while: they make forbidden requests, end in invalid ways, or serve peers badly. */
+/**
+ * Sync strategies misbehave for a while: they make forbidden requests, end in invalid ways, or serve peers
+ * badly.
+ */
 export const faultyStrategy: Fault = {
   name: 'unruly way',
   durationMs: [1_000, 6_000],

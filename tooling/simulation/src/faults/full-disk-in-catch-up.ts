@@ -2,7 +2,10 @@ import { type Fault, pollUntil } from './fault.ts';
 
 const POLL_INTERVAL_MS = 50;
 
-/** The disk of a node that is catching up is full for a while, whether it is writing chunks, entries or the installed state. */
+/**
+ * The disk of a node that is catching up is full for a while, whether it is writing chunks, entries or the
+ * installed state.
+ */
 export const fullDiskInCatchUp: Fault = {
   name: 'no room to catch up',
   durationMs: [3_000, 10_000],

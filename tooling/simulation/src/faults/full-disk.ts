@@ -1,6 +1,9 @@
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
-/** A disk is full for a while. In half of the cases the disk is copy-on-write, like btrfs, and also rejects writes to allocated space. */
+/**
+ * A disk is full for a while. In half of the cases the disk is copy-on-write, like btrfs, and also rejects
+ * writes to allocated space.
+ */
 export const fullDisk: Fault = {
   name: 'full disk',
   weight: 1.5,

@@ -1,6 +1,9 @@
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
-/** A buggy node sends impossible messages: entries with gaps, contradictory terms, acknowledgements of nonexistent entries. */
+/**
+ * A buggy node sends impossible messages: entries with gaps, contradictory terms, acknowledgements of
+ * nonexistent entries.
+ */
 export const invalidMessages: Fault = {
   name: 'confused node',
   durationMs: [500, 5_000],

@@ -1,7 +1,10 @@
 import { ALL_MISTAKES, type Mistake } from '../world/strategies/invalid-lists.ts';
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
-/** A node is started with an invalid set of sync strategies. It must exit with an error, and is then restarted normally. */
+/**
+ * A node is started with an invalid set of sync strategies. It must exit with an error, and is then restarted
+ * normally.
+ */
 export const invalidStrategies: Fault = {
   name: 'wrong ways',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), mistake: random.pick(ALL_MISTAKES) }),

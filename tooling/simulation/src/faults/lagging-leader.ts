@@ -5,8 +5,8 @@ const LAGS_MS = [200, 400, 600, 800] as const;
 const STEP_MS = 400;
 
 /**
- * The leader receives delayed messages and is then cut off. While the others elect a successor, the old leader still has reason to
- * believe that it leads. Any read that it answers locally is stale.
+ * The leader receives delayed messages and is then cut off. While the others elect a successor, the old
+ * leader still has reason to believe that it leads. Any read that it answers locally is stale.
  */
 export const laggingLeader: Fault = {
   name: 'lagging leader',

@@ -4,13 +4,17 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const POLL_INTERVAL_MS = 20;
-/** The timeout of an operator's request, and how much longer the request may still take effect, in milliseconds. */
+/**
+ * The timeout of an operator's request, and how much longer the request may still take effect, in
+ * milliseconds.
+ */
 const TIMEOUT_MS = 2_000;
 const LATE_EFFECT_MS = 4_000;
 
 /**
- * A node joins over a slow link. An operator removes the node as soon as it is a member, while its join requests are still arriving. The
- * node may then be restarted with its directory, and the operator may add it again.
+ * A node joins over a slow link. An operator removes the node as soon as it is a member, while its join
+ * requests are still arriving. The node may then be restarted with its directory, and the operator may add it
+ * again.
  */
 export const lateJoiner: Fault = {
   name: 'late joiner',

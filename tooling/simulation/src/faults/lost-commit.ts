@@ -11,8 +11,8 @@ export function drawLossParams(random: SimRandom, nodes: readonly string[]): Fau
 }
 
 /**
- * Picks the voter that will lose an entry: the first in the given order. Returns null unless all voters are up and the fault budget
- * allows that voter's disk to be lost.
+ * Picks the voter that will lose an entry: the first in the given order. Returns null unless all voters are
+ * up and the fault budget allows that voter's disk to be lost.
  */
 export function pickVictim(world: World, params: FaultParams): Member | null {
   const { voters } = world;
@@ -27,8 +27,9 @@ function followersOf({ leader, voters }: World, { order }: FaultParams): readonl
 }
 
 /**
- * Makes half of the other voters miss an entry that the rest commit. The chosen voter then loses the entry and is partitioned with
- * that half for a while. Together they form a majority that lacks the entry, so they must not be able to elect a leader with that voter's vote.
+ * Makes half of the other voters miss an entry that the rest commit. The chosen voter then loses the entry
+ * and is partitioned with that half for a while. Together they form a majority that lacks the entry, so they
+ * must not be able to elect a leader with that voter's vote.
  *
  * @param forget damages the voter's disk after its process has stopped.
  * @returns a function that cancels the scenario at any stage.

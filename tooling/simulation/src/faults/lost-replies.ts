@@ -1,8 +1,8 @@
 import type { Fault } from './fault.ts';
 
 /**
- * A node can send but not receive until its connection to the leader is reset. It then resends commands that were applied
- * long ago.
+ * A node can send but not receive until its connection to the leader is reset. It then resends commands that
+ * were applied long ago.
  */
 export const lostReplies: Fault = {
   name: 'unheard answers',

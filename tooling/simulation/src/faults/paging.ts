@@ -2,7 +2,10 @@ import { PAGING_POINTS, type PagingPoint } from '../world/crash-points.ts';
 import { flipBits, pickChunkBits } from './corrupt-chunk.ts';
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
-/** A chunk of a running node's view is corrupted, either just before it is read, or at a place where it may stay unnoticed for a while. */
+/**
+ * A chunk of a running node's view is corrupted, either just before it is read, or at a place where it may
+ * stay unnoticed for a while.
+ */
 export const corruptView: Fault = {
   name: 'rotten chunk of a view',
   draw: (random, nodes) => ({
@@ -29,7 +32,10 @@ export const corruptView: Fault = {
   },
 };
 
-/** The disk fails a view's next reads, of which the store repeats each once. The data stays intact, so even a sole voter must recover. */
+/**
+ * The disk fails a view's next reads, of which the store repeats each once. The data stays intact, so even a
+ * sole voter must recover.
+ */
 const failedViewRead: Fault = {
   name: 'failed read of a view',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: random.pick([1, 2, 2, 2, 4]) }),

@@ -6,8 +6,8 @@ import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 const HARD_STATE_FILE = 'hard-state';
 
 /**
- * A write to a preallocated segment runs out of space halfway, as on a thinly provisioned volume or when a quota is exceeded. The power
- * then fails, during the rollover to another segment or shortly after.
+ * A write to a preallocated segment runs out of space halfway, as on a thinly provisioned volume or when a
+ * quota is exceeded. The power then fails, during the rollover to another segment or shortly after.
  */
 export const refusedWrite: Fault = {
   name: 'refused write',

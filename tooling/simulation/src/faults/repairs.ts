@@ -7,7 +7,10 @@ import { drawTarget, type Fault, pollUntil, resolveTarget } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
-/** Every checkpoint of every node loses a chunk at the same moment. No two nodes lose the same one, so the group must recover. */
+/**
+ * Every checkpoint of every node loses a chunk at the same moment. No two nodes lose the same one, so the
+ * group must recover.
+ */
 export const damageEverywhere: Fault = {
   name: 'damage on all nodes',
   durationMs: [4_000, 10_000],
@@ -43,8 +46,9 @@ function corruptDifferentChunks(world: World, members: readonly Member[], random
 }
 
 /**
- * All nodes are upgraded. As soon as the target has a checkpoint of version 2, its program drops version 1, and that checkpoint is corrupted. The
- * node can then use neither its older checkpoint nor the start of its log.
+ * All nodes are upgraded. As soon as the target has a checkpoint of version 2, its program drops version 1,
+ * and that checkpoint is corrupted. The node can then use neither its older checkpoint nor the start of its
+ * log.
  */
 export const droppedVersion: Fault = {
   name: 'dropped version',

@@ -12,9 +12,9 @@ const REPARTITION_MS = 100;
 const STALL_TIMEOUT_MS = 5_000;
 
 /**
- * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites that entry and is isolated
- * before committing anything. The first leader is then re-elected, and finds itself back in the joint configuration that it had already
- * ended.
+ * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites
+ * that entry and is isolated before committing anything. The first leader is then re-elected, and finds
+ * itself back in the joint configuration that it had already ended.
  */
 export const returningLeader: Fault = {
   name: 'returning leader',

@@ -15,8 +15,8 @@ export const slowDisk: Fault = {
       kind === 'sync' || kind === 'syncDirectory'
         ? random.between(1, Number(params.mostMs))
         : random.between(0.01, 2);
-    // Restore the default latency, not the previous one. The previous latency may come from another instance of this fault, which may
-    // have ended since.
+    // Restore the default latency, not the previous one. The previous latency may come from another instance
+    // of this fault, which may have ended since.
     return () => {
       disk.latency = latency;
     };

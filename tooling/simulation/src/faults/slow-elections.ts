@@ -1,6 +1,9 @@
 import { type Fault, pollUntil } from './fault.ts';
 
-/** Storing a vote takes up to twice the election timeout on every disk, and each leader restarts. Many votes therefore arrive late. */
+/**
+ * Storing a vote takes up to twice the election timeout on every disk, and each leader restarts. Many votes
+ * therefore arrive late.
+ */
 export const slowElections: Fault = {
   name: 'slow elections',
   durationMs: [6_000, 14_000],

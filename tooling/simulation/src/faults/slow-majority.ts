@@ -1,8 +1,8 @@
 import type { Fault } from './fault.ts';
 
 /**
- * Most voters' disks stay too slow for the clients' write rate. The leader's disk is fast, so the leader accepts more than those voters
- * can persist.
+ * Most voters' disks stay too slow for the clients' write rate. The leader's disk is fast, so the leader
+ * accepts more than those voters can persist.
  */
 export const slowMajority: Fault = {
   name: 'slow majority',

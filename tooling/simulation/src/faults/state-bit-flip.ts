@@ -1,6 +1,9 @@
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
-/** Flips a bit in a part of a node's in-memory state that no client sees. Only the node's checkpoints reveal the change. */
+/**
+ * Flips a bit in a part of a node's in-memory state that no client sees. Only the node's checkpoints reveal
+ * the change.
+ */
 export const stateBitFlip: Fault = {
   name: 'flipped state',
   weight: 1.5,
@@ -9,7 +12,8 @@ export const stateBitFlip: Fault = {
     const member = resolveTarget(world, params);
     const { machine, id, live } = member;
     if (machine === null || live === null || world.settings.checkpoints === undefined) return null;
-    // A paged node would take the flipped bits for its machine's initial items, and keep them in every local repair.
+    // A paged node would take the flipped bits for its machine's initial items, and keep them in every local
+    // repair.
     if (member.paged !== null && live.status().applied.index === 0) return null;
     if (!world.budget.mayFlipState(id)) return null;
     machine.flipHiddenBits(Number(params.bits));

@@ -4,7 +4,10 @@ import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 /** Roughly the number of disk operations that the stores need to create their directories. */
 const SETUP_DISK_OPERATIONS = 60;
 
-/** A node gets an empty disk and crashes while creating its directories. The next process finds them half created. */
+/**
+ * A node gets an empty disk and crashes while creating its directories. The next process finds them half
+ * created.
+ */
 export const unfinishedDirectory: Fault = {
   name: 'unfinished directory',
   draw: (random, nodes) => ({

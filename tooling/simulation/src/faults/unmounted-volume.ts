@@ -2,8 +2,8 @@ import { membersOf } from '@smalti/core/internal';
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /**
- * A member restarts without its volume mounted. Its directory is empty, and it still has the flags that bootstrapped the
- * cluster.
+ * A member restarts without its volume mounted. Its directory is empty, and it still has the flags that
+ * bootstrapped the cluster.
  */
 export const unmountedVolume: Fault = {
   name: 'unmounted volume',

@@ -1,6 +1,9 @@
 import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
-/** A node loses its disk and returns with an empty one. It has its old id but is a new incarnation, which counts for no quorum. */
+/**
+ * A node loses its disk and returns with an empty one. It has its old id but is a new incarnation, which
+ * counts for no quorum.
+ */
 export const wipe: Fault = {
   name: 'wiped disk',
   weight: 0.5,

@@ -2,7 +2,10 @@ import { EntryKind, payloadOf } from '@smalti/core';
 import { decodeMachineVersion, membersOf } from '@smalti/core/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** A state machine version becomes active only when every member's program supports it, including members that are down. */
+/**
+ * A state machine version becomes active only when every member's program supports it, including members that
+ * are down.
+ */
 export const activeVersionIsSupported: CheckerFactory = (oracle) => {
   const name = 'a version comes into force only when every member supports it';
   return {

@@ -1,6 +1,9 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** A read with a maximum age (bounded staleness) sees every write whose acknowledgement, on any node, is older than that age. */
+/**
+ * A read with a maximum age (bounded staleness) sees every write whose acknowledgement, on any node, is older
+ * than that age.
+ */
 export const boundedStaleness: CheckerFactory = (oracle) => {
   const name = 'an answer is no older than its reported age';
   /** The highest acknowledged index over time. Both fields increase. */

@@ -1,6 +1,9 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** While a sync session has a lease on a checkpoint, that checkpoint and the log after it are kept for as long as the lease promises. */
+/**
+ * While a sync session has a lease on a checkpoint, that checkpoint and the log after it are kept for as long
+ * as the lease promises.
+ */
 export const checkpointLeasesHold: CheckerFactory = (oracle) => {
   const name = 'leases hold';
   return {

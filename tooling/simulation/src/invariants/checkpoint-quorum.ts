@@ -4,21 +4,28 @@ import { checkpointEntriesIn } from '../observe/checkpoint-entries.ts';
 import { isMajority } from '../observe/configurations.ts';
 
 /**
- * A checkpoint's root hash is agreed only when a majority of voters reported it (of both sets in a joint configuration). The voters are
- * those at the checkpoint's marker entry. A node treats a root hash as agreed only if the log records the agreement.
+ * A checkpoint's root hash is agreed only when a majority of voters reported it (of both sets in a joint
+ * configuration). The voters are those at the checkpoint's marker entry. A node treats a root hash as agreed
+ * only if the log records the agreement.
  */
 export const checkpointQuorum: CheckerFactory = (oracle) => {
   const name = 'a majority has reported each agreed root';
-  /** The members that have stored each root chunk, which contains the position of its checkpoint marker entry. */
+  /**
+   * The members that have stored each root chunk, which contains the position of its checkpoint marker entry.
+   */
   const reports = new Map<ChunkName, Set<MemberKey | null>>();
-  /** For each pair of checkpoint marker entry and root hash, the log positions at which any node recorded that root hash as agreed. */
+  /**
+   * For each pair of checkpoint marker entry and root hash, the log positions at which any node recorded that
+   * root hash as agreed.
+   */
   const agreed = new Map<string, { readonly index: number; readonly term: number }[]>();
   const record = (node: string, root: ChunkName): void => {
     reports.set(root, (reports.get(root) ?? new Set<MemberKey | null>()).add(oracle.mirror(node).key));
   };
   return {
     name,
-    // If an earlier process stored another root at the same position, the node keeps its new root with a lease instead of a manifest.
+    // If an earlier process stored another root at the same position, the node keeps its new root with a
+    // lease instead of a manifest.
     pinned: record,
     checkpointStored: (node, { anchor, root, agreed: isAgreed }) => {
       record(node, root);

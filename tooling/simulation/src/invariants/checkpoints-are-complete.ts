@@ -5,8 +5,8 @@ import type { CheckerFactory } from '../observe/checker.ts';
 const RECHECK_MS = 2_000;
 
 /**
- * A node that claims to hold an agreed checkpoint has all its chunks, even after a crash, and all are readable at the end of
- * the run. A chunk damaged by a fault counts as missing once the damage is detected.
+ * A node that claims to hold an agreed checkpoint has all its chunks, even after a crash, and all are
+ * readable at the end of the run. A chunk damaged by a fault counts as missing once the damage is detected.
  */
 export const checkpointsAreComplete: CheckerFactory = (oracle) => {
   const name = 'agreed checkpoints are complete';

@@ -10,7 +10,10 @@ interface TimeAndVersion {
   readonly version: number;
 }
 
-/** A checkpoint has the group time of its marker entry, and the state machine version that is active at that point of the log. */
+/**
+ * A checkpoint has the group time of its marker entry, and the state machine version that is active at that
+ * point of the log.
+ */
 export const checkpointsMatchTheLog: CheckerFactory = (oracle) => {
   const name = 'checkpoints match the log';
   const known = new Map<number, TimeAndVersion>();

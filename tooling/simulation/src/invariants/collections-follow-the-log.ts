@@ -2,7 +2,10 @@ import { kvCommands, kvResults } from '@smalti/collections';
 import type { CheckerFactory } from '../observe/checker.ts';
 import { CollectionsModel } from '../workloads/collections-model.ts';
 
-/** However a node obtained its state, each command has the same effect on its collections as on a plain map, set or array. */
+/**
+ * However a node obtained its state, each command has the same effect on its collections as on a plain map,
+ * set or array.
+ */
 export const collectionsFollowTheLog: CheckerFactory = (oracle) => {
   const name = 'collections match the log';
   const model = new CollectionsModel();

@@ -1,8 +1,8 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * Raft §5.4.2: only a leader advances the commit index, and only to an entry of its own term. Other nodes learn it from
- * a leader.
+ * Raft §5.4.2: only a leader advances the commit index, and only to an entry of its own term. Other nodes
+ * learn it from a leader.
  */
 export const commitsOwnTerm: CheckerFactory = (oracle) => {
   const name = 'a leader commits by counting its own term only';

@@ -4,8 +4,9 @@ import { isMajority, isUnanimous, isVoter } from '../observe/configurations.ts';
 import type { LogMirror } from '../observe/log-mirror.ts';
 
 /**
- * Returns true if a node is a voter in the configuration it knows to be committed, or in a later configuration before index `end`. Such
- * a node may be needed as leader, but its own vote counts only if the newest configuration includes it (Thesis §4.2.2).
+ * Returns true if a node is a voter in the configuration it knows to be committed, or in a later
+ * configuration before index `end`. Such a node may be needed as leader, but its own vote counts only if the
+ * newest configuration includes it (Thesis §4.2.2).
  */
 export function mayLead(
   { key, configurations }: Pick<LogMirror, 'key' | 'configurations'>,
@@ -20,9 +21,9 @@ export function mayLead(
 }
 
 /**
- * Raft §5.2 and §6: a leader is a voter, or has refused its vote to a candidate whose log was behind. The leader has the votes of a
- * majority of the newest configuration in its log (of both sets in a joint one). The vote of a node in doubt (possible log loss) counts
- * only if all voters have voted.
+ * Raft §5.2 and §6: a leader is a voter, or has refused its vote to a candidate whose log was behind. The
+ * leader has the votes of a majority of the newest configuration in its log (of both sets in a joint one).
+ * The vote of a node in doubt (possible log loss) counts only if all voters have voted.
  */
 export const electedByAMajority: CheckerFactory = (oracle) => {
   const name = 'a leader is elected by a majority of the voters';

@@ -1,8 +1,8 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A client session's commands take effect exactly once: however often a command is sent, every node applies it only once, and at the
- * same index.
+ * A client session's commands take effect exactly once: however often a command is sent, every node applies
+ * it only once, and at the same index.
  */
 export const exactlyOnce: CheckerFactory = (oracle) => {
   const name = 'commands are applied exactly once';

@@ -3,8 +3,9 @@ import type { GroupStatus } from '@smalti/raft';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * How long a lagging follower may make no progress, in milliseconds. There is one limit for replication and one for a sync session. The
- * limits allow for a restarted node, which waits 1.5 s for confirmation that its old process is gone, and redials within another 2 s.
+ * How long a lagging follower may make no progress, in milliseconds. There is one limit for replication and
+ * one for a sync session. The limits allow for a restarted node, which waits 1.5 s for confirmation that its
+ * old process is gone, and redials within another 2 s.
  */
 const MAX_STALL_MS = 6_000;
 const MAX_SYNC_STALL_MS = 12_000;
@@ -25,7 +26,10 @@ function progressKey({ committed, log, sync, checkpoints }: GroupStatus): string
   ].join();
 }
 
-/** A lagging member catches up without a change of leader, as long as its link to the leader, its state machine and its disk work. */
+/**
+ * A lagging member catches up without a change of leader, as long as its link to the leader, its state
+ * machine and its disk work.
+ */
 export const followersMakeProgress: CheckerFactory = (oracle) => {
   const name = 'a follower makes progress';
   /** The nodes that believe they lead. A leader that loses contact with its majority steps down. */

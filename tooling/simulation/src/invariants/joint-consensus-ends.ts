@@ -5,16 +5,23 @@ import { formatConfiguration, isMajority } from '../observe/configurations.ts';
 
 /** The time allowed until the joint configuration commits, in milliseconds: many round trips. */
 const MAX_COMMIT_MS = 2_000;
-/** The time allowed for leaving a joint configuration once it is committed. Only a failed leadership transfer can delay that. */
+/**
+ * The time allowed for leaving a joint configuration once it is committed. Only a failed leadership transfer
+ * can delay that.
+ */
 const MAX_LEAVE_MS = 1_000;
 
 /**
- * A joint configuration is transient (Raft §6). A stable leader must leave it once the joint entry is committed. The leader must also
- * leave it once a majority of both sets has been reachable for long enough, provided that no sync provider has sent false responses.
+ * A joint configuration is transient (Raft §6). A stable leader must leave it once the joint entry is
+ * committed. The leader must also leave it once a majority of both sets has been reachable for long enough,
+ * provided that no sync provider has sent false responses.
  */
 export const jointConsensusEnds: CheckerFactory = (oracle) => {
   const name = 'joint configurations are left in time';
-  /** For each leader: its joint configuration, and the time since which the leader has been free to leave that configuration. */
+  /**
+   * For each leader: its joint configuration, and the time since which the leader has been free to leave that
+   * configuration.
+   */
   const open = new Map<string, { readonly at: string; readonly since: number }>();
   return {
     name,

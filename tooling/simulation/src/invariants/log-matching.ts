@@ -2,8 +2,8 @@ import type { CheckerFactory } from '../observe/checker.ts';
 import { checksumOf } from '../observe/oracle.ts';
 
 /**
- * Raft figure 3, log matching: an index and a term identify one entry and its predecessor. Checking each entry as it is
- * written proves the property for whole logs.
+ * Raft figure 3, log matching: an index and a term identify one entry and its predecessor. Checking each
+ * entry as it is written proves the property for whole logs.
  */
 export const logMatching: CheckerFactory = (oracle) => {
   const known = new Map<

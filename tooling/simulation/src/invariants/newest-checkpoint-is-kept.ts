@@ -1,7 +1,10 @@
 import { sameCursor } from '@smalti/core';
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** A node keeps its newest agreed checkpoint even if that is damaged, because a peer may need the intact chunks. */
+/**
+ * A node keeps its newest agreed checkpoint even if that is damaged, because a peer may need the intact
+ * chunks.
+ */
 export const newestCheckpointIsKept: CheckerFactory = (oracle) => {
   const name = 'an agreed checkpoint is dropped only for a newer one';
   return {

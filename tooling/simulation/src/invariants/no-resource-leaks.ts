@@ -1,6 +1,8 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** Once all requests are answered and all nodes have caught up, no bounded or leased resource is still in use. */
+/**
+ * Once all requests are answered and all nodes have caught up, no bounded or leased resource is still in use.
+ */
 export const noResourceLeaks: CheckerFactory = (oracle) => {
   const name = 'an idle node holds no resources';
   return {
@@ -12,8 +14,8 @@ export const noResourceLeaks: CheckerFactory = (oracle) => {
         (sum, { inflightBytes, lag }) => sum + (lag === 0 ? (inflightBytes ?? 0) : 0),
         0,
       );
-      // Two kinds of checkpoint lease may remain. A sync session's lease is left to expire so that the next session can use it. A
-      // checkpoint that is being created also holds a lease.
+      // Two kinds of checkpoint lease may remain. A sync session's lease is left to expire so that the next
+      // session can use it. A checkpoint that is being created also holds a lease.
       const lapses = (sync?.totals.sessions ?? 0) > 0 || checkpoints?.cutting != null;
       const inUse = {
         'commands that wait': pending.commands,

@@ -7,7 +7,10 @@ function formatMembers(list: Configuration['voters']): string {
   return list.map(keyOf).sort().join(' ');
 }
 
-/** Checks a configuration change (Raft §6): voters change only through a joint configuration, which must end in its target set. */
+/**
+ * Checks a configuration change (Raft §6): voters change only through a joint configuration, which must end
+ * in its target set.
+ */
 function isValidTransition(before: Configuration, next: Configuration): boolean {
   if (before.outgoing.length > 0) {
     return next.outgoing.length === 0 && formatMembers(next.voters) === formatMembers(before.voters);
@@ -17,8 +20,8 @@ function isValidTransition(before: Configuration, next: Configuration): boolean 
 }
 
 /**
- * Membership changes happen one at a time. A change starts only when a majority has persisted both the previous change and an entry of
- * the leader's own term.
+ * Membership changes happen one at a time. A change starts only when a majority has persisted both the
+ * previous change and an entry of the leader's own term.
  */
 export const oneChangeAtATime: CheckerFactory = (oracle) => {
   const name = 'one membership change at a time';

@@ -2,8 +2,8 @@ import type { CheckerFactory } from '../observe/checker.ts';
 import { checkpointEntriesIn, findOpenMarker } from '../observe/checkpoint-entries.ts';
 
 /**
- * A leader writes a checkpoint marker entry only after its log holds the outcome entry of the previous checkpoint. Each outcome entry is
- * written once.
+ * A leader writes a checkpoint marker entry only after its log holds the outcome entry of the previous
+ * checkpoint. Each outcome entry is written once.
  */
 export const oneMarkerOpen: CheckerFactory = (oracle) => {
   const name = 'one marker is open at a time';

@@ -1,8 +1,8 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A node that comes online has applied everything committed before its leader's term, because programs read from it
- * immediately.
+ * A node that comes online has applied everything committed before its leader's term, because programs read
+ * from it immediately.
  */
 export const onlineMeansCaughtUp: CheckerFactory = (oracle) => {
   const name = 'a node that comes online has all committed entries';

@@ -6,8 +6,8 @@ import type { AppliedAt, KvCommand } from '../world/kv-machine.ts';
 import { createPagedKvState, PAGED_KV } from '../world/paged-machine.ts';
 
 /**
- * In a run with paging, the machine's section of an agreed checkpoint is what a full cut of an unpaged machine gives after the same
- * commands. Comparing the nodes is not enough, because all of them may be paged.
+ * In a run with paging, the machine's section of an agreed checkpoint is what a full cut of an unpaged
+ * machine gives after the same commands. Comparing the nodes is not enough, because all of them may be paged.
  */
 export const pagedRootsMatchTheModel: CheckerFactory = (oracle) => {
   const name = 'a paged checkpoint equals a full cut of the model';

@@ -1,6 +1,9 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** A node sends nothing in a term until the term and vote are on disk, and acknowledges only entries that are on disk. */
+/**
+ * A node sends nothing in a term until the term and vote are on disk, and acknowledges only entries that are
+ * on disk.
+ */
 export const persistedBeforeSent: CheckerFactory = (oracle) => {
   const name = 'state is on disk before messages that depend on it are sent';
   return {

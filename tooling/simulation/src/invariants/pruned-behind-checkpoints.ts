@@ -2,8 +2,8 @@ import { sameCursor } from '@smalti/core';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A node's log never starts later than the newest agreed checkpoint that is complete on the node's disk. This holds after compaction, a
- * log reset, the removal of a checkpoint, and a crash at any moment.
+ * A node's log never starts later than the newest agreed checkpoint that is complete on the node's disk. This
+ * holds after compaction, a log reset, the removal of a checkpoint, and a crash at any moment.
  */
 export const prunedBehindCheckpoints: CheckerFactory = (oracle) => {
   const name = 'only entries that a checkpoint covers are pruned';

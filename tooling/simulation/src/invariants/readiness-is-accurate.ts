@@ -4,8 +4,9 @@ import type { CheckerFactory } from '../observe/checker.ts';
 const MAX_LAG_MS = 2_000;
 
 /**
- * Clients are routed by readiness, so it must have neither false positives nor false negatives. A ready node has a leader. A node
- * becomes ready once its leader has committed an entry of its own term and the node has applied all committed entries.
+ * Clients are routed by readiness, so it must have neither false positives nor false negatives. A ready node
+ * has a leader. A node becomes ready once its leader has committed an entry of its own term and the node has
+ * applied all committed entries.
  */
 export const readinessIsAccurate: CheckerFactory = (oracle) => {
   const name = 'a ready node reports that it is ready';
@@ -14,7 +15,8 @@ export const readinessIsAccurate: CheckerFactory = (oracle) => {
   return {
     name,
     statusPolled: (node, { leader, applied, trouble, term }, _sound, ready) => {
-      // A node must also catch up with what its leader commits in the meantime. A stopped leader has no known commit index.
+      // A node must also catch up with what its leader commits in the meantime. A stopped leader has no known
+      // commit index.
       const committed = leader === null ? undefined : oracle.commitIndexes.get(leader);
       const isReady =
         committed !== undefined && applied.index >= committed && oracle.committed[committed] === term;

@@ -6,7 +6,9 @@ import { type ConfigurationAt, includesNewest } from '../observe/configurations.
 const hasMember = (of: Configuration | undefined, id: string): boolean =>
   of !== undefined && membersOf(of).some((member) => member.id === id || keyOf(member) === id);
 
-/** Returns the index of the last configuration in a history that removed the member, or 0 if there is none. */
+/**
+ * Returns the index of the last configuration in a history that removed the member, or 0 if there is none.
+ */
 function findRemovalIndex(of: MemberKey | string, history: readonly ConfigurationAt[]): number {
   const at = history.findLast(
     ({ configuration }, i) => !hasMember(configuration, of) && hasMember(history[i - 1]?.configuration, of),
@@ -15,16 +17,17 @@ function findRemovalIndex(of: MemberKey | string, history: readonly Configuratio
 }
 
 /**
- * A removed member is added again only if an operator or the node has requested that after the removal. The node's own request counts
- * only if neither the leader nor the node can tell that its data directory belonged to the removed member.
+ * A removed member is added again only if an operator or the node has requested that after the removal. The
+ * node's own request counts only if neither the leader nor the node can tell that its data directory belonged
+ * to the removed member.
  */
 export const removedStayRemoved: CheckerFactory = (oracle) => {
   const name = 'a removed node is added again only on request';
   /** Every configuration that any leader has written. */
   const written = new Map<string, ConfigurationAt>();
   /**
-   * The index of the newest configuration at the time of a node's last join request (`asked`), and at the time of an operator's last
-   * request to add the node (`wanted`).
+   * The index of the newest configuration at the time of a node's last join request (`asked`), and at the
+   * time of an operator's last request to add the node (`wanted`).
    */
   const asked = new Map<MemberKey, number>();
   const wanted = new Map<MemberKey, number>();

@@ -17,7 +17,10 @@ function formatApplied({ term, version, id, result: { before, value } }: Applied
   return `${term} ${id} ${before} ${value}, by version ${version}`;
 }
 
-/** All nodes apply the same command at each index, with the same state machine version and result. No command is applied twice. */
+/**
+ * All nodes apply the same command at each index, with the same state machine version and result. No command
+ * is applied twice.
+ */
 export const replicasApplyEqually: CheckerFactory = (oracle) => {
   const results = new Map<number, AppliedCommand>();
   const places = new Map<number, number>();

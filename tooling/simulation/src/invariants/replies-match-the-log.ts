@@ -2,8 +2,8 @@ import type { CheckerFactory } from '../observe/checker.ts';
 import { isSameResult, type KvResult } from '../world/kv-machine.ts';
 
 /**
- * A success means that the client's own command is committed and durable on a majority. A command reported as not
- * applied is never applied.
+ * A success means that the client's own command is committed and durable on a majority. A command reported as
+ * not applied is never applied.
  */
 export const repliesMatchTheLog: CheckerFactory = (oracle) => {
   const name = 'answers are honest';

@@ -1,6 +1,9 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** A log is reset only to a committed entry, and the entries after that one are kept, because other nodes may rely on them. */
+/**
+ * A log is reset only to a committed entry, and the entries after that one are kept, because other nodes may
+ * rely on them.
+ */
 export const resetsKeepLogSuffix: CheckerFactory = (oracle) => {
   const name = 'a reset keeps what follows';
   return {

@@ -2,8 +2,8 @@ import type { ChunkName } from '@smalti/core';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a fault and states that include a
- * skipped command, and their checkpoints are never agreed.
+ * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a
+ * fault and states that include a skipped command, and their checkpoints are never agreed.
  */
 export const rootsAreEqual: CheckerFactory = (oracle) => {
   const name = 'checkpoints at one index are equal';

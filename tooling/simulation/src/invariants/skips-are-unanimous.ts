@@ -2,8 +2,9 @@ import { keyOf, membersOf } from '@smalti/core/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A command is skipped only if every member's state machine has failed on exactly that command. A node with the skip entry in its log
- * omits the command, and a node that has already applied the command stops at the skip entry.
+ * A command is skipped only if every member's state machine has failed on exactly that command. A node with
+ * the skip entry in its log omits the command, and a node that has already applied the command stops at the
+ * skip entry.
  */
 export const skipsAreUnanimous: CheckerFactory = (oracle) => {
   const name = 'no node has applied a skipped command';

@@ -1,12 +1,15 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A write is clearly slow if it takes at least `SLOW_WRITE_MS`. An acknowledgement is clearly fast if it takes at most `FAST_ACK_FACTOR` of the
- * write's duration.
+ * A write is clearly slow if it takes at least `SLOW_WRITE_MS`. An acknowledgement is clearly fast if it
+ * takes at most `FAST_ACK_FACTOR` of the write's duration.
  */
 const SLOW_WRITE_MS = 240;
 const FAST_ACK_FACTOR = 1 / 8;
-/** A leader may need two measurement windows to notice that it is slow. Each window spans five seconds and five writes. */
+/**
+ * A leader may need two measurement windows to notice that it is slow. Each window spans five seconds and
+ * five writes.
+ */
 const MAX_STREAK_MS = 12_000;
 const MAX_STREAK_WRITES = 12;
 
@@ -17,7 +20,10 @@ interface Write {
   readonly acks: Map<string, number>;
 }
 
-/** Consecutive slow disk writes of a leader within one term, and the followers that acknowledged all of them quickly. */
+/**
+ * Consecutive slow disk writes of a leader within one term, and the followers that acknowledged all of them
+ * quickly.
+ */
 interface SlowWriteStreak {
   readonly since: number;
   readonly term: number;
@@ -25,7 +31,10 @@ interface SlowWriteStreak {
   readonly fast: readonly string[];
 }
 
-/** A leader whose disk stays much slower than those of all other voters transfers leadership, unless it did so recently. */
+/**
+ * A leader whose disk stays much slower than those of all other voters transfers leadership, unless it did so
+ * recently.
+ */
 export const slowLeaderStepsDown: CheckerFactory = (oracle) => {
   const name = 'a slow leader steps aside';
   /** The writes in flight of each leader, by their last index. */

@@ -1,8 +1,8 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * Raft figure 3, state machine safety, for all kinds of entry: once any node considers an entry committed, all nodes agree on that
- * entry.
+ * Raft figure 3, state machine safety, for all kinds of entry: once any node considers an entry committed,
+ * all nodes agree on that entry.
  */
 export const stateMachineSafety: CheckerFactory = (oracle) => ({
   name: 'state machine safety',

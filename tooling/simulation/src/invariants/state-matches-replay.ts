@@ -2,8 +2,8 @@ import type { CheckerFactory } from '../observe/checker.ts';
 import { EMPTY_HISTORY, extendHistory, type HistoryDigest } from '../world/kv-snapshot.ts';
 
 /**
- * However a node obtained its state (restart, sync or applying commands), the state equals a replay of all commands so
- * far, and the next command applied is the next one in the log.
+ * However a node obtained its state (restart, sync or applying commands), the state equals a replay of all
+ * commands so far, and the next command applied is the next one in the log.
  */
 export const stateMatchesReplay: CheckerFactory = (oracle) => {
   const name = 'a state equals the result of replay';

@@ -24,7 +24,8 @@ export const storageIsDurable: CheckerFactory = (oracle) => {
         return terms.findLast(({ first }) => first <= index)?.term ?? base.term;
       };
       const end = durableTerms.length - 1;
-      // Comparing the last entry is enough, by the log matching property. The log may also include writes that were in flight.
+      // Comparing the last entry is enough, by the log matching property. The log may also include writes
+      // that were in flight.
       if (last < end || termAt(end) !== durableTerms[end]) {
         const what = `entries up to ${end} of term ${durableTerms[end]}, and comes back with ${last}, of term ${termAt(end)} there`;
         if (!overwritten(node)) oracle.violate(name, `${node} had on disk ${what}`);
@@ -47,8 +48,8 @@ export const storageIsDurable: CheckerFactory = (oracle) => {
       );
   }
   /**
-   * Returns true if the log may have been overwritten. A write that was in flight at the crash, or was rejected just before, may have
-   * truncated the log.
+   * Returns true if the log may have been overwritten. A write that was in flight at the crash, or was
+   * rejected just before, may have truncated the log.
    */
   function overwritten(node: string): boolean {
     const { terms, refusedTerms, durableTerms } = oracle.mirror(node);

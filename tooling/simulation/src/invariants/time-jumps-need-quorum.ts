@@ -2,11 +2,13 @@ import type { Configuration, Member } from '@smalti/core';
 import { keyOf } from '@smalti/core/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** How long a leader may rely on a reported clock reading, since processes can pause and messages can be late. */
+/**
+ * How long a leader may rely on a reported clock reading, since processes can pause and messages can be late.
+ */
 const MAX_READING_AGE_MS = 15_000;
 /**
- * Entries are timestamped before they are written, and a slow disk delays them. The simulated clock errors are minutes long, so this
- * slack cannot hide one.
+ * Entries are timestamped before they are written, and a slow disk delays them. The simulated clock errors
+ * are minutes long, so this slack cannot hide one.
  */
 const MAX_WRITE_DELAY_MS = 10_000;
 
@@ -17,16 +19,16 @@ interface ClockReport {
 }
 
 /**
- * Group time may jump ahead only to a time that the clocks of a majority of voters have reached. That majority must include the leader.
- * Otherwise it advances no faster than real time.
+ * Group time may jump ahead only to a time that the clocks of a majority of voters have reached. That
+ * majority must include the leader. Otherwise it advances no faster than real time.
  */
 export const timeJumpsNeedQuorum: CheckerFactory = (oracle) => {
   const name = 'one wrong clock does not move group time';
   /** The reported clock readings by incarnation, newest last. */
   const reported = new Map<string, ClockReport[]>();
   /**
-   * The furthest that group time has ever been ahead of simulation time. A node that has seen such a group time remembers it, whatever
-   * is written later.
+   * The furthest that group time has ever been ahead of simulation time. A node that has seen such a group
+   * time remembers it, whatever is written later.
    */
   let max = Number.NEGATIVE_INFINITY;
   /** Returns the readings of an incarnation that are still valid. */
@@ -39,7 +41,10 @@ export const timeJumpsNeedQuorum: CheckerFactory = (oracle) => {
   };
   const aheadOf = (key: string): number =>
     reportsOf(key).reduce((max, { ahead }) => Math.max(max, ahead), Number.NEGATIVE_INFINITY);
-  /** Returns the largest clock offset that enough other voters have reached to form a majority together with the leader. */
+  /**
+   * Returns the largest clock offset that enough other voters have reached to form a majority together with
+   * the leader.
+   */
   const reached = (members: readonly Member[], leader: string): number => {
     if (members.length === 0) return Number.POSITIVE_INFINITY;
     const others = members.map(keyOf).filter((key) => key !== leader);

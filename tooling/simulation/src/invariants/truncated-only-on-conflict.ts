@@ -1,6 +1,9 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
-/** An entry is deleted only on proof of a conflict: the write that truncates the log must contain an entry of another term at that index. */
+/**
+ * An entry is deleted only on proof of a conflict: the write that truncates the log must contain an entry of
+ * another term at that index.
+ */
 export const truncatedOnlyOnConflict: CheckerFactory = (oracle) => {
   const name = 'entries are truncated only on a proven conflict';
   return {

@@ -7,7 +7,10 @@ interface LoadedConstant {
   readonly set: (value: LimitValue) => void;
 }
 
-/** The global in which rewritten sources register their constants, since they cannot import from the simulator. */
+/**
+ * The global in which rewritten sources register their constants, since they cannot import from the
+ * simulator.
+ */
 const REGISTRY_GLOBAL = 'smaltiLimits';
 
 const SOURCE_PATH_PATTERN = /\/packages\/([^/]+)\/(?:src|dist)\/(?:.+\/)?([^/]+)\.[jt]s$/;
@@ -16,7 +19,10 @@ function constantsOf(limits: readonly Limit[]): readonly string[] {
   return limits.flatMap(({ name, shares = {} }) => [name, ...Object.keys(shares)]);
 }
 
-/** Rewrites a product source, or its built output, so that its limits can be set. Lines and columns are preserved. */
+/**
+ * Rewrites a product source, or its built output, so that its limits can be set. Lines and columns are
+ * preserved.
+ */
 export function makeAdjustable(url: string, code: string): string {
   const [, of = '', name = ''] = SOURCE_PATH_PATTERN.exec(url) ?? [];
   const file = `${of}/${name}`;
@@ -45,8 +51,8 @@ export function findMissingLimits(): readonly string[] {
 }
 
 /**
- * Sets these limits and resets all others to their defaults. This affects the whole process, so all nodes of a run have
- * the same limits.
+ * Sets these limits and resets all others to their defaults. This affects the whole process, so all nodes of
+ * a run have the same limits.
  *
  * @throws Error if a limit is unknown, or if limits are not adjustable in this process.
  */

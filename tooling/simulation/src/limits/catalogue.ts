@@ -1,17 +1,19 @@
 import type { Limits } from './limit.ts';
 
 /**
- * A time slice length that always counts as used up. Virtual time stands still during an event loop turn, so no positive slice would
- * ever expire. With this value, every piece of work yields.
+ * A time slice length that always counts as used up. Virtual time stands still during an event loop turn, so
+ * no positive slice would ever expire. With this value, every piece of work yields.
  */
 const SPENT_SLICE = -1;
 
 /**
- * Every constant that a run may override, with its candidate values. Related constants have values that are compatible in
- * any combination. This is the only way to vary limits that are not user options and must be equal on all nodes.
+ * Every constant that a run may override, with its candidate values. Related constants have values that are
+ * compatible in any combination. This is the only way to vary limits that are not user options and must be
+ * equal on all nodes.
  */
 export const LIMITS: Limits = {
-  // Replicas must agree on these: a client session that expired on only one replica would make states diverge.
+  // Replicas must agree on these: a client session that expired on only one replica would make states
+  // diverge.
   'core/session-limits': [
     { name: 'SESSION_IDLE_MS', values: [600, 2_000, 8_000] },
     { name: 'SESSION_STEP_MS', values: [100, 2_000] },
@@ -150,8 +152,8 @@ export const LIMITS: Limits = {
   'snapshot-sync/lease-keeper': [{ name: 'RENEW_EVERY_MS', values: [100, 1_000] }],
   'snapshot-sync/messages': [
     { name: 'MAX_NAMES', values: [2, 32] },
-    // Each value must allow for the checkpoint being created, the previous agreed checkpoint, and a checkpoint that is leased to the
-    // peer.
+    // Each value must allow for the checkpoint being created, the previous agreed checkpoint, and a
+    // checkpoint that is leased to the peer.
     { name: 'MAX_OFFERED', values: [3, 4] },
   ],
   'snapshot-sync/missing-chunks': [

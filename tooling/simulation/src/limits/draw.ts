@@ -6,17 +6,24 @@ import type { DrawnLimits, LimitValue } from './limit.ts';
 
 const KIB = 1024;
 
-/** The limits that expire client sessions. They are sampled separately, and are overridden far more often than the other limits. */
+/**
+ * The limits that expire client sessions. They are sampled separately, and are overridden far more often than
+ * the other limits.
+ */
 const SESSION_LIMITS_FILE = 'core/session-limits';
 
-/** The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that override other limits. */
+/**
+ * The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that
+ * override other limits.
+ */
 const SESSION_EXPIRY_SHARE = 1 / 3;
 const OTHER_LIMITS_SHARE = 1 / 2;
 
 /** Samples the product constants that a run overrides, and their values. */
 export function drawLimits(random: SimRandom): DrawnLimits {
   const drawn: Record<string, LimitValue> = {};
-  // Override either many limits or only a few. With only a few, the effect of one limit does not mask that of another.
+  // Override either many limits or only a few. With only a few, the effect of one limit does not mask that of
+  // another.
   const share = random.chance(OTHER_LIMITS_SHARE) ? random.pick([0.05, 0.2, 0.5]) : 0;
   const forgets = random.chance(SESSION_EXPIRY_SHARE);
   for (const [file, limits] of Object.entries(LIMITS)) {
@@ -35,11 +42,13 @@ export function expiresLiveSessions(limits: DrawnLimits): boolean {
 }
 
 /**
- * Samples the user-configurable limits. Half of the runs keep the defaults; in the rest each limit varies independently.
+ * Samples the user-configurable limits. Half of the runs keep the defaults; in the rest each limit varies
+ * independently.
  *
- * @param crowded if true, choose limits with which sync responses queue up in the lane and all have the maximum size, so that any leak of
- * queue capacity becomes visible.
- * @param isSurrounded if true, shorten the fetch timeout, so that a node catching up from lying peers gives up before they stop lying.
+ * @param crowded if true, choose limits with which sync responses queue up in the lane and all have the
+ * maximum size, so that any leak of queue capacity becomes visible.
+ * @param isSurrounded if true, shorten the fetch timeout, so that a node catching up from lying peers gives
+ * up before they stop lying.
  */
 export function drawBounds(
   random: SimRandom,
@@ -89,7 +98,8 @@ export function drawBounds(
         maxUncommittedBytes: [2 * KIB, 16 * KIB],
       }),
     },
-    // Use short grace periods so that garbage collection runs: nothing is collected during the grace period after a start.
+    // Use short grace periods so that garbage collection runs: nothing is collected during the grace period
+    // after a start.
     chunks: {
       graceMs: random.pick([0, 500, 3_000, 60_000]),
       ...some<Bounds['chunks']>({

@@ -2,8 +2,9 @@
 type Reason = string;
 
 /**
- * The product constants that no run overrides, grouped by reason. Source files are named as in `catalogue.ts`. A bare file name stands
- * for all constants of that file that the catalogue does not list. `source:NAME` stands for one constant.
+ * The product constants that no run overrides, grouped by reason. Source files are named as in
+ * `catalogue.ts`. A bare file name stands for all constants of that file that the catalogue does not list.
+ * `source:NAME` stands for one constant.
  */
 export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'part of a storage or wire format, which every version must share': [
@@ -143,7 +144,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/bounds',
     'raft/session-state',
     'snapshot-sync/missing-chunks:MAX_PUT_BYTES',
-    // This limit is lower than the maximum number of members. A sync session that gets no slot is given no lease.
+    // This limit is lower than the maximum number of members. A sync session that gets no slot is given no
+    // lease.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',
     'sync-kit/entry-server:MAX_READS',

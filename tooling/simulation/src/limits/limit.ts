@@ -7,7 +7,10 @@ export interface Limit {
   readonly name: string;
   /** The alternative values that a run may use. */
   readonly values: readonly LimitValue[];
-  /** Other constants in the same file are derived from this one at load time. This maps the name of each to its ratio to this constant. */
+  /**
+   * Other constants in the same file are derived from this one at load time. This maps the name of each to
+   * its ratio to this constant.
+   */
   readonly shares?: Readonly<Record<string, number>>;
 }
 

@@ -3,10 +3,16 @@ import type { Branch } from './branches.ts';
 /** The global variable in which instrumented sources register their counters. Each thread has its own. */
 const COUNTERS_GLOBAL = '__smaltiMarks';
 
-/** How often each branch was entered, by file and by the index in the file's list of branches. Branches that were not entered are omitted. */
+/**
+ * How often each branch was entered, by file and by the index in the file's list of branches. Branches that
+ * were not entered are omitted.
+ */
 export type BranchCounts = Readonly<Record<string, Readonly<Record<number, number>>>>;
 
-/** A file and the function that returns and resets its counters. A test may load a file twice: from its source and from the build. */
+/**
+ * A file and the function that returns and resets its counters. A test may load a file twice: from its source
+ * and from the build.
+ */
 type Counters = readonly [path: string, take: () => readonly number[]];
 
 /** The text that is inserted before and after a branch of each kind. */
@@ -18,8 +24,9 @@ const INSERTIONS: Readonly<Record<Branch['kind'], (count: string) => readonly [s
 };
 
 /**
- * Instruments a source to count how often each branch is executed, preserving line numbers. Each branch has its own variable, which is the
- * fastest thing to increment; that matters because instrumented code runs for hours.
+ * Instruments a source to count how often each branch is executed, preserving line numbers. Each branch has
+ * its own variable, which is the fastest thing to increment; that matters because instrumented code runs for
+ * hours.
  */
 export function instrument(path: string, source: string, branches: readonly Branch[]): string {
   if (branches.length === 0) return source;

@@ -21,9 +21,9 @@ export interface Span {
 type SyntaxNode = Span & { readonly type: string };
 
 /**
- * Lists a source's branches in order: function and loop bodies, both arms of `if` and `?:`, the code after an `if` that always
- * exits, the right side of `&&`, `||` and `??`, cases, and catch clauses. The implicit `else` of an `if` does not count if both
- * paths rejoin.
+ * Lists a source's branches in order: function and loop bodies, both arms of `if` and `?:`, the code after an
+ * `if` that always exits, the right side of `&&`, `||` and `??`, cases, and catch clauses. The implicit
+ * `else` of an `if` does not count if both paths rejoin.
  *
  * @throws Error if the source cannot be parsed.
  */
@@ -73,7 +73,10 @@ export function findBranches(path: string, source: string): readonly Branch[] {
   return found.sort((a, b) => a.start - b.start || b.end - a.end);
 }
 
-/** Returns the index of the innermost branch that contains the range, or null if the range may run when its module is loaded. */
+/**
+ * Returns the index of the innermost branch that contains the range, or null if the range may run when its
+ * module is loaded.
+ */
 export function branchAt(branches: readonly Branch[], { start, end }: Span): number | null {
   const index = branches.findLastIndex((branch) => branch.start <= start && end <= branch.end);
   return index === -1 ? null : index;

@@ -4,13 +4,19 @@ import { Cache, hashFiles } from './cache.ts';
 import type { Mutation } from './mutation.ts';
 import { runSeeds, type SeedResult } from './seed-runner.ts';
 
-/** If this many seeds give exactly the same events with and without the mutation, another seed is unlikely to differ. */
+/**
+ * If this many seeds give exactly the same events with and without the mutation, another seed is unlikely to
+ * differ.
+ */
 const MAX_UNCHANGED_SEEDS = 40;
 
 /** Runs the seeds that cover a mutation, starting with those that execute it most often. */
 export class SeedSearch {
   readonly #maxSeeds: number;
-  /** The unmutated result of each seed. The cache key is a hash of the simulated code, which does not include the mutation testing code. */
+  /**
+   * The unmutated result of each seed. The cache key is a hash of the simulated code, which does not include
+   * the mutation testing code.
+   */
   readonly #cache = new Cache<SeedResult>(
     `seeds-${hashFiles('packages/*/src/**/*.ts', 'tooling/simulation/src/**/*.ts')}`,
   );

@@ -46,10 +46,16 @@ const INTEGRATION_TESTS = 'tooling/integration-tests';
 const DEPENDENT_PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'packages/sync-kit': ['packages/log-replay'],
 };
-/** The total time limit for the integration tests. Each of their files runs whole nodes, and most files cover most of the code. */
+/**
+ * The total time limit for the integration tests. Each of their files runs whole nodes, and most files cover
+ * most of the code.
+ */
 const INTEGRATION_LIMIT_MS = 60_000;
 
-/** Runs tests against mutations: first the package's own and then the integration tests, or only the chosen ones. */
+/**
+ * Runs tests against mutations: first the package's own and then the integration tests, or only the chosen
+ * ones.
+ */
 export class TestSearch {
   readonly #maxFileMs: number;
   readonly #chosenTests: readonly string[] | null;
@@ -58,7 +64,8 @@ export class TestSearch {
 
   /**
    * @param eachMs test files that take longer are skipped; 0 disables tests.
-   * @param chosen only the test files whose paths start with one of these are run, package by package in this order.
+   * @param chosen only the test files whose paths start with one of these are run, package by package in this
+   * order.
    */
   constructor(eachMs: number, chosen: readonly string[] | null = null) {
     this.#chosenTests = chosen;
@@ -150,7 +157,10 @@ class PackageTests {
     return null;
   }
 
-  /** Retries a test that timed out, because a busy machine may have caused the timeout, especially while modules load for the first time. */
+  /**
+   * Retries a test that timed out, because a busy machine may have caused the timeout, especially while
+   * modules load for the first time.
+   */
   async #retryTimedOut(test: string, sources: TestRequest['sources']): Promise<TestFailure | null> {
     const unchanged = await this.#runner.run({ tests: [{ test, limitMs: MAX_TEST_MS }], sources: {} });
     if (unchanged.failure !== null) return null;
@@ -209,8 +219,8 @@ class PackageTests {
 }
 
 /**
- * Returns true if the test file mocks modules. It must run alone, because it cannot mock a module that another test file has already
- * loaded.
+ * Returns true if the test file mocks modules. It must run alone, because it cannot mock a module that
+ * another test file has already loaded.
  */
 function mocksModules({ test }: TestRecord): boolean {
   return readSource(test).includes('vi.mock(');

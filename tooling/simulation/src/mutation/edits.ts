@@ -64,7 +64,10 @@ function isLogCall(expression: Expression): boolean {
   return isLogger || ('name' in property && property.name === 'note');
 }
 
-/** Returns all possible edits of a source, in no particular order. Types and human-readable text are not mutated. */
+/**
+ * Returns all possible edits of a source, in no particular order. Types and human-readable text are not
+ * mutated.
+ */
 export function listEdits(path: string, source: string): readonly Edit[] {
   const { program, errors } = parseSync(path, source);
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);

@@ -13,7 +13,10 @@ export const HARMLESS = JSON.parse(
 
 const keyOf = ({ file, find, replace }: Change): string => JSON.stringify([file, find, replace]);
 
-/** Finds the mutations that are known to be harmless, and the stale entries of the harmless list, whose source text no longer exists. */
+/**
+ * Finds the mutations that are known to be harmless, and the stale entries of the harmless list, whose source
+ * text no longer exists.
+ */
 export function matchHarmless<C extends Change>(
   changes: readonly C[],
   known: readonly Harmless[],

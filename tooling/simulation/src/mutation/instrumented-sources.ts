@@ -6,7 +6,9 @@ import { loadFromSource, ROOT, readSource } from '../files.ts';
 import { instrument } from './branch-counters.ts';
 import { findBranches } from './branches.ts';
 
-/** Seeds count their branches in this code: consensus, logs, checkpoints, client sessions and sync strategies. */
+/**
+ * Seeds count their branches in this code: consensus, logs, checkpoints, client sessions and sync strategies.
+ */
 const INSTRUMENTED_PATHS = [
   'packages/raft/src',
   'packages/core/src/building-blocks/client-session',
@@ -22,7 +24,10 @@ const INSTRUMENTED_PATHS = [
   'packages/sync-kit/src',
 ];
 
-/** From now on, loads the measured packages from instrumented sources: see `branch-counters.ts`. None of their modules may be imported yet. */
+/**
+ * From now on, loads the measured packages from instrumented sources: see `branch-counters.ts`. None of their
+ * modules may be imported yet.
+ */
 export function instrumentSources(): void {
   const paths = globSync(
     INSTRUMENTED_PATHS.flatMap((pattern) => [`${pattern}/**/*.ts`, `${pattern}.ts`]),

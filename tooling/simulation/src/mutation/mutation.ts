@@ -61,8 +61,9 @@ export function listMutationsIn(folder: string, isWanted: (file: string) => bool
 }
 
 /**
- * Orders mutations for testing: round-robin over the folders, and within a folder over the kinds of mutation. The order depends on the
- * seed. When mutations are added, the existing ones of each kind keep their relative order.
+ * Orders mutations for testing: round-robin over the folders, and within a folder over the kinds of mutation.
+ * The order depends on the seed. When mutations are added, the existing ones of each kind keep their relative
+ * order.
  */
 export function shuffleEvenly(folders: readonly (readonly Mutation[])[], seed: string): Mutation[] {
   const queues = folders.map((changes) => {

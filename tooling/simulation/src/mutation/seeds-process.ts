@@ -1,6 +1,6 @@
 /**
- * Runs a job's seeds against mutated or instrumented sources until one finds a violation. Reads the job as JSON from
- * standard input. Prints one JSON line before the first seed and one per seed.
+ * Runs a job's seeds against mutated or instrumented sources until one finds a violation. Reads the job as
+ * JSON from standard input. Prints one JSON line before the first seed and one per seed.
  */
 import { json } from 'node:stream/consumers';
 import '../limits/load.ts';

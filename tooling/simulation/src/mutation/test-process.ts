@@ -1,6 +1,6 @@
 /**
- * Runs a package's test files one at a time, replacing some sources as they load. The process stays alive between runs
- * to save startup time: `node test-process.ts <folder> [<coverage output file>]`.
+ * Runs a package's test files one at a time, replacing some sources as they load. The process stays alive
+ * between runs to save startup time: `node test-process.ts <folder> [<coverage output file>]`.
  */
 import { existsSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
@@ -48,7 +48,10 @@ process.on('message', (request: TestRequest) => void run(request));
 process.on('disconnect', () => process.exit());
 process.send?.(tests.map(({ moduleId }) => relative(ROOT, moduleId)));
 
-/** A package's tests import its own sources but the built output of other packages. Map built files to their sources. */
+/**
+ * A package's tests import its own sources but the built output of other packages. Map built files to their
+ * sources.
+ */
 function loadSource(id: string): string | null {
   const file = relative(ROOT, id).replace(/^(packages\/[^/]+)\/dist\/(.*)\.js$/, '$1/src/$2.ts');
   const source = replacedSources[file] ?? loadInstrumented(file);

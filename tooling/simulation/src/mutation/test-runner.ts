@@ -35,7 +35,9 @@ export interface TestFailure {
   readonly how: string;
   /** True if the file timed out. */
   readonly hangs: boolean;
-  /** True if a test failed; false if the file did not load or end, or an error was thrown outside its tests. */
+  /**
+   * True if a test failed; false if the file did not load or end, or an error was thrown outside its tests.
+   */
   readonly isInTest: boolean;
 }
 

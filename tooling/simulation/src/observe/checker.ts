@@ -29,7 +29,10 @@ export interface LogReset {
   readonly after: number;
 }
 
-/** Reports since when a link or node has been healthy, as seen by the simulator. The time is infinity for an unhealthy component. */
+/**
+ * Reports since when a link or node has been healthy, as seen by the simulator. The time is infinity for an
+ * unhealthy component.
+ */
 export interface HealthySince {
   ofNode(node: string): number;
   /** Considers only the link between two nodes. */
@@ -57,8 +60,8 @@ export interface ClientResponse {
 }
 
 /**
- * Observes a run and reports violations through `oracle.violate`. Each hook is called synchronously within its event,
- * after {@link Oracle} has recorded that event.
+ * Observes a run and reports violations through `oracle.violate`. Each hook is called synchronously within
+ * its event, after {@link Oracle} has recorded that event.
  */
 export interface Checker {
   /** The invariant's printed name. */
@@ -66,8 +69,9 @@ export interface Checker {
   /** A store was opened. `oracle` still has the node's previous state. */
   opening?(node: string, opened: StoredLog): void;
   /**
-   * A write was submitted to the store, and the simulator's `LogMirror` of the log already has it. `before` is the previous end of the log.
-   * `cutTerm` is the term of the first truncated entry, or undefined if there was none.
+   * A write was submitted to the store, and the simulator's `LogMirror` of the log already has it. `before`
+   * is the previous end of the log. `cutTerm` is the term of the first truncated entry, or undefined if there
+   * was none.
    */
   wrote?(node: string, write: LogWrite, before: number, cutTerm: number | undefined): void;
   /** A write has completed. */
@@ -82,7 +86,9 @@ export interface Checker {
   pinned?(node: string, root: ChunkName): void;
   /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
-  /** A state machine's state was restored from a checkpoint, or from the empty view if `isInitial` is true. */
+  /**
+   * A state machine's state was restored from a checkpoint, or from the empty view if `isInitial` is true.
+   */
   restored?(node: string, values: Iterable<[string, string]>, trail: HistoryDigest, isInitial: boolean): void;
   /**
    * Called periodically for each running node.
@@ -115,15 +121,17 @@ export interface Checker {
    */
   poisonReached?(node: string, last: Position): void;
   /**
-   * A state machine is applying the command at this index. The `applied` hook follows once it is known that all nodes apply this
-   * command.
+   * A state machine is applying the command at this index. The `applied` hook follows once it is known that
+   * all nodes apply this command.
    */
   applying?(node: string, index: number): void;
   /** A client's command was acknowledged as applied. */
   acknowledged?(node: string, reported: ClientResponse): void;
   /** A client's command was reported as not applied, so it must never be applied. */
   refused?(node: string, command: KvCommand): void;
-  /** A stale read was answered from the state at `index`. `ageMs` is its maximum age, or infinity if unknown. */
+  /**
+   * A stale read was answered from the state at `index`. `ageMs` is its maximum age, or infinity if unknown.
+   */
   staleRead?(node: string, key: string, value: string | null, index: number, ageMs: number): void;
   /** A process has ended, for any reason. */
   ended?(node: string): void;

@@ -1,7 +1,10 @@
 import { type Entry, EntryKind, payloadOf } from '@smalti/core';
 import { type CheckpointOutcome, decodeOutcome } from '@smalti/core/checkpoint';
 
-/** A log entry about a checkpoint: either the marker entry that requests the checkpoint, or the entry that records its outcome. */
+/**
+ * A log entry about a checkpoint: either the marker entry that requests the checkpoint, or the entry that
+ * records its outcome.
+ */
 export interface CheckpointEntry {
   readonly index: number;
   readonly term: number;

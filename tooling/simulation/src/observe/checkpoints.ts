@@ -7,19 +7,25 @@ import type { Position } from './skips.ts';
 export class Checkpoints {
   /** The checkpoint root hashes of states with a flipped bit. */
   readonly divergedRoots = new Set<ChunkName>();
-  /** The checkpoint root hashes of states that include a command which other nodes may skip. Each maps to that command's entry. */
+  /**
+   * The checkpoint root hashes of states that include a command which other nodes may skip. Each maps to that
+   * command's entry.
+   */
   readonly skippableRoots = new Map<ChunkName, Position>();
   /** The header of every checkpoint whose root chunk any store has received, by root hash. */
   readonly headers = new Map<ChunkName, CheckpointRoot>();
   /** The nodes whose checkpoints a fault has corrupted in any chunk. */
   readonly corruptNodes = new Set<string>();
-  /** The manifest files whose reads a fault fails. A store that opens omits such a checkpoint, but must keep its file. */
+  /**
+   * The manifest files whose reads a fault fails. A store that opens omits such a checkpoint, but must keep
+   * its file.
+   */
   readonly unreadableManifests: { readonly node: string; readonly index: number; exists(): boolean }[] = [];
   /** For each node, the single chunks that a fault has corrupted. They excuse the loss of no other chunk. */
   readonly #corruptChunks = new Map<string, readonly ChunkName[]>();
   /**
-   * Counters for: checkpoint marker and outcome entries written by leaders; log resets to a checkpoint; starts from a checkpoint;
-   * compacted entries; and pack files that garbage collection removed or rewrote.
+   * Counters for: checkpoint marker and outcome entries written by leaders; log resets to a checkpoint;
+   * starts from a checkpoint; compacted entries; and pack files that garbage collection removed or rewrote.
    */
   readonly counts = {
     markers: 0,
@@ -60,7 +66,10 @@ export class Checkpoints {
     if (!this.#corruptAfterIndex.has(node)) this.#corruptAfterIndex.set(node, after);
   }
 
-  /** Records that a node has detected divergence. It hides its checkpoints from peers until it has a new state. */
+  /**
+   * Records that a node has detected divergence. It hides its checkpoints from peers until it has a new
+   * state.
+   */
   recordDivergence(node: string): void {
     this.#knownDiverged.add(node);
   }

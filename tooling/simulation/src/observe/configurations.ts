@@ -29,8 +29,8 @@ export function configurationsIn(entries: readonly Entry[]): ConfigurationAt[] {
 }
 
 /**
- * Returns true if the log's newest configuration is in `entries`, the most recently written entries. Otherwise `entries` contains no
- * configuration.
+ * Returns true if the log's newest configuration is in `entries`, the most recently written entries.
+ * Otherwise `entries` contains no configuration.
  */
 export function includesNewest(
   entries: readonly Entry[],
@@ -41,12 +41,17 @@ export function includesNewest(
   return first !== undefined && newest !== undefined && newest.index >= first.index;
 }
 
-/** Returns the voter sets: one, or two in a joint configuration (Raft §6). This function deliberately does not reuse the product's code. */
+/**
+ * Returns the voter sets: one, or two in a joint configuration (Raft §6). This function deliberately does not
+ * reuse the product's code.
+ */
 export function voterSets({ voters, outgoing }: Configuration): readonly (readonly Member[])[] {
   return [voters, outgoing].filter((list) => list.length > 0);
 }
 
-/** Returns true if the predicate holds for a majority of the voters, of both sets in a joint configuration. */
+/**
+ * Returns true if the predicate holds for a majority of the voters, of both sets in a joint configuration.
+ */
 export function isMajority(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
   return voterSets(of).every(
     (list) => list.filter((member) => meant(keyOf(member))).length * 2 > list.length,

@@ -5,7 +5,10 @@ type Hook = Exclude<keyof Checker, 'name'>;
 /** The callbacks of each hook, in the order of the checkers. */
 export type Hooks = { readonly [Name in Hook]: readonly NonNullable<Checker[Name]>[] };
 
-/** Collects the callbacks once per run, because most checkers implement few hooks and some hooks fire on every event. */
+/**
+ * Collects the callbacks once per run, because most checkers implement few hooks and some hooks fire on every
+ * event.
+ */
 export function collectHooks(checkers: readonly Checker[]): Hooks {
   const of = <Name extends Hook>(name: Name): readonly NonNullable<Checker[Name]>[] =>
     checkers.flatMap((checker) => {

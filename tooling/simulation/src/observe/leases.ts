@@ -7,7 +7,9 @@ export interface Lease {
   readonly at: Cursor;
   readonly root: ChunkName;
   readonly until: number;
-  /** True if the lease is guaranteed regardless of other leases. Nodes may have little capacity for leases. */
+  /**
+   * True if the lease is guaranteed regardless of other leases. Nodes may have little capacity for leases.
+   */
   readonly isGuaranteed: boolean;
 }
 

@@ -13,8 +13,8 @@ import { type CheckpointEntry, checkpointEntriesIn } from './checkpoint-entries.
 import { type ConfigurationAt, configurationsIn } from './configurations.ts';
 
 /**
- * A log, reduced to the term of the entry at each index. Index 0 precedes the first entry. It includes compacted entries and those
- * covered by an installed checkpoint, because the state contains them.
+ * A log, reduced to the term of the entry at each index. Index 0 precedes the first entry. It includes
+ * compacted entries and those covered by an installed checkpoint, because the state contains them.
  */
 export type Terms = number[];
 
@@ -28,7 +28,10 @@ export interface StoredLog {
   readonly configurations: readonly Entry[];
 }
 
-/** The simulator's copy of a node's log: what the node has submitted to its store, and what its store has reported as durable. */
+/**
+ * The simulator's copy of a node's log: what the node has submitted to its store, and what its store has
+ * reported as durable.
+ */
 export class LogMirror {
   /** The term at each index, as last submitted to the store. */
   readonly terms: Terms = [0];
@@ -43,8 +46,8 @@ export class LogMirror {
   readonly durableTerms: Terms = [0];
   durableHard: HardState = NO_HARD_STATE;
   /**
-   * The log, including the writes that were rejected since the last completed write. A full disk may have persisted the rejected writes
-   * anyway.
+   * The log, including the writes that were rejected since the last completed write. A full disk may have
+   * persisted the rejected writes anyway.
    */
   refusedTerms: Terms | null = null;
   /** The member key of the node's current directory. */
@@ -54,11 +57,15 @@ export class LogMirror {
   /** The terms of committed entries by index, used for the compacted prefix of a log. */
   readonly #committedTerms: Terms;
   /**
-   * For each data directory that the node has had, the entries that it reported as durable and did not truncate. Entries stay in this
-   * map after a disk is lost or damaged, because a leader that counts an earlier acknowledgement cannot know of the loss.
+   * For each data directory that the node has had, the entries that it reported as durable and did not
+   * truncate. Entries stay in this map after a disk is lost or damaged, because a leader that counts an
+   * earlier acknowledgement cannot know of the loss.
    */
   readonly #durableByDirectory = new Map<MemberKey, Terms>();
-  /** The checkpoint marker and outcome entries that the log has or once had. Some reappear in the log when a write is rejected. */
+  /**
+   * The checkpoint marker and outcome entries that the log has or once had. Some reappear in the log when a
+   * write is rejected.
+   */
   readonly #seenCheckpointEntries = new Map<string, CheckpointEntry>();
 
   constructor(committed: Terms) {
@@ -109,7 +116,9 @@ export class LogMirror {
     if (write.hardState !== undefined) this.durableHard = write.hardState;
   }
 
-  /** Returns true if the log has this entry. If so, resetting the log to this entry keeps the later entries. */
+  /**
+   * Returns true if the log has this entry. If so, resetting the log to this entry keeps the later entries.
+   */
   has({ index, term }: Pick<CheckpointEntry, 'index' | 'term'>): boolean {
     return this.terms[index] === term;
   }
@@ -197,7 +206,10 @@ export class LogMirror {
     }
   }
 
-  /** Fills in the compacted prefix of the log, up to the given base entry, with the terms of the committed entries. */
+  /**
+   * Fills in the compacted prefix of the log, up to the given base entry, with the terms of the committed
+   * entries.
+   */
   #fillCompacted(terms: Terms, { index, term }: Cursor): void {
     for (let i = 1; i < index; i++) terms[i] = this.#committedTerms[i] ?? -1;
     if (index > 0) terms[index] = term;

@@ -63,8 +63,8 @@ export class Oracle {
   /** The term of each entry that any node considers committed, by index. */
   readonly committed: number[] = [0];
   /**
-   * For each index, the highest term with an elected leader at the moment when that entry was first considered committed. The values
-   * never decrease.
+   * For each index, the highest term with an elected leader at the moment when that entry was first
+   * considered committed. The values never decrease.
    */
   readonly committedIn: number[] = [0];
   #newestTerm = 0;
@@ -77,7 +77,10 @@ export class Oracle {
   /** The number of messages rejected because their lane was full. */
   laneOverflows = 0;
   violation: Violation | null = null;
-  /** Called synchronously when a node becomes leader or a leader writes a configuration, for faults that target that moment. */
+  /**
+   * Called synchronously when a node becomes leader or a leader writes a configuration, for faults that
+   * target that moment.
+   */
   readonly leaderListeners = new Set<(news: LeaderEvent) => void>();
   /** The limits that the nodes were configured with. */
   bounds: Bounds = DEFAULT_BOUNDS;
@@ -121,7 +124,10 @@ export class Oracle {
     return this.committed.length - 1;
   }
 
-  /** Returns true if a majority of voters (of both sets if joint) has the entry on disk, or had it before losing a disk. */
+  /**
+   * Returns true if a majority of voters (of both sets if joint) has the entry on disk, or had it before
+   * losing a disk.
+   */
   isOnMajority(of: Configuration | null, index: number, term: number): boolean {
     const holds = (key: MemberKey): boolean =>
       this.mirrors.get(memberId(key))?.durableTermAt(key, index) === term;
@@ -129,9 +135,9 @@ export class Oracle {
   }
 
   /**
-   * Returns true if the entry may have been committed: some log has the entry, and a majority of voters has it on disk. Any
-   * configuration in that log from the entry's index onward may define the majority, because the leader may have committed the entry
-   * under a later configuration that other nodes do not have yet.
+   * Returns true if the entry may have been committed: some log has the entry, and a majority of voters has
+   * it on disk. Any configuration in that log from the entry's index onward may define the majority, because
+   * the leader may have committed the entry under a later configuration that other nodes do not have yet.
    */
   mayBeCommitted(index: number, term: number): boolean {
     return [...this.mirrors.values()].some(
@@ -154,7 +160,10 @@ export class Oracle {
     return [...found.values()];
   }
 
-  /** Returns true if the entry can never be committed, because the committed log has another entry at its index or ends in a later term. */
+  /**
+   * Returns true if the entry can never be committed, because the committed log has another entry at its
+   * index or ends in a later term.
+   */
   isSuperseded({ index, term }: Position): boolean {
     return index <= this.commitIndex
       ? this.committed[index] !== term
@@ -186,8 +195,8 @@ export class Oracle {
       this.#addToTimeline(`${node} cuts its log from ${write.truncateFrom}, it ended at ${before}`);
     }
     const cutTerm = write.truncateFrom === undefined ? undefined : mirror.terms[write.truncateFrom];
-    // Take the commit index from the hard state too. Followers learn the commit index with this write's entries or later, and a leader
-    // whose state machine failed applies nothing.
+    // Take the commit index from the hard state too. Followers learn the commit index with this write's
+    // entries or later, and a leader whose state machine failed applies nothing.
     if (write.hardState !== undefined) this.recordCommit(node, write.hardState.commit);
     mirror.submitted(write);
     this.#noteLeader(node, write);
@@ -250,7 +259,9 @@ export class Oracle {
     for (const hook of this.#hooks.restored) hook(node, values, trail, isInitial);
   }
 
-  /** Only a term's leader creates its entries. This also detects a leader that has no peer to send them to. */
+  /**
+   * Only a term's leader creates its entries. This also detects a leader that has no peer to send them to.
+   */
   #noteLeader(node: string, { entries = [] }: LogWrite): void {
     const { hard, configurations } = this.mirror(node);
     for (const { index, term, kind } of entries) {
@@ -346,7 +357,10 @@ export class Oracle {
     else for (const hook of this.#hooks.applied) hook(node, at, command, result);
   }
 
-  /** Records that a process gave a linearizable response, so everything it has applied must match all other nodes. */
+  /**
+   * Records that a process gave a linearizable response, so everything it has applied must match all other
+   * nodes.
+   */
   recordReliance(node: string): void {
     for (let held = this.skips.pendingPoisonOf(node); held !== null; held = this.skips.pendingPoisonOf(node))
       this.#relyOnEntry(node, held);
@@ -377,8 +391,8 @@ export class Oracle {
   }
 
   staleRead(node: string, key: string, value: string | null, index: number, ageMs: number): void {
-    // As the operations guide documents, a node that has applied a poison command may expose its effect, even though other nodes skip
-    // it.
+    // As the operations guide documents, a node that has applied a poison command may expose its effect, even
+    // though other nodes skip it.
     if (this.skips.pendingPoisonOf(node) !== null) return;
     for (const hook of this.#hooks.staleRead) hook(node, key, value, index, ageMs);
   }
@@ -402,7 +416,10 @@ export class Oracle {
     }
   }
 
-  /** Snapshot sync's default lease is one minute. If the run limits the total size or duration of leases, they are not guaranteed. */
+  /**
+   * Snapshot sync's default lease is one minute. If the run limits the total size or duration of leases, they
+   * are not guaranteed.
+   */
   get #leaseTerms(): LeaseTerms {
     const { leaseMs = 60_000, maxLeaseMs, leasedBytes } = this.bounds.snapshots;
     return { leaseMs, isGuaranteed: maxLeaseMs === undefined && leasedBytes === undefined };

@@ -22,16 +22,19 @@ export interface SkipsDeps {
   keyOf(node: string): MemberKey | null;
 }
 
-/** Returns the last entry of a command's batch. Skip entries and state machine failures refer to that entry. */
+/**
+ * Returns the last entry of a command's batch. Skip entries and state machine failures refer to that entry.
+ */
 export function batchEnd({ index, term }: Position, { more }: KvCommand): Position {
   return { index: index + more, term };
 }
 
 /**
- * Tracks skipped commands, state machine failures, and the nodes that applied a poison command: one on which other nodes' state machines
- * fail. A process that can apply such a command may reach it before the skip entry arrives. That process stops when the skip entry
- * arrives, and its state must not be relied on in the meantime. Its actions are therefore checked against those of the other nodes only
- * once a client has relied on them.
+ * Tracks skipped commands, state machine failures, and the nodes that applied a poison command: one on which
+ * other nodes' state machines fail. A process that can apply such a command may reach it before the skip
+ * entry arrives. That process stops when the skip entry arrives, and its state must not be relied on in the
+ * meantime. Its actions are therefore checked against those of the other nodes only once a client has relied
+ * on them.
  */
 export class Skips {
   readonly #deps: SkipsDeps;
@@ -45,8 +48,8 @@ export class Skips {
   /** The poison entries that were applied, and whose effect a client has relied on. */
   readonly #reliedOnEntries = new Map<string, Position>();
   /**
-   * For each node: the poison entry that it applied and that no client relies on yet, and the node's events that were deferred since
-   * then.
+   * For each node: the poison entry that it applied and that no client relies on yet, and the node's events
+   * that were deferred since then.
    */
   readonly #pendingPoison = new Map<string, { readonly entry: Position; readonly rest: (() => void)[] }>();
 
@@ -135,8 +138,8 @@ export class Skips {
   }
 
   /**
-   * Returns the index at which the node must stop applying: that of the committed skip entry for a poison command that the node has
-   * applied. Returns infinity if there is none.
+   * Returns the index at which the node must stop applying: that of the committed skip entry for a poison
+   * command that the node has applied. Returns infinity if there is none.
    */
   applyLimitOf(node: string): number {
     const held = this.pendingPoisonOf(node);

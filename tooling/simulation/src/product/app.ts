@@ -34,7 +34,9 @@ export class App {
   readonly random: SimRandom;
   /** When `close()` was called; infinite before. */
   closedAt = Number.POSITIVE_INFINITY;
-  /** When {@link drain} times out. It is infinite before that call, and also if the work has drained in time. */
+  /**
+   * When {@link drain} times out. It is infinite before that call, and also if the work has drained in time.
+   */
   timesOutAt = Number.POSITIVE_INFINITY;
   /** When the process's last burst of calls ended; infinite during a burst. */
   backlogUntil = 0;
@@ -90,7 +92,10 @@ export class App {
     return (this.smalti as Partial<SmaltiClient>).connection?.state;
   }
 
-  /** Resolves after `ms` or when the signal aborts. It resolves later if the process is paused, and never if it dies. */
+  /**
+   * Resolves after `ms` or when the signal aborts. It resolves later if the process is paused, and never if
+   * it dies.
+   */
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
@@ -103,14 +108,17 @@ export class App {
   }
 
   /**
-   * Never resolves. A loop over buffered items needs no timer, so it outlives its killed process. It must await this before it changes
-   * state that another process takes over.
+   * Never resolves. A loop over buffered items needs no timer, so it outlives its killed process. It must
+   * await this before it changes state that another process takes over.
    */
   halt(): Promise<never> {
     return new Promise(() => {});
   }
 
-  /** Repeats `step`, after pauses of up to `maxPauseMs`, until the process closes or the run reaches its checks. */
+  /**
+   * Repeats `step`, after pauses of up to `maxPauseMs`, until the process closes or the run reaches its
+   * checks.
+   */
   async loop(maxPauseMs: number | (() => number), step: () => Promise<unknown>): Promise<void> {
     this.loops += 1;
     for (;;) {
@@ -141,7 +149,8 @@ export class App {
   /**
    * Like {@link attempt}, but the call must succeed if the cluster stays calm.
    *
-   * @param isExcused accepts an error even then. `isLate` is true if the call has timed out during a burst of this process.
+   * @param isExcused accepts an error even then. `isLate` is true if the call has timed out during a burst of
+   * this process.
    */
   attemptStrictly<T>(
     call: Promise<T>,

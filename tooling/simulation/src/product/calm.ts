@@ -11,7 +11,10 @@ const JUMP_THRESHOLD_MS = 20;
 /** A lease from before the upgrade to state machine version 4 has ended after this time. */
 const OLD_LEASE_MS = 10_000;
 
-/** Returns true for a shape in which calls stall even without a fault: tiny buffers throttle replication, or tickets expire within seconds. */
+/**
+ * Returns true for a shape in which calls stall even without a fault: tiny buffers throttle replication, or
+ * tickets expire within seconds.
+ */
 function alwaysStalls({ tuning, credential }: Shape): boolean {
   return tuning === 'small' || credential === 'ticket';
 }
@@ -22,8 +25,9 @@ export function canBeCalm(shape: Shape): boolean {
 }
 
 /**
- * Tracks whether a cluster is calm, which it is from the recovery after a fault until the next fault. Safety is checked always, and liveness
- * only in that time. A cluster has recovered when its durable members are connected, and every process has had a write acknowledged.
+ * Tracks whether a cluster is calm, which it is from the recovery after a fault until the next fault. Safety
+ * is checked always, and liveness only in that time. A cluster has recovered when its durable members are
+ * connected, and every process has had a write acknowledged.
  */
 export class CalmTracker {
   /** When the cluster last recovered; infinite during a fault. */
@@ -83,8 +87,9 @@ export class CalmTracker {
   }
 
   /**
-   * Notices jumps of group time under state machine version 3. Even a slow wall clock can cause one: while the leader knows only the slow
-   * clock and its own, group time falls behind, and it jumps ahead when a third node connects.
+   * Notices jumps of group time under state machine version 3. Even a slow wall clock can cause one: while
+   * the leader knows only the slow clock and its own, group time falls behind, and it jumps ahead when a
+   * third node connects.
    */
   observe({ command }: Entry): void {
     const { world, shape, maxClockErrorMs } = this.#cluster;

@@ -6,7 +6,10 @@ import type { Cluster } from './cluster.ts';
 /** This number of checks takes about a minute, in which a client can try each of five nodes twice. */
 const MAX_STALE_CHECKS = 120;
 
-/** Gives one process of a client its route and its credential. Checks when the client is served, and when it gives up. */
+/**
+ * Gives one process of a client its route and its credential. Checks when the client is served, and when it
+ * gives up.
+ */
 export function createProbe(cluster: Cluster, client: TestClient) {
   const [{ world, shape, credentials }, { id, host }] = [cluster, client];
   const [{ random, sim }, password] = [world, `${credentials.password}`];

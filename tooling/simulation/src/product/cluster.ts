@@ -28,7 +28,8 @@ const TUNINGS: Record<Shape['tuning'], TestNodeConfig['options']> = {
   quick: {
     timing: { heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 800 },
     checkpoints: { keepBytes: 0 },
-    // Computing takes no virtual time, so a burst of calls can outlast a lease only if few calls may be in flight at once.
+    // Computing takes no virtual time, so a burst of calls can outlast a lease only if few calls may be in
+    // flight at once.
     limits: { maxHandlePending: 32 },
   },
 };
@@ -76,7 +77,10 @@ export class Cluster {
   /** The sessions that nodes have opened for clients, with the time of their opening. */
   readonly sessions = new Map<ClientSessionId, number>();
   readonly credentials = new Credentials();
-  /** The time and the results of each applied entry with commands, by index. Only a run with a restore records them. */
+  /**
+   * The time and the results of each applied entry with commands, by index. Only a run with a restore records
+   * them.
+   */
   readonly results = new Map<number, unknown[]>();
   /** The log with which the archive is compared; null without an archive, and in a restored cluster. */
   readonly trueLog: TrueLog | null;
@@ -99,7 +103,10 @@ export class Cluster {
   /** True once the applications' loops must end. */
   isChecking = false;
   readonly #pendingCloses = new Map<string, Promise<void>>();
-  /** For each host that has been paused: the time that its monotonic clock has missed, and the start of the current pause. */
+  /**
+   * For each host that has been paused: the time that its monotonic clock has missed, and the start of the
+   * current pause.
+   */
   readonly #pauses = new Map<string, { readonly sleptMs: number; readonly since: number | null }>();
   #ephemeralCount = 0;
   #memoryFaultCount = 0;
@@ -145,7 +152,9 @@ export class Cluster {
     return [...this.apps.values()].filter(({ isAlive, isIdle }) => isAlive && !isIdle);
   }
 
-  /** Returns a process for a fault. Those of the leader and of a workload's `target` are the most likely ones. */
+  /**
+   * Returns a process for a fault. Those of the leader and of a workload's `target` are the most likely ones.
+   */
   pickApp(among = this.liveApps): App {
     const favourite = this.#pickPreferredHost();
     return among.find(({ host }) => host.name === favourite) ?? this.world.random.pick(among);
@@ -155,7 +164,10 @@ export class Cluster {
     return [...this.nodes, ...this.clients].find(({ id }) => id === host.name) as TestNode | TestClient;
   }
 
-  /** Lengthens the pause of a workload, so that many processes together make about as many calls as three would. */
+  /**
+   * Lengthens the pause of a workload, so that many processes together make about as many calls as three
+   * would.
+   */
   scalePause(pauseMs: number): number {
     return pauseMs * Math.max(1, this.liveApps.length / 3);
   }
@@ -232,7 +244,10 @@ export class Cluster {
     await (isEphemeral(host) ? this.addEphemeral() : this.start(host));
   }
 
-  /** Stops a process until {@link resume}. The monotonic clock of a client stands still meanwhile, as a laptop's does in sleep. */
+  /**
+   * Stops a process until {@link resume}. The monotonic clock of a client stands still meanwhile, as a
+   * laptop's does in sleep.
+   */
   pause({ id, host }: TestNode | TestClient): void {
     this.world.note(id, 'is paused');
     this.#pauses.set(id, { sleptMs: this.#sleptMs(id), since: this.world.sim.now });
@@ -299,7 +314,10 @@ export class Cluster {
     while (!holds() && this.world.sim.now < end);
   }
 
-  /** Runs `work` on up to `count` random hosts that no other fault is using, with the favourites of {@link pickApp}. Returns false if none is free. */
+  /**
+   * Runs `work` on up to `count` random hosts that no other fault is using, with the favourites of
+   * {@link pickApp}. Returns false if none is free.
+   */
   async withHosts<Host extends TestNode | TestClient>(
     hosts: readonly Host[],
     count: number,
@@ -324,7 +342,10 @@ export class Cluster {
     return random.chance(0.4) ? this.leader?.id : undefined;
   }
 
-  /** Returns the observer of one state machine. It passes on the entries that no other machine has applied before. */
+  /**
+   * Returns the observer of one state machine. It passes on the entries that no other machine has applied
+   * before.
+   */
   #createObserver(): (entry: Entry) => void {
     let [lastIndex, isFirst] = [0, false];
     return (entry) => {
@@ -340,7 +361,10 @@ export class Cluster {
     };
   }
 
-  /** Records the state machine, the memory reservations and the client sessions of a node that has just started. */
+  /**
+   * Records the state machine, the memory reservations and the client sessions of a node that has just
+   * started.
+   */
   #trackNode(node: TestNode): void {
     const member = memberOf(node) as Member;
     const { group, machine } = member;

@@ -1,4 +1,7 @@
-/** Chooses the seeds of the default test run: cheap ones that together have every workload, fault and kind of cluster. */
+/**
+ * Chooses the seeds of the default test run: cheap ones that together have every workload, fault and kind of
+ * cluster.
+ */
 import { type Candidate, coverFeatures } from '../seed-cover.ts';
 import { canBeCalm } from './calm.ts';
 import { drawPlan, FAULTS, type Plan, type Shape, WORKLOADS } from './plan.ts';
@@ -7,12 +10,18 @@ type Feature = readonly [name: string, isIn: (plan: Plan) => boolean];
 
 const SEARCHED_SEEDS = 100_000;
 
-/** The workloads and faults that are left to the fresh seeds of a thorough run. They need small buffers, whose seeds are the costliest. */
+/**
+ * The workloads and faults that are left to the fresh seeds of a thorough run. They need small buffers, whose
+ * seeds are the costliest.
+ */
 export const THOROUGH_ONLY: readonly string[] = ['slow-commands', 'interrupted-split'];
 const inDefaultRun = (all: ReadonlyMap<string, unknown>) =>
   [...all.keys()].filter((name) => !THOROUGH_ONLY.includes(name));
 
-/** Each workload must meet the fault that most of its checks need, in a cluster in which the liveness checks apply. */
+/**
+ * Each workload must meet the fault that most of its checks need, in a cluster in which the liveness checks
+ * apply.
+ */
 const WORKLOAD_FAULT_PAIRS = [
   ['locks', 'close'],
   ['jobs', 'hasty-close'],
@@ -131,7 +140,10 @@ function drawCandidate(seed: number): Candidate {
   };
 }
 
-/** Returns seeds that draw every feature that the `pinned` ones lack. It keeps those of `current` that still add a feature. */
+/**
+ * Returns seeds that draw every feature that the `pinned` ones lack. It keeps those of `current` that still
+ * add a feature.
+ */
 export function chooseSeeds(pinned: readonly number[], current: readonly number[]): number[] {
   const candidates = Array.from({ length: SEARCHED_SEEDS }, (_, i) => drawCandidate(i + 1));
   return coverFeatures(missingFeatures(pinned), candidates, current.map(drawCandidate));

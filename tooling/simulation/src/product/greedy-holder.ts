@@ -50,7 +50,10 @@ const SERVICE_TRAFFIC: Traffic<ServiceApi> = {
   read: ({ queries }) => queries.probes('files/0'),
 };
 
-/** Lets one subject take all that it can from a healthy cluster for a few seconds. A backend with a password must still be served. */
+/**
+ * Lets one subject take all that it can from a healthy cluster for a few seconds. A backend with a password
+ * must still be served.
+ */
 export function withstandGreedyHolder(cluster: Cluster): Promise<void> {
   return cluster.deployment === null
     ? withstand(cluster, KEYSPACE_TRAFFIC)
@@ -105,7 +108,8 @@ async function withstand<Client extends { close(): Promise<void> }>(
   };
   // An import is one entry, which a slow link cannot carry within an election timeout.
   const hasImports = world.plan.workloads.includes('imports');
-  // The lower limit leaves only the eighth that ticket holders must not take. Restored data or an import would exceed it.
+  // The lower limit leaves only the eighth that ticket holders must not take. Restored data or an import
+  // would exceed it.
   const limit = hasImports || cluster.prefix !== '' ? 1e9 : random.pick([16e6, 1e9]);
   const mayBeFull = limit < 1e9;
   if (mayBeFull) cluster.noteFullMemory(true);

@@ -9,7 +9,10 @@ import {
 import { type App, isNotApplied } from './app.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Keys change after this long, because the cost of the check grows quickly with the calls of unknown outcome on one key. */
+/**
+ * Keys change after this long, because the cost of the check grows quickly with the calls of unknown outcome
+ * on one key.
+ */
 const KEY_LIFE_MS = 4_000;
 
 /** The calls of one workload on its keys, for the check of linearizability. */
@@ -26,7 +29,10 @@ export class History {
     this.#recorder = new HistoryRecorder({ now: () => cluster.world.sim.now });
   }
 
-  /** Returns the current key with this name. Sometimes it returns an earlier one, so that old writes are read again. */
+  /**
+   * Returns the current key with this name. Sometimes it returns an earlier one, so that old writes are read
+   * again.
+   */
   key(app: App, name = ''): string {
     const period = Math.floor(this.#cluster.world.sim.now / KEY_LIFE_MS);
     const key = `${this.#cluster.prefix}${this.#kind}${name} ${app.random.chance(0.1) ? app.random.below(period + 1) : period}`;

@@ -10,7 +10,9 @@ import { FOREVER_MS, type World } from './world.ts';
 
 /** Every handler and every work under a lock ends within this time, unless it waits for its signal. */
 const DRAIN_MS = 10_000;
-/** A process waits for its releases before its `close()` resolves, so this is only half of the shortest lease. */
+/**
+ * A process waits for its releases before its `close()` resolves, so this is only half of the shortest lease.
+ */
 const RELEASE_MS = 500;
 /** A client's cancellation, or an upload to the archive, ends within this time. */
 const CLEANUP_MS = 10_000;
@@ -22,7 +24,10 @@ const CHECKPOINT_LEASE = 'a checkpoint lease';
 
 const reservations = new WeakMap<Member, Set<Admitted>>();
 
-/** Records the commands that a node's gateway has admitted and not released, and fails the run at a second release. */
+/**
+ * Records the commands that a node's gateway has admitted and not released, and fails the run at a second
+ * release.
+ */
 export function trackReservations(world: World, member: Member): void {
   const [gateway, open] = [gatewayOf(member), new Set<Admitted>()];
   const [admit, release] = [gateway.admit.bind(gateway), gateway.release.bind(gateway)];
@@ -39,7 +44,9 @@ export function trackReservations(world: World, member: Member): void {
   };
 }
 
-/** Returns the locks, job leases and lock waiters in the leader's state. A renewal changes the text of each. */
+/**
+ * Returns the locks, job leases and lock waiters in the leader's state. A renewal changes the text of each.
+ */
 function listLeases({ leader, groupTime, deployment }: Cluster): string[] {
   if (deployment !== null) return [];
   const [machine, now] = [leader?.process?.member.machine as ObservedMachine | undefined, groupTime ?? 0];
@@ -87,14 +94,18 @@ function listHeldResources({ id, process, endpoint, host, config }: TestNode): s
 }
 
 /**
- * Returns the leases of a cluster that has just recovered. A fault may have orphaned those that are not renewed from now on: their owner
- * has died, or has lost the reply to its request. The owners are not known here, so a lease that a live process has leaked before is among them.
+ * Returns the leases of a cluster that has just recovered. A fault may have orphaned those that are not
+ * renewed from now on: their owner has died, or has lost the reply to its request. The owners are not known
+ * here, so a lease that a live process has leaked before is among them.
  */
 export function possibleOrphans(cluster: Cluster): ReadonlySet<string> {
   return new Set(cluster.world.plan.faults.length === 0 ? [] : listLeases(cluster));
 }
 
-/** Ends the work of all processes, while their nodes and connections stay open. Only `orphans` and the checkpoint leases of sync sessions may then be left, until they expire. */
+/**
+ * Ends the work of all processes, while their nodes and connections stay open. Only `orphans` and the
+ * checkpoint leases of sync sessions may then be left, until they expire.
+ */
 export async function checkForLeaks(
   cluster: Cluster,
   checker: App,
@@ -110,12 +121,14 @@ export async function checkForLeaks(
   const holdings = () => cluster.nodes.flatMap(listHeldResources);
   world.note('operator', 'brings the cluster to rest');
   for (const app of apps) app.stop();
-  // `close()` also ends subscriptions, and would hide one that ignores its signal. Subscriptions to keys cannot be checked yet, because workers and waiters have them too.
+  // `close()` also ends subscriptions, and would hide one that ignores its signal. Subscriptions to keys
+  // cannot be checked yet, because workers and waiters have them too.
   await demandNone(CLEANUP_MS, () => holdings().filter((what) => what.startsWith(TOPIC_SUBSCRIPTION)));
   const drained = Promise.all(apps.map((app) => app.drain(DRAIN_MS)));
   await world.within('close-ends', 2 * DRAIN_MS, 'close()', drained);
   await demandNone(RELEASE_MS, () => listLeases(cluster));
-  // A sync session leaves its checkpoint leases to expire, so that the next session can use the chunks that it has fetched.
+  // A sync session leaves its checkpoint leases to expire, so that the next session can use the chunks that
+  // it has fetched.
   const mayStay = (what: string) => world.plan.faults.length > 0 && what.startsWith(CHECKPOINT_LEASE);
   await demandNone(CLEANUP_MS, () => holdings().filter((what) => !mayStay(what)));
   await demandNone(LEASE_EXPIRY_MS, () => [...listLeases(cluster), ...holdings()], new Set());

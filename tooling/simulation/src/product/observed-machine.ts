@@ -14,15 +14,23 @@ export interface Entry {
   readonly version: number;
   readonly command?: KvCommand;
   readonly result?: KvResult;
-  /** The forward jump of group time since the previous entry. It does not count towards the expiry of leases. */
+  /**
+   * The forward jump of group time since the previous entry. It does not count towards the expiry of leases.
+   */
   readonly jumpMs?: number;
 }
 
 /** A state machine that reports every entry that it applies, and records who follows its changes. */
 export class ObservedMachine extends KvMachine {
-  /** The machine has kept the changes of all entries from this index on. After a snapshot, it is infinite until the next entry is applied. */
+  /**
+   * The machine has kept the changes of all entries from this index on. After a snapshot, it is infinite
+   * until the next entry is applied.
+   */
   keptFrom = Number.POSITIVE_INFINITY;
-  /** The subscriptions to changes: watches, mirrors, and the observations of workers, waiters and readers of job events. */
+  /**
+   * The subscriptions to changes: watches, mirrors, and the observations of workers, waiters and readers of
+   * job events.
+   */
   readonly followers = new Set<{ readonly key: string }>();
   readonly #observe: (entry: Entry) => void;
   readonly #feeds = new Set<Changes>();

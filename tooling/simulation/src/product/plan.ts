@@ -16,7 +16,10 @@ export interface Shape {
   readonly isEmbedded: boolean;
   /** The state machine version of the nodes until their first deploy; null for the newest. */
   readonly machineVersion: 3 | 4 | 5 | 6 | null;
-  /** `small`: checkpoints are frequent, and the log and the buffers are short. `quick`: elections are quick, and few calls may be in flight. */
+  /**
+   * `small`: checkpoints are frequent, and the log and the buffers are short. `quick`: elections are quick,
+   * and few calls may be in flight.
+   */
   readonly tuning: 'default' | 'small' | 'quick';
   readonly hasArchive: boolean;
   readonly maxDelayMs: number;
@@ -32,11 +35,17 @@ export interface Shape {
   readonly hasQueueControls: boolean;
   /** True if jobs are put for dates while group time is ahead of the clocks. */
   readonly hasDatedJobs?: boolean;
-  /** True if the applications also send slow scripts and large transactions. A log entry then holds only a few kilobytes. */
+  /**
+   * True if the applications also send slow scripts and large transactions. A log entry then holds only a few
+   * kilobytes.
+   */
   readonly hasSlowCommands?: boolean;
   /** True if the applications also use batches, steps and deadlines. */
   readonly hasBatches?: boolean;
-  /** Set if a workload's calls wait for this state machine version. Until it is active, each holds up the later calls of its process for 10 s. */
+  /**
+   * Set if a workload's calls wait for this state machine version. Until it is active, each holds up the
+   * later calls of its process for 10 s.
+   */
   readonly stallsBelowVersion?: number;
   /** Set if the nodes run a service from `defineService` instead of the keyspace. */
   readonly service?: ServiceShape;
@@ -44,13 +53,19 @@ export interface Shape {
 
 export interface ServiceShape {
   readonly isPaged: boolean;
-  /** Before a switch, `defineMachine` stores the first data. A rolling one happens in the fault `switch` or `upgrade`. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once. */
+  /**
+   * Before a switch, `defineMachine` stores the first data. A rolling one happens in the fault `switch` or
+   * `upgrade`. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once.
+   */
   readonly origin: 'new' | 'rolling switch' | 'unversioned switch';
 }
 
 /** What an application does. Each file in `workloads/` exports one as `workload`. */
 export interface Workload {
-  /** What the workload counts with `world.count`. The default seeds must reach the first situation, and a thorough run all of them. */
+  /**
+   * What the workload counts with `world.count`. The default seeds must reach the first situation, and a
+   * thorough run all of them.
+   */
   readonly situations: readonly string[];
   /** The state machine version without which the workload cannot start. Default: 3. */
   readonly minVersion?: number;
@@ -58,9 +73,14 @@ export interface Workload {
   readonly usesVersion?: number;
   /** The workloads and faults that cannot share a cluster with this workload. */
   readonly excludes?: readonly string[];
-  /** The solo faults that need the workload's state. Each is in every plan that has the workload and suits it. */
+  /**
+   * The solo faults that need the workload's state. Each is in every plan that has the workload and suits it.
+   */
   readonly faults?: Readonly<Record<string, Pick<Fault, 'suits' | 'minVersion'>>>;
-  /** If set, the workload is never drawn, and runs in each shape for which this returns true, unless a drawn one excludes it. */
+  /**
+   * If set, the workload is never drawn, and runs in each shape for which this returns true, unless a drawn
+   * one excludes it.
+   */
   isDemandedBy?(shape: Shape): boolean;
   create(cluster: Cluster): RunningWorkload;
 }
@@ -85,20 +105,32 @@ export interface RunningWorkload {
   check(app: App): Promise<void>;
 }
 
-/** Something that goes wrong, or that an operator does. A file in `faults/` exports one as `fault`, or several by name as `faults`. */
+/**
+ * Something that goes wrong, or that an operator does. A file in `faults/` exports one as `fault`, or several
+ * by name as `faults`.
+ */
 export interface Fault {
   /**
-   * A solo fault runs alone, and starts in a cluster that has recovered. During a `gentle` one the cluster stays calm, so the liveness checks
-   * apply, except in the parts that it passes to `cluster.calm.suspend`. Faults without this field overlap.
+   * A solo fault runs alone, and starts in a cluster that has recovered. During a `gentle` one the cluster
+   * stays calm, so the liveness checks apply, except in the parts that it passes to `cluster.calm.suspend`.
+   * Faults without this field overlap.
    */
   readonly solo?: 'gentle' | 'rough';
   /** The state machine version that a solo fault needs. Default: 3. */
   readonly minVersion?: number;
-  /** Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes. */
+  /**
+   * Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes.
+   */
   suits?(shape: Shape): boolean;
-  /** Returns true for a shape that is so exposed to the fault that every plan has it, whatever `suits` returns. */
+  /**
+   * Returns true for a shape that is so exposed to the fault that every plan has it, whatever `suits`
+   * returns.
+   */
   isMandatoryFor?(shape: Shape): boolean;
-  /** Injects the fault, waits with `cluster.hold`, and ends it. It resolves to false if other faults have left it nothing to do. */
+  /**
+   * Injects the fault, waits with `cluster.hold`, and ends it. It resolves to false if other faults have left
+   * it nothing to do.
+   */
   inject(cluster: Cluster): Promise<unknown>;
 }
 
@@ -143,7 +175,9 @@ async function importFolder<T>(folder: string, exported: string): Promise<Readon
   return new Map(Object.entries(loaded));
 }
 
-/** Draws a plan. Each uses few workloads and faults (swarm testing), so that rare combinations occur often. */
+/**
+ * Draws a plan. Each uses few workloads and faults (swarm testing), so that rare combinations occur often.
+ */
 export function drawPlan(seed: number): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const isLiveness = seed % 4 === 0;
@@ -184,7 +218,10 @@ export function drawPlan(seed: number): Plan {
   };
 }
 
-/** Draws the plan of the seed `service-N` or `paged-service-N`. It has every fault of services that suits its shape. */
+/**
+ * Draws the plan of the seed `service-N` or `paged-service-N`. It has every fault of services that suits its
+ * shape.
+ */
 export function drawServicePlan(number: number, isPaged: boolean): Plan {
   const seed = `${isPaged ? 'paged-' : ''}service-${number}`;
   const random = new SimRandom(`plan ${seed}`);
@@ -279,7 +316,10 @@ function drawShape(random: SimRandom, isLiveness: boolean): Shape {
   };
 }
 
-/** Draws the features that add a workload. They have a random stream of their own, so a seed without them has no trace of them. */
+/**
+ * Draws the features that add a workload. They have a random stream of their own, so a seed without them has
+ * no trace of them.
+ */
 function drawExtras(random: SimRandom, shape: Shape, workloads: readonly string[]): Partial<Shape> {
   const { durable, machineVersion, credential, tuning, hasGreedyHolder, hasMemoryLimit } = shape;
   const hasLargeValues = hasGreedyHolder || hasMemoryLimit || workloads.includes('imports');
@@ -293,7 +333,10 @@ function drawExtras(random: SimRandom, shape: Shape, workloads: readonly string[
   };
 }
 
-/** Lets most clusters with batches start at an older version. The fault `upgrade` restarts no ephemeral member, and dated jobs need version 6. */
+/**
+ * Lets most clusters with batches start at an older version. The fault `upgrade` restarts no ephemeral
+ * member, and dated jobs need version 6.
+ */
 function drawUpgrade(random: SimRandom, { hasBatches, ephemeral, hasDatedJobs }: Shape): Partial<Shape> {
   if (!hasBatches || ephemeral > 0) return {};
   const oldest = hasDatedJobs ? 6 : 5;

@@ -1,7 +1,10 @@
 import type { CallOptions, Collections } from '@smalti/collections';
 import type { ServiceApi } from './service/api.ts';
 
-/** The faults and checks that all runs share make only these calls, so they work on both the keyspace and the service. */
+/**
+ * The faults and checks that all runs share make only these calls, so they work on both the keyspace and the
+ * service.
+ */
 export interface Probes {
   cell(name: string): {
     set(value: string | number, options?: CallOptions): Promise<{ readonly at: number }>;

@@ -1,4 +1,7 @@
-/** A promise is one row of docs/reference/guarantees.md. Its texts are Markdown, with links relative to that page. */
+/**
+ * A promise is one row of docs/reference/guarantees.md. Its texts are Markdown, with links relative to that
+ * page.
+ */
 interface ProductPromise {
   /** The page lists the promise under this heading. */
   readonly subject:
@@ -15,7 +18,10 @@ interface ProductPromise {
   readonly conditions: string;
 }
 
-/** The whole-product simulation checks these promises, each under the name of its check. Run `pnpm generate` after a change. */
+/**
+ * The whole-product simulation checks these promises, each under the name of its check. Run `pnpm generate`
+ * after a change.
+ */
 export const PROMISES = {
   linearizable: {
     subject: 'Data',

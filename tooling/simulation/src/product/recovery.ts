@@ -39,7 +39,10 @@ export async function expectMajorityProgress(cluster: Cluster): Promise<void> {
   await Promise.all(writes);
 }
 
-/** Returns a random small set of durable members that has a majority in every configuration that a running node knows. */
+/**
+ * Returns a random small set of durable members that has a majority in every configuration that a running
+ * node knows.
+ */
 function pickMajority(cluster: Cluster): TestNode[] {
   const candidates = cluster.world.random.shuffle(cluster.durable);
   const voterSets = cluster.nodes.flatMap((node) => {
@@ -71,7 +74,10 @@ export async function healAll(cluster: Cluster): Promise<void> {
   cluster.calm.forgetFaults();
 }
 
-/** Waits until the group has all its members and voters, and every member is online. Replaces the ephemeral members that are gone. */
+/**
+ * Waits until the group has all its members and voters, and every member is online. Replaces the ephemeral
+ * members that are gone.
+ */
 export async function waitForAllMembers(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   await world.eventually('members-recover', MAX_RECOVERY_MS, async () => {

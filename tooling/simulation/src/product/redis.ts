@@ -73,8 +73,9 @@ class ServerSocket extends EventEmitter {
 }
 
 /**
- * Computing takes no virtual time, so a script that starts with a comment such as `-- takes 300 ms` is given that duration. Its first run
- * exceeds the time limit at its end, and its run as a slow script pauses once for each millisecond.
+ * Computing takes no virtual time, so a script that starts with a comment such as `-- takes 300 ms` is given
+ * that duration. Its first run exceeds the time limit at its end, and its run as a slow script pauses once
+ * for each millisecond.
  */
 function withScriptDurations(engine: ScriptEngine): ScriptEngine {
   let shared: PausableEngine | undefined;
@@ -88,7 +89,8 @@ function withScriptDurations(engine: ScriptEngine): ScriptEngine {
       return reply;
     },
     pausable() {
-      // A slice never ends on virtual time, so no script is abandoned in the interpreter, and the costly start of another is saved.
+      // A slice never ends on virtual time, so no script is abandoned in the interpreter, and the costly
+      // start of another is saved.
       shared ??= (engine as Required<ScriptEngine>).pausable(() => false);
       const pausable = shared;
       return {

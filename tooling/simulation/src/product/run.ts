@@ -89,7 +89,8 @@ async function runCluster(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.start(node);
   await waitForAllMembers(cluster);
   if (cluster.deployment !== null) await setUpService(cluster, cluster.deployment);
-  // The old layout promises less about wrong clocks and copies. The archive seeds inject faults into the switch.
+  // The old layout promises less about wrong clocks and copies. The archive seeds inject faults into the
+  // switch.
   if (shape.hasArchive) await waitForNewLayout(world);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
@@ -119,7 +120,10 @@ async function runCluster(cluster: Cluster): Promise<void> {
   for (const host of [...cluster.clients, ...cluster.nodes]) host.crash();
 }
 
-/** Returns the plan's solo faults in random order. An upgrade comes halfway, or before the first fault that needs it. */
+/**
+ * Returns the plan's solo faults in random order. An upgrade comes halfway, or before the first fault that
+ * needs it.
+ */
 function orderSoloFaults({ plan, random }: World): string[] {
   const names = random.shuffle(
     plan.faults.filter((name) => name !== 'upgrade' && findFault(name).solo !== undefined),
@@ -141,7 +145,10 @@ async function injectSolo(cluster: Cluster, name: string): Promise<void> {
   cluster.hasSoloFault = false;
 }
 
-/** Injects the other faults in parallel lanes, each at least once. In liveness mode, it returns while some of them last. */
+/**
+ * Injects the other faults in parallel lanes, each at least once. In liveness mode, it returns while some of
+ * them last.
+ */
 async function injectOverlapping(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   const { plan, random, sim } = world;
@@ -169,7 +176,10 @@ async function injectOverlapping(cluster: Cluster): Promise<void> {
   cluster.isFrozen = plan.isLiveness;
 }
 
-/** Returns false if the fault has found nothing to do. It is counted first, because a frozen fault never returns. */
+/**
+ * Returns false if the fault has found nothing to do. It is counted first, because a frozen fault never
+ * returns.
+ */
 async function inject(cluster: Cluster, name: string): Promise<boolean> {
   const [{ world, calm }, fault] = [cluster, findFault(name)];
   world.note('fault', name);

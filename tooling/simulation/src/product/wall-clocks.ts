@@ -1,6 +1,9 @@
 import type { SimNode, Simulation } from '@smalti/simulator';
 
-/** The calendar follows corrected clocks within this time, because an idle leader asks for them every ten seconds. */
+/**
+ * The calendar follows corrected clocks within this time, because an idle leader asks for them every ten
+ * seconds.
+ */
 export const CALENDAR_SETTLE_MS = 15_000;
 /**
  * Calendar time may be ahead of right clocks by a second and a round trip, because the calendar offset grows
@@ -30,7 +33,10 @@ export class WallClocks {
     for (const host of this.#skewedHosts) this.set(host, 0);
   }
 
-  /** Returns how far the calendar may have been ahead of the true time at any moment from `since` on; infinity if there is no limit. */
+  /**
+   * Returns how far the calendar may have been ahead of the true time at any moment from `since` on; infinity
+   * if there is no limit.
+   */
   maxAheadMs(since: number): number {
     this.#recordSkew();
     if (this.#wasAheadAt === Number.NEGATIVE_INFINITY) return 0;

@@ -16,7 +16,9 @@ const WALL_START = Date.UTC(2030, 0, 1);
 const POLL_MS = 100;
 const MAX_FIELDS_LENGTH = 200;
 
-/** The part of a run that outlives a cluster: time, the network, the archive, the timeline and the verdict. */
+/**
+ * The part of a run that outlives a cluster: time, the network, the archive, the timeline and the verdict.
+ */
 export class World {
   readonly plan: Plan;
   readonly hosts: TestHosts;
@@ -95,7 +97,10 @@ export class World {
     this.#resolveFailed();
   }
 
-  /** Waits until `missing` returns null. After `limitMs`, the run fails with the text that it has returned last. */
+  /**
+   * Waits until `missing` returns null. After `limitMs`, the run fails with the text that it has returned
+   * last.
+   */
   async eventually(
     promise: PromiseName,
     limitMs: number,
@@ -111,7 +116,10 @@ export class World {
     }
   }
 
-  /** Waits until `haveArrived` returns true, for as long as a recovery may take. `what` names the awaited things, in the plural. */
+  /**
+   * Waits until `haveArrived` returns true, for as long as a recovery may take. `what` names the awaited
+   * things, in the plural.
+   */
   waitFor(promise: PromiseName, what: string, haveArrived: () => boolean): Promise<void> {
     return this.eventually(promise, MAX_RECOVERY_MS, () => (haveArrived() ? null : `${what} are missing`));
   }
@@ -124,7 +132,10 @@ export class World {
     return await work.finally(() => timer.cancel());
   }
 
-  /** Returns a logger that writes to the timeline. A message at level `error` fails the run, unless `isExpected` accepts it. */
+  /**
+   * Returns a logger that writes to the timeline. A message at level `error` fails the run, unless
+   * `isExpected` accepts it.
+   */
   createLogger(
     source: string,
     isExpected?: (message: string, fields: Record<string, unknown>) => boolean,

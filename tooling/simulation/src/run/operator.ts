@@ -12,20 +12,26 @@ const IDLE_POLL_MS = 250;
 const TIMEOUT_MS = 2_000;
 /** Each run picks one of these values as its maximum pause between two node restarts, in milliseconds. */
 const MAX_PAUSES_MS = [100, 500, 2_000] as const;
-/** The probability of each optional action per poll. At the end of a run the optional actions are always taken. */
+/**
+ * The probability of each optional action per poll. At the end of a run the optional actions are always
+ * taken.
+ */
 const OPTIONAL_ACTION_PROBABILITY = 0.002;
 const SKIP_PROBABILITY = 0.2;
 /** The probability of requesting a checkpoint after a command has failed and before it is skipped. */
 const CHECKPOINT_PROBABILITY = 0.3;
 /** The fraction of skip requests that are deliberately invalid. */
 const INVALID_SKIP_SHARE = 0.1;
-/** The probability of restarting other nodes with a corrected program just before the operator asks to skip the failed command. */
+/**
+ * The probability of restarting other nodes with a corrected program just before the operator asks to skip
+ * the failed command.
+ */
 const EARLY_FIX_PROBABILITY = 0.5;
 
 /**
- * Simulates an operator who handles state machine failures by skipping commands that no replica can apply, restarting nodes, and
- * deploying corrected programs. The operator never skips a command that a former member has applied. The group cannot detect that case;
- * only an operator can.
+ * Simulates an operator who handles state machine failures by skipping commands that no replica can apply,
+ * restarting nodes, and deploying corrected programs. The operator never skips a command that a former member
+ * has applied. The group cannot detect that case; only an operator can.
  */
 export class Operator {
   readonly counts = { refused: 0 };
@@ -71,7 +77,8 @@ export class Operator {
       if (needsRestart(status)) waiting.push({ member, leads: role === 'leader' });
       else if (machineFailure === null) continue;
       else if (this.#needsFix(machineFailure.at)) this.#deployFix(member);
-      // Prefer the leader's failure: other nodes may have failed at an earlier entry, and be waiting for the leader's restart.
+      // Prefer the leader's failure: other nodes may have failed at an earlier entry, and be waiting for the
+      // leader's restart.
       else if (failed === null || role === 'leader') failed = machineFailure.at;
     }
     this.#restartNext(waiting);
@@ -117,8 +124,8 @@ export class Operator {
   }
 
   /**
-   * Returns true if a former member or an earlier incarnation applied the command. A skip request does not consult such nodes, although
-   * they may have given a client the command's result.
+   * Returns true if a former member or an earlier incarnation applied the command. A skip request does not
+   * consult such nodes, although they may have given a client the command's result.
    */
   #wasAppliedElsewhere(at: Position): boolean {
     const { oracle } = this.#world;
@@ -155,8 +162,8 @@ export class Operator {
   }
 
   /**
-   * Removes members whose state machine has not failed on the command and never will: permanently lost nodes, and incarnations whose
-   * disk is gone.
+   * Removes members whose state machine has not failed on the command and never will: permanently lost nodes,
+   * and incarnations whose disk is gone.
    */
   #removeLostMembers(leader: Member, named: readonly string[]): void {
     const { oracle } = this.#world;
@@ -178,8 +185,8 @@ function hasStoppedApplying({ machineFailure, trouble }: GroupStatus): boolean {
 }
 
 /**
- * Returns true if the node needs a restart: either the command that it failed on has been skipped, or it applied a command that was
- * later skipped.
+ * Returns true if the node needs a restart: either the command that it failed on has been skipped, or it
+ * applied a command that was later skipped.
  */
 function needsRestart({ trouble }: GroupStatus): boolean {
   return trouble?.includes('start this node again') === true;

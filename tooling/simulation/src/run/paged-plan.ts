@@ -42,10 +42,16 @@ const DAMAGING_FAULTS: ReadonlySet<string> = new Set(
   [corruptView, corruptChunk, stateBitFlip].map(({ name }) => name),
 );
 
-/** In this format, many inner nodes end because their ninth child does not fit, and it would if its entry were a byte shorter. */
+/**
+ * In this format, many inner nodes end because their ninth child does not fit, and it would if its entry were
+ * a byte shorter.
+ */
 const OVERFLOWING_FORMAT = { version: 1, minBytes: 256, targetBytes: 315, maxBytes: 316 };
 
-/** Returns the name of the paged seed with this number. Such seeds are apart from the others, which draw no paging. */
+/**
+ * Returns the name of the paged seed with this number. Such seeds are apart from the others, which draw no
+ * paging.
+ */
 export function pagedSeed(number: number | string): string {
   return `${SEED_PREFIX}${number}`;
 }
@@ -116,7 +122,9 @@ function drawInitialState(settings: Settings): Settings {
   };
 }
 
-/** Keeps a plan in checkpoint format 1, moves it to format 2, or adds a rolling upgrade from one to the other. */
+/**
+ * Keeps a plan in checkpoint format 1, moves it to format 2, or adds a rolling upgrade from one to the other.
+ */
 function drawFormat(plan: Plan): Plan {
   const { settings } = plan;
   const { checkpoints, paging } = settings;
@@ -139,7 +147,10 @@ function drawFormat(plan: Plan): Plan {
   };
 }
 
-/** Upgrades the nodes, some after a rollback, and crashes nodes in the conversion. One node may stay old until the other faults end. */
+/**
+ * Upgrades the nodes, some after a rollback, and crashes nodes in the conversion. One node may stay old until
+ * the other faults end.
+ */
 function drawSwitchFaults(random: SimRandom, { settings, lengthMs }: Plan): PlannedFault[] {
   const plan = (from: number, to: number, fault: string, params: PlannedFault['params']): PlannedFault => ({
     at: Math.round(random.between(from, to) * lengthMs),

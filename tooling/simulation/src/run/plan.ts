@@ -118,15 +118,16 @@ function withSlowLeader(plan: Plan): Plan {
   };
   return {
     ...plan,
-    // Omit the `members` workload, whose operator would transfer leadership before the slow leader does so itself.
+    // Omit the `members` workload, whose operator would transfer leadership before the slow leader does so
+    // itself.
     workloads: plan.workloads.filter((name) => name !== 'members'),
     faults: [slow, ...plan.faults.filter(({ at }) => at >= UNDISTURBED_MS)],
   };
 }
 
 /**
- * The fraction of runs that include each staged fault (a scripted multi-step scenario), and how many times the fault occurs in such a
- * run.
+ * The fraction of runs that include each staged fault (a scripted multi-step scenario), and how many times
+ * the fault occurs in such a run.
  */
 const STAGED_SHARE = 1 / 2;
 const STAGED_REPEATS = 3;
@@ -144,7 +145,10 @@ function drawStagedFaults(seed: number | string, nodes: readonly string[], lengt
   });
 }
 
-/** The fraction of runs with one of the faults that need undamaged disks, and how many times that fault occurs in such a run. */
+/**
+ * The fraction of runs with one of the faults that need undamaged disks, and how many times that fault occurs
+ * in such a run.
+ */
 const EXCLUSIVE_FRACTION = 1 / 4;
 const EXCLUSIVE_REPEATS = 3;
 
@@ -169,7 +173,9 @@ export function drawRepeated(
   }));
 }
 
-/** The fraction of runs with poison commands, and the fraction of those in which only one node fails on them. */
+/**
+ * The fraction of runs with poison commands, and the fraction of those in which only one node fails on them.
+ */
 const POISON_SHARE = 1 / 4;
 const ONE_NODE_POISON_SHARE = 1 / 5;
 
@@ -189,8 +195,8 @@ function drawQuirks(random: SimRandom): MachineQuirks {
 const BOOTSTRAP_MODES = ['first', 'first', 'first', 'all', 'all', 'nobody', 'nobody', 'alone'] as const;
 
 /**
- * The faults allowed when n1 is configured to bootstrap alone. If n1 lost its disk while no member could reach it, it would bootstrap a
- * second cluster, and nothing could prevent that.
+ * The faults allowed when n1 is configured to bootstrap alone. If n1 lost its disk while no member could
+ * reach it, it would bootstrap a second cluster, and nothing could prevent that.
  */
 const SOLO_BOOTSTRAP_FAULTS: ReadonlySet<string> = new Set([
   'slow disk',
@@ -212,7 +218,10 @@ const IDLE_GROUP_SHARE = 1 / 6;
 const INVALID_MESSAGES_SHARE = 1 / 6;
 const INVALID_MESSAGES_REPEATS = 4;
 
-/** The share of runs in which nodes are restarted with different sync strategies, and the number of such restarts. */
+/**
+ * The share of runs in which nodes are restarted with different sync strategies, and the number of such
+ * restarts.
+ */
 const STRATEGY_CHANGE_SHARE = 1 / 8;
 const STRATEGY_CHANGE_REPEATS = 12;
 
@@ -223,8 +232,8 @@ const INVALID_STRATEGIES_REPEATS = 2;
 /** All sync strategies may fail at once. Retry them soon, because runs are short. */
 const QUICK_RETRY_LIMITS = { 'raft/bounds:MAX_PAUSE_MS': 500 };
 /**
- * Among runs with third-party sync strategies, the fraction in which nodes quickly abandon a sync session that only claims to make
- * progress.
+ * Among runs with third-party sync strategies, the fraction in which nodes quickly abandon a sync session
+ * that only claims to make progress.
  */
 const SHORT_STALL_SHARE = 1 / 4;
 const SHORT_STALL_LIMITS = {
@@ -274,8 +283,8 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const lateVotes =
     voting.chance(SLOW_ELECTIONS_SHARE) && !isAlone ? drawRepeated(voting, slowElections, 1, run) : [];
   const limits = drawLimits(new SimRandom(`limits ${seed}`));
-  // For a duplicate command to arrive after its client session has expired, a node must have missed the first response and still be
-  // waiting.
+  // For a duplicate command to arrive after its client session has expired, a node must have missed the first
+  // response and still be waiting.
   const forgets = expiresLiveSessions(limits) && !isAlone;
   const unheard = forgets ? drawRepeated(new SimRandom(`unheard ${seed}`), lostReplies, 8, run) : [];
   const isQuiet = !isAlone && new SimRandom(`quiet ${seed}`).chance(IDLE_GROUP_SHARE);
@@ -332,7 +341,8 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     maxAppendBytes: random.pick([400, 4_000, 64_000]),
     // A batch limit of 1 gives each write its own fsync. Only then can a disk be slower than the clients.
     maxBatchBytes: random.chance(0.25) || isSlow ? 1 : 8 * 1024 * 1024,
-    // Few runs use leader leases, because they leave less work for the other mechanisms that keep reads fresh.
+    // Few runs use leader leases, because they leave less work for the other mechanisms that keep reads
+    // fresh.
     leases: new SimRandom(`leases ${seed}`).chance(0.25),
     sessionBytes: new SimRandom(`session bytes ${seed}`).pick([64, 64, 256, 16 * 1024]) * 1024,
     timeoutMs: forgets ? 6_000 : 1_500,
@@ -389,8 +399,9 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     return onlyIf?.(settings) !== false && new SimRandom(`${name} ${seed}`).chance(share);
   })
     .map(({ name }) => name)
-    // Omit membership changes from these runs. If n1 bootstraps alone, its peers must keep dialling it, but they stop dialling removed
-    // nodes. Nodes cannot join a second group. And some runs need every disk, but this workload's operators wipe disks.
+    // Omit membership changes from these runs. If n1 bootstraps alone, its peers must keep dialling it, but
+    // they stop dialling removed nodes. Nodes cannot join a second group. And some runs need every disk, but
+    // this workload's operators wipe disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
   return withSlowLeader({ settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs });
 }

@@ -39,8 +39,8 @@ export interface Counts extends Readonly<World['oracle']['checkpoints']['counts'
   readonly upgraded: number;
   readonly raised: number;
   /**
-   * `poisoned` is 1 if the run had poison commands. The next three fields count state machine failures, skipped commands and refused
-   * skips.
+   * `poisoned` is 1 if the run had poison commands. The next three fields count state machine failures,
+   * skipped commands and refused skips.
    */
   readonly poisoned: number;
   readonly failures: number;
@@ -67,7 +67,10 @@ const READY_TIMEOUT_MS = 30_000;
 /** The time for in-flight work to drain once all nodes have caught up. */
 const DRAIN_MS = 500;
 const POLL_INTERVAL_MS = 100;
-/** The queued bytes that an idle link may have, because heartbeats and their responses may be queued at any time. */
+/**
+ * The queued bytes that an idle link may have, because heartbeats and their responses may be queued at any
+ * time.
+ */
 const MAX_IDLE_QUEUE_BYTES = 4_096;
 /** The limit on events per run, which is many times more than any run needs. */
 const MAX_EVENTS = 5_000_000;
@@ -77,17 +80,26 @@ const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
 const ASYNC_FETCH_TIMEOUT_MS = 60_000;
 /** The time allowed for an idle group to convert its checkpoint, with the longest pause between steps. */
 const CONVERSION_TIMEOUT_MS = 90_000;
-/** How long a healthy group runs with its last old members, and how long a run then waits for the crashes in the conversion. */
+/**
+ * How long a healthy group runs with its last old members, and how long a run then waits for the crashes in
+ * the conversion.
+ */
 const MIXED_GROUP_MS = 1_500;
 const CONVERSION_CRASHES_MS = 8_000;
-/** The time allowed for the operator to resolve state machine failures, and how long a poison command may still be in flight. */
+/**
+ * The time allowed for the operator to resolve state machine failures, and how long a poison command may
+ * still be in flight.
+ */
 const OPERATOR_TIMEOUT_MS = 40_000;
 const POISON_IN_FLIGHT_MS = 3_000;
-/** The simulation lets pending promises settle after this many events, and after every event while a process starts. */
+/**
+ * The simulation lets pending promises settle after this many events, and after every event while a process
+ * starts.
+ */
 const SETTLE_EVERY_EVENTS = 32;
 /**
- * The search budget for one key's history. Few searches need even a tenth of the budget, and a search that gives up reports no
- * violation.
+ * The search budget for one key's history. Few searches need even a tenth of the budget, and a search that
+ * gives up reports no violation.
  */
 const LINEARIZABILITY_STEPS = 20_000_000;
 
@@ -158,8 +170,8 @@ class Run {
       await this.#healAndConverge();
     }
     this.#runFinalChecks();
-    // Do not recover from a node with a damaged disk. It is unknown which data such a node lacks, and the node may not have noticed the
-    // damage.
+    // Do not recover from a node with a damaged disk. It is unknown which data such a node lacks, and the
+    // node may not have noticed the damage.
     const successor = this.#activeMembers.find(
       ({ id }) => !oracle.mirror(id).damaged && !oracle.checkpoints.hasDamage(id),
     );
@@ -180,7 +192,8 @@ class Run {
         if (!inOrder)
           oracle.violate('liveness', `${member.id} does not close cleanly\n${this.#formatNodes()}`);
       };
-      // A node that hands over its vote waits anew for each leader, and the closing leaders succeed each other.
+      // A node that hands over its vote waits anew for each leader, and the closing leaders succeed each
+      // other.
       this.#world.close(member, ended, LIVENESS_TIMEOUT_MS);
     }
     const isOver = (): boolean => closing.every(({ condition }) => condition === 'down');
@@ -245,7 +258,10 @@ class Run {
     return held;
   }
 
-  /** `asyncFetch` makes one round trip for each inner chunk, so the time allowed for the bandwidth does not cover it. */
+  /**
+   * `asyncFetch` makes one round trip for each inner chunk, so the time allowed for the bandwidth does not
+   * cover it.
+   */
   #waitForAsyncFetches(): Promise<boolean> {
     const { sim } = this.#world;
     let seen = { progress: '', at: sim.now };
@@ -318,8 +334,9 @@ class Run {
   }
 
   /**
-   * A conversion to checkpoint format 2 needs every member, so it seldom gets far under the planned faults. This phase stops those faults,
-   * completes the rolling upgrade, and crashes nodes in the next steps while the workloads go on.
+   * A conversion to checkpoint format 2 needs every member, so it seldom gets far under the planned faults.
+   * This phase stops those faults, completes the rolling upgrade, and crashes nodes in the next steps while
+   * the workloads go on.
    */
   async #crashDuringConversion(): Promise<void> {
     const { sim, oracle, formatSwitch } = this.#world;
@@ -368,8 +385,8 @@ class Run {
     if (!(await this.#until(known, limitMs, () => this.#hasConverged()))) return;
     const isConverted = (): boolean => this.#world.formatSwitch?.isSettled() ?? true;
     if (!(await this.#until('the conversion to format 2 ends', CONVERSION_TIMEOUT_MS, isConverted))) return;
-    // With all faults healed, the group must reject a second process that runs on a copy of a node's directory. That takes
-    // a second member.
+    // With all faults healed, the group must reject a second process that runs on a copy of a node's
+    // directory. That takes a second member.
     if (this.#plan.settings.nodes > 1)
       for (const member of this.#activeMembers.slice(0, 1)) this.#world.copy(member);
     const alone = (): boolean => this.#world.copies.every(({ over }) => over);
@@ -395,8 +412,8 @@ class Run {
   }
 
   /**
-   * Returns true if no checkpoint is being created or fetched and no link has queued data. Data for a node that has moved
-   * stays queued until the connection times out.
+   * Returns true if no checkpoint is being created or fetched and no link has queued data. Data for a node
+   * that has moved stays queued until the connection times out.
    */
   #isIdle(): boolean {
     return this.#activeMembers.every(({ live, queuedBytes }) => {
@@ -406,7 +423,10 @@ class Run {
     });
   }
 
-  /** Checks, after a short delay, that all bounded and leased resources are released and all stored data is readable. */
+  /**
+   * Checks, after a short delay, that all bounded and leased resources are released and all stored data is
+   * readable.
+   */
   async #checkFinalResources(): Promise<void> {
     const { sim, oracle } = this.#world;
     const end = sim.now + DRAIN_MS;
@@ -430,7 +450,10 @@ class Run {
     await this.#until('every chunk is read', READY_TIMEOUT_MS, () => open === 0);
   }
 
-  /** Waits for the repair of any damage that the last reads have found, and until each paged node holds only its view. */
+  /**
+   * Waits for the repair of any damage that the last reads have found, and until each paged node holds only
+   * its view.
+   */
   async #waitForPagedNodes(): Promise<boolean> {
     // The strategy `replicaComparison` keeps a snapshot, and so a view, until its next entry.
     const maxViews = this.#world.plugins === null ? 1 : 2;
@@ -444,7 +467,10 @@ class Run {
     );
   }
 
-  /** Checks liveness once state machine failures are resolved. The check is repeated if later commands cause another failure. */
+  /**
+   * Checks liveness once state machine failures are resolved. The check is repeated if later commands cause
+   * another failure.
+   */
   async #checkLiveness(healed: number): Promise<boolean> {
     const { sim } = this.#world;
     for (;;) {
@@ -469,14 +495,17 @@ class Run {
   }
 
   /**
-   * The time allowed for agreeing on a checkpoint. An unfinished checkpoint may have to be abandoned first. Then one or two more are
-   * created, which may be slow.
+   * The time allowed for agreeing on a checkpoint. An unfinished checkpoint may have to be abandoned first.
+   * Then one or two more are created, which may be slow.
    */
   get #checkpointTimeoutMs(): number {
     return 2 * (this.#plan.settings.checkpoints?.abandonMs ?? 0) + LIVENESS_TIMEOUT_MS;
   }
 
-  /** Returns true once a checkpoint newer than `since` is agreed and no node has a corrupt state. Writes continue until then. */
+  /**
+   * Returns true once a checkpoint newer than `since` is agreed and no node has a corrupt state. Writes
+   * continue until then.
+   */
   #hasAgreedCheckpoint(since: number): boolean {
     const { checkpoints } = this.#world.oracle;
     if (this.#plan.settings.checkpoints === undefined) return true;
@@ -490,8 +519,8 @@ class Run {
   }
 
   /**
-   * A permanently lost member never reports which state machine version it supports, so the active version cannot be raised in that
-   * case.
+   * A permanently lost member never reports which state machine version it supports, so the active version
+   * cannot be raised in that case.
    */
   #isVersionRaised(): boolean {
     const here = new Set(this.#activeMembers.map(({ id }) => this.#world.oracle.mirror(id).key));
@@ -506,7 +535,9 @@ class Run {
     return versions.every(({ inForce }) => inForce >= known);
   }
 
-  /** Returns true once each member has accepted a client's write, whatever happened to its earlier requests. */
+  /**
+   * Returns true once each member has accepted a client's write, whatever happened to its earlier requests.
+   */
   #allAcceptedWrite(since: number): boolean {
     const { acknowledgedOn, pendingCalls } = this.#clients;
     const lacking = this.#activeMembers.filter(({ id }) => (acknowledgedOn.get(id) ?? 0) <= since);
@@ -525,8 +556,9 @@ class Run {
   }
 
   /**
-   * Returns true if all nodes have applied the same entries and the resulting configuration lists them at their current addresses. Only
-   * nodes with untrustworthy disks and nodes that know of their removal may be missing.
+   * Returns true if all nodes have applied the same entries and the resulting configuration lists them at
+   * their current addresses. Only nodes with untrustworthy disks and nodes that know of their removal may be
+   * missing.
    */
   #hasConverged(): boolean {
     const { oracle } = this.#world;
@@ -549,7 +581,10 @@ class Run {
     return ends.size === 1;
   }
 
-  /** A sync provider drops a request that waits too long for its rate limit, so the probe asks again, as a sync session does. */
+  /**
+   * A sync provider drops a request that waits too long for its rate limit, so the probe asks again, as a
+   * sync session does.
+   */
   async #waitForEmptyQueues(): Promise<boolean> {
     const { sim, faultyProviders } = this.#world;
     const probes = () => this.#activeMembers.flatMap(({ id }) => faultyProviders.get(id)?.probe ?? []);

@@ -9,8 +9,8 @@ export interface ShrunkPlan {
 }
 
 /**
- * Finds the fewest faults with which a plan still violates the same invariant. It first shortens the run so that it ends just after the
- * violation, and then removes and shortens faults.
+ * Finds the fewest faults with which a plan still violates the same invariant. It first shortens the run so
+ * that it ends just after the violation, and then removes and shortens faults.
  */
 export async function shrinkPlan(
   { plan, violation }: Outcome,

@@ -34,8 +34,8 @@ export function areSameItems(one: readonly SnapshotItem[], other: readonly Snaps
 }
 
 /**
- * Corrupts a value's encoding several times. Each result must be rejected, or decode to a value that encodes to the same bytes,
- * which shows that the decoder ignored no bytes.
+ * Corrupts a value's encoding several times. Each result must be rejected, or decode to a value that encodes
+ * to the same bytes, which shows that the decoder ignored no bytes.
  *
  * @throws Error if neither holds. Decoder errors other than a rejection of the bytes are rethrown.
  */

@@ -8,7 +8,10 @@ interface CancelOptions {
 /** Among the callers that cancel, the fraction that does so before making the call. */
 const BEFORE_CALL_SHARE = 0.1;
 
-/** Makes the fraction `share` of callers cancel within `withinMs`, whether or not they have received a response. */
+/**
+ * Makes the fraction `share` of callers cancel within `withinMs`, whether or not they have received a
+ * response.
+ */
 export function drawCancellation({ random, world }: Clients, share: number, withinMs: number): CancelOptions {
   if (!random.chance(share)) return {};
   const controller = new AbortController();

@@ -9,7 +9,9 @@ import type { World } from '../world/world.ts';
 import { KeyChooser } from './keys.ts';
 import type { KvRequest } from './kv-history.ts';
 
-/** The extra time that a client waits after its timeout, in case the node does not even report the timeout. */
+/**
+ * The extra time that a client waits after its timeout, in case the node does not even report the timeout.
+ */
 const GRACE_MS = 500;
 const SWEEP_EVERY_MS = 250;
 /** The fraction of clients that look up the outcome of a call whose result was unknown. */
@@ -158,8 +160,8 @@ export class Clients {
     group.outcome(id, { timeoutMs: this.timeoutMs }).then(
       (outcome) => {
         if (!this.#settle(call, member)) return;
-        // As the operations guide documents, a node that has applied a poison command may report that command and its consequences as
-        // applied, even though other nodes skip it.
+        // As the operations guide documents, a node that has applied a poison command may report that command
+        // and its consequences as applied, even though other nodes skip it.
         if (this.world.oracle.skips.pendingPoisonOf(member.id) !== null) forget();
         else if (outcome.applied) {
           const first = outcome.at.index - commands.length + 1;
@@ -225,7 +227,8 @@ export class Clients {
       (_, answer) => {
         if (answer === null || !process.alive) return;
         const { result, at } = answer;
-        // Whatever age the answer reports, it must not have been older than `maxAgeMs` at the time of the request.
+        // Whatever age the answer reports, it must not have been older than `maxAgeMs` at the time of the
+        // request.
         const age = Math.min(answer.ageMs ?? Number.POSITIVE_INFINITY, maxAgeMs + (sim.now - asked));
         oracle.staleRead(member.id, key, result.value, at.index, age);
       },

@@ -2,7 +2,10 @@ import { type KvPlainCommand, type KvStep, kvCommands } from '@smalti/collection
 import type { SimRandom } from '@smalti/simulator';
 import type { Workload } from './workload.ts';
 
-/** The number of keys per data type, and the number of members per key. Large collections are stored differently from small ones. */
+/**
+ * The number of keys per data type, and the number of members per key. Large collections are stored
+ * differently from small ones.
+ */
 const KEYS_PER_TYPE = 2;
 const MEMBERS_PER_KEY = 200;
 const MANY_MEMBERS = 90;
@@ -10,7 +13,10 @@ const EXPIRY_MS = [100, 1_000, 10_000] as const;
 /** The scores for sorted sets. -0 and 0 are equal but have different encodings. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
-/** A data type (a collection type or strings), with the commands that read its whole contents and that modify it. */
+/**
+ * A data type (a collection type or strings), with the commands that read its whole contents and that modify
+ * it.
+ */
 interface DataType {
   readonly readAll: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
@@ -112,7 +118,10 @@ const RARE_CHANGES: DataType['changes'] = [
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
 
-/** Modifies strings, hashes, lists, sets, sorted sets and streams in the product's state machine. Each command returns the full contents. */
+/**
+ * Modifies strings, hashes, lists, sets, sorted sets and streams in the product's state machine. Each command
+ * returns the full contents.
+ */
 export const collections: Workload = {
   name: 'collections',
   share: 1 / 3,

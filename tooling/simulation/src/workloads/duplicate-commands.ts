@@ -13,8 +13,8 @@ interface Session {
 const sessions = new WeakMap<Clients, Session[]>();
 
 /**
- * Callers assign their own sequence numbers and send the same command through several nodes, concurrently or in turn. The command must
- * be applied once, and all nodes must return the same result.
+ * Callers assign their own sequence numbers and send the same command through several nodes, concurrently or
+ * in turn. The command must be applied once, and all nodes must return the same result.
  */
 export const duplicateCommands: Workload = {
   name: 'repeats',

@@ -6,9 +6,9 @@ const TEMPORARY_KEY_COUNT = 12;
 const TEMPORARY_KEY_MS = 4_000;
 
 /**
- * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its key is retired
- * and only read, because each such write makes the key's linearizability check more expensive. A run still has just as many of these
- * writes, but spread over many keys.
+ * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown
+ * outcome, its key is retired and only read, because each such write makes the key's linearizability check
+ * more expensive. A run still has just as many of these writes, but spread over many keys.
  */
 export class KeyChooser {
   readonly #random: SimRandom;

@@ -12,8 +12,8 @@ interface Register {
 }
 
 /**
- * The sequential model of the key-value store. Every write returns the previous value, so a history leaves little
- * ambiguity about the order of writes.
+ * The sequential model of the key-value store. Every write returns the previous value, so a history leaves
+ * little ambiguity about the order of writes.
  */
 export const kvHistoryModel: SequentialModel<Register, KvRequest, KvResult> = {
   initial: { value: null },
@@ -33,9 +33,10 @@ export const kvHistoryModel: SequentialModel<Register, KvRequest, KvResult> = {
 };
 
 /**
- * Removes each write from a history if its outcome is unknown and no client saw its effect. Every written value is unique and stays
- * visible until the next write, which returns that value. So any order that explains the other operations also explains them without
- * these writes. Deletions write no unique value, so they are always kept.
+ * Removes each write from a history if its outcome is unknown and no client saw its effect. Every written
+ * value is unique and stays visible until the next write, which returns that value. So any order that
+ * explains the other operations also explains them without these writes. Deletions write no unique value, so
+ * they are always kept.
  */
 export function dropUnseenWrites(
   history: readonly Operation<KvRequest, KvResult>[],

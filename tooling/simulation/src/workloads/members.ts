@@ -9,8 +9,9 @@ const TIMEOUT_MS = 3_000;
 const LATE_EFFECT_MS = 4_000;
 
 /**
- * Operators make concurrent membership changes through any node: join, promote, demote, remove, rejoin as a new
- * incarnation, and transfer leadership. They never request a change that exceeds the group's fault tolerance.
+ * Operators make concurrent membership changes through any node: join, promote, demote, remove, rejoin as a
+ * new incarnation, and transfer leadership. They never request a change that exceeds the group's fault
+ * tolerance.
  */
 export const members: Workload = {
   name: 'members',

@@ -9,8 +9,9 @@ import type { Workload } from './workload.ts';
 const FUTURE_LOG_SHARE = 1 / 6;
 
 /**
- * Copies a node's directory, replaces the copy's checkpoint, and starts an isolated node on the copy. The replacement comes from another
- * state machine, cluster, release or buggy program. The node must reject that checkpoint with the right error code and never load it.
+ * Copies a node's directory, replaces the copy's checkpoint, and starts an isolated node on the copy. The
+ * replacement comes from another state machine, cluster, release or buggy program. The node must reject that
+ * checkpoint with the right error code and never load it.
  */
 export const misplacedCheckpoints: Workload = {
   name: 'checkpoints mixed up',
@@ -40,7 +41,8 @@ function isIntact({ oracle }: World, { id, live, mayExit, sim: { disk } }: Membe
 }
 
 /**
- * @param what a key of {@link MISPLACEMENTS}, or null to append a later release's checkpoint records, which must be ignored.
+ * @param what a key of {@link MISPLACEMENTS}, or null to append a later release's checkpoint records, which
+ * must be ignored.
  * @throws Error if the node behaves differently than expected.
  */
 export async function tryCopy(world: World, member: Member, what: string | null): Promise<void> {

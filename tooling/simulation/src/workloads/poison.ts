@@ -1,8 +1,8 @@
 import type { Workload } from './workload.ts';
 
 /**
- * The probability of sending another poison command while a state machine is already stopped by a failure. The state machines reach that
- * command once the earlier failure is resolved.
+ * The probability of sending another poison command while a state machine is already stopped by a failure.
+ * The state machines reach that command once the earlier failure is resolved.
  */
 const REPEAT_PROBABILITY = 0.1;
 

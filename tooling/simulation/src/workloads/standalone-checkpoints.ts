@@ -43,7 +43,10 @@ const LARGE_FORMAT: CheckpointFormat = {
 const LONG_ITEM_SHARE = 1 / 16;
 const LONG_ITEMS: readonly SnapshotItem[] = [{ key: new Uint8Array(1), value: new Uint8Array(300_000) }];
 
-/** A program without a group stores its state as checkpoints. It copies and reads checkpoints, and is also given invalid ones. */
+/**
+ * A program without a group stores its state as checkpoints. It copies and reads checkpoints, and is also
+ * given invalid ones.
+ */
 export const standaloneCheckpoints: Workload = {
   name: 'checkpoints by themselves',
   share: 1 / 8,
@@ -111,8 +114,8 @@ function checkRoundTrip(random: SimRandom): void {
 }
 
 /**
- * Returns a function that tests whether a chunk was in the store at the time of this call. The store holds only complete checkpoints, so
- * each chunk's subtree is present too.
+ * Returns a function that tests whether a chunk was in the store at the time of this call. The store holds
+ * only complete checkpoints, so each chunk's subtree is present too.
  */
 function captureStoredChunks(store: ChunkStore): (name: ChunkName) => boolean {
   const names = new Set(store.names);
@@ -141,8 +144,8 @@ function checkContents(
 }
 
 /**
- * Checks a checkpoint written by a buggy program. Reading it must identify the invalid chunk, and in most cases fetching it must do so
- * too.
+ * Checks a checkpoint written by a buggy program. Reading it must identify the invalid chunk, and in most
+ * cases fetching it must do so too.
  */
 function checkInvalidTree(random: SimRandom): void {
   const what = random.pick(Object.keys(INVALID_TREES));

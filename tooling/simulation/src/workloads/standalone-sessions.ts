@@ -26,7 +26,10 @@ import type { Workload } from './workload.ts';
 const SESSION_COUNT = 5;
 const STEPS = 60;
 
-/** A program with its own log deduplicates commands with the client session table, and stores that table as snapshot items. */
+/**
+ * A program with its own log deduplicates commands with the client session table, and stores that table as
+ * snapshot items.
+ */
 export const standaloneSessions: Workload = {
   name: 'client sessions by themselves',
   share: 1 / 8,
@@ -130,7 +133,10 @@ function restoreTable(items: readonly SnapshotItem[]): SessionTable {
   return reader.finish();
 }
 
-/** Checks that invalid items are rejected, and that corrupted ones are rejected or decode to a different table. */
+/**
+ * Checks that invalid items are rejected, and that corrupted ones are rejected or decode to a different
+ * table.
+ */
 function checkInvalidTables(items: readonly SnapshotItem[], random: SimRandom): void {
   const [head, ...sessions] = items;
   const [session] = sessions;
@@ -160,7 +166,10 @@ function checkInvalidTables(items: readonly SnapshotItem[], random: SimRandom): 
   }
 }
 
-/** Checks that results round-trip, including refusals and empty ones, and that corrupted bytes are not misread. */
+/**
+ * Checks that results round-trip, including refusals and empty ones, and that corrupted bytes are not
+ * misread.
+ */
 function checkResultCodec(random: SimRandom): void {
   const results: Results = Array.from({ length: 1 + random.below(3) }, () =>
     random.chance(0.3) ? new RejectCommand('full', 'there is no room') : random.bytes(random.below(4)),

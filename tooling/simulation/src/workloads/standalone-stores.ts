@@ -28,8 +28,8 @@ const snapshotStoreFactory = simulatedSnapshotStore({
 });
 
 /**
- * Programs outside the cluster use a store on its own, each with its own machine and clock. They corrupt logs, and run cases of the
- * compliance suites under the limits that the run has drawn.
+ * Programs outside the cluster use a store on its own, each with its own machine and clock. They corrupt
+ * logs, and run cases of the compliance suites under the limits that the run has drawn.
  */
 export const standaloneStores = {
   name: 'lone programs',

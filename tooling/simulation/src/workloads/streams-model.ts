@@ -1,6 +1,8 @@
 import type { KvResult, KvStep } from '@smalti/collections';
 
-/** A stream with at most one consumer group. An ID is its milliseconds times 2^64, plus its sequence number. */
+/**
+ * A stream with at most one consumer group. An ID is its milliseconds times 2^64, plus its sequence number.
+ */
 interface Stream {
   until: number;
   lastId: bigint;
@@ -71,7 +73,10 @@ function tokensOf(result: KvResult | undefined): readonly (string | null)[] {
   return result?.kind === 'values' ? result.values : [];
 }
 
-/** Extracts the entry IDs from a result. Each entry is encoded as a token: `e`, the ID in 16 bytes, and the fields. */
+/**
+ * Extracts the entry IDs from a result. Each entry is encoded as a token: `e`, the ID in 16 bytes, and the
+ * fields.
+ */
 function entryIds(result: KvResult | undefined): bigint[] {
   const entries = tokensOf(result).filter((token) => token?.startsWith('e'));
   return entries.map((token) => BigInt(`0x${Buffer.from(token ?? '', 'latin1').toString('hex', 1, 17)}`));

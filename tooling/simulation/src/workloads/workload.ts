@@ -7,7 +7,10 @@ export interface Workload {
   readonly name: string;
   /** If true, every run has this workload. Default false. */
   readonly always?: boolean;
-  /** The fraction of runs with this workload. It is drawn from a random source of its own, so the rest of a plan is unaffected. */
+  /**
+   * The fraction of runs with this workload. It is drawn from a random source of its own, so the rest of a
+   * plan is unaffected.
+   */
   readonly share?: number;
   /** Selects the runs that may have this workload. Without this and `share`, they are chosen at random. */
   readonly onlyIf?: (settings: Settings) => boolean;

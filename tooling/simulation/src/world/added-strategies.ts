@@ -3,14 +3,15 @@ import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 
 /**
- * The signatures of the optional sync strategies that a node may add. Unlike the other strategies, they do not affect the group id. Two
- * of them share a name.
+ * The signatures of the optional sync strategies that a node may add. Unlike the other strategies, they do
+ * not affect the group id. Two of them share a name.
  */
 export const ADDED_STRATEGIES = ['relay/1', 'relay/2', 'archive/1'] as const;
 export type AddedStrategy = (typeof ADDED_STRATEGIES)[number];
 
 /**
- * Returns log replay under another name and signature. Each message starts with a byte that identifies the signature.
+ * Returns log replay under another name and signature. Each message starts with a byte that identifies the
+ * signature.
  * @param onForeign is called with the signature of a message that belongs to another strategy.
  */
 export function addedStrategy(

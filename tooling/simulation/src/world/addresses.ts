@@ -6,8 +6,8 @@ export function addressAfterMoves(id: string, moves: number): string {
 }
 
 /**
- * Wraps the simulated network, which connects hosts, so that nodes can dial by address. A fault between two hosts affects whichever addresses
- * they currently have.
+ * Wraps the simulated network, which connects hosts, so that nodes can dial by address. A fault between two
+ * hosts affects whichever addresses they currently have.
  *
  * @param addressOf returns the current address of a host's node.
  */

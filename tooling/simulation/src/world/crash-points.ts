@@ -6,7 +6,10 @@ import type { World } from './world.ts';
 /** How a crash point ends a process. */
 export type CrashKind = 'power loss' | 'kill';
 
-/** The crash points of a checkpoint install: around its disk operations, and after the state machine has restored the state. */
+/**
+ * The crash points of a checkpoint install: around its disk operations, and after the state machine has
+ * restored the state.
+ */
 export const INSTALL_STEPS = [
   'before its manifest',
   'after its manifest',
@@ -42,7 +45,10 @@ interface CrashPoint {
   readonly onTriggered: () => void;
 }
 
-/** Crashes processes at the boundary of a side effect: before or after a disk operation, or before a message is sent. */
+/**
+ * Crashes processes at the boundary of a side effect: before or after a disk operation, or before a message
+ * is sent.
+ */
 export class CrashPoints {
   readonly #world: World;
   readonly #diskPoints = new Map<string, CrashPoint & { readonly stage: DiskStage }>();

@@ -7,8 +7,8 @@ import { SideProcess, toPromise } from './side-process.ts';
 import type { World } from './world.ts';
 
 /**
- * Simulates disaster recovery: all other nodes are lost, and an operator creates a new cluster from one survivor, on a
- * new disk.
+ * Simulates disaster recovery: all other nodes are lost, and an operator creates a new cluster from one
+ * survivor, on a new disk.
  *
  * @returns the contents of the new cluster's state machine.
  */

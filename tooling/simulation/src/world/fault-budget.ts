@@ -4,12 +4,14 @@ import { voterSets } from '../observe/configurations.ts';
 import type { Oracle } from '../observe/oracle.ts';
 
 /**
- * Limits how many disks a group may lose permanently. A wiped disk returns as an incarnation that counts for no quorum,
- * and a corrupt one is no longer trusted, so no guarantee holds once more than a minority of voters is lost. The budget
- * is restored when the log replaces a lost incarnation. Learners count too, because they may soon be voters.
+ * Limits how many disks a group may lose permanently. A wiped disk returns as an incarnation that counts for
+ * no quorum, and a corrupt one is no longer trusted, so no guarantee holds once more than a minority of
+ * voters is lost. The budget is restored when the log replaces a lost incarnation. Learners count too,
+ * because they may soon be voters.
  *
- * A torn sector looks like a corrupt one, so its disk counts as possibly lost until the node has confirmed that it has all committed
- * entries. While no disk is lost, any number of disks may have torn sectors, because all nodes together can still elect a leader.
+ * A torn sector looks like a corrupt one, so its disk counts as possibly lost until the node has confirmed
+ * that it has all committed entries. While no disk is lost, any number of disks may have torn sectors,
+ * because all nodes together can still elect a leader.
  */
 export class FaultBudget {
   readonly #lostDisks = new Set<MemberKey>();
@@ -42,7 +44,9 @@ export class FaultBudget {
     return key === null || this.#countLostDisks() === 0 || this.#fits(key);
   }
 
-  /** Records that the log was torn, or that the node may have lost acknowledged entries for another reason. */
+  /**
+   * Records that the log was torn, or that the node may have lost acknowledged entries for another reason.
+   */
   recordLogLoss(node: string): void {
     const { key } = this.#oracle.mirror(node);
     if (key !== null) this.#tornLogs.add(key);
@@ -55,8 +59,8 @@ export class FaultBudget {
   }
 
   /**
-   * Returns true if the node's checkpoints may be corrupted, and then counts them as corrupt. Most other nodes must
-   * have intact ones.
+   * Returns true if the node's checkpoints may be corrupted, and then counts them as corrupt. Most other
+   * nodes must have intact ones.
    */
   tryCorrupt(node: string): boolean {
     const { key } = this.#oracle.mirror(node);
@@ -66,7 +70,10 @@ export class FaultBudget {
     return true;
   }
 
-  /** Like {@link tryCorrupt} for all these nodes, if no checkpoint is corrupt yet. The caller must corrupt different chunks on each, and record them. */
+  /**
+   * Like {@link tryCorrupt} for all these nodes, if no checkpoint is corrupt yet. The caller must corrupt
+   * different chunks on each, and record them.
+   */
   tryCorruptAll(nodes: readonly string[]): boolean {
     if (this.#corruptStores.size > 0 || this.#lostDisks.size > 0 || this.#divergedMembers.length > 0)
       return false;
@@ -81,7 +88,9 @@ export class FaultBudget {
     return key !== null && this.#fits(key);
   }
 
-  /** Returns true if these nodes may stop voting without the remaining voters exceeding their fault tolerance. */
+  /**
+   * Returns true if these nodes may stop voting without the remaining voters exceeding their fault tolerance.
+   */
   mayLeave(nodes: readonly string[]): boolean {
     return this.#fits(null, nodes);
   }
@@ -112,7 +121,8 @@ export class FaultBudget {
       leavers.includes(node) || (this.#leavingVoters.get(node) ?? 0) > 0;
     return this.#oracle.activeConfigurations.every(({ configuration }) =>
       voterSets(configuration).every((list) => {
-        // A leaving voter may also stay, so assume the worst: voters with lost disks stay, and healthy voters leave.
+        // A leaving voter may also stay, so assume the worst: voters with lost disks stay, and healthy voters
+        // leave.
         const staying = list.map(keyOf).filter((voter) => gone.has(voter) || !leaves(memberId(voter)));
         const counted = new Set([...staying, ...configuration.learners.map(keyOf)]);
         const min = staying.length - (this.#mayAutoDemote(list.length, staying.length) ? 1 : 0);

@@ -16,7 +16,10 @@ import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
 import { type ChunksAnswer, falsifyChunks } from './false-chunks.ts';
 import { ProviderProbe } from './provider-probe.ts';
 
-/** A message of any sync strategy. The listed fields are those that the simulator reads from checkpoint lease messages. */
+/**
+ * A message of any sync strategy. The listed fields are those that the simulator reads from checkpoint lease
+ * messages.
+ */
 export interface ObservedMessage {
   readonly type?: string;
   readonly nonce?: number;
@@ -32,7 +35,10 @@ interface Offer {
   readonly checkpoints: readonly { readonly at: Cursor }[];
 }
 
-/** The sync messages that this file can falsify: those that carry log entries, checkpoint chunks, or the entries that accompany chunks. */
+/**
+ * The sync messages that this file can falsify: those that carry log entries, checkpoint chunks, or the
+ * entries that accompany chunks.
+ */
 type SyncMessage =
   | LogReplayMessage
   | ChunksAnswer
@@ -47,7 +53,9 @@ interface PeerRequest {
   readonly maxBytes?: number;
 }
 
-/** An oversized response has `OVERSIZE_FACTOR` extra entries, and `OVERSIZE_FACTOR` times the requested bytes. */
+/**
+ * An oversized response has `OVERSIZE_FACTOR` extra entries, and `OVERSIZE_FACTOR` times the requested bytes.
+ */
 const OVERSIZE_FACTOR = 50;
 
 /** The kinds of false response that a sync provider can send. */
@@ -78,13 +86,16 @@ export class FaultyProvider {
   /** The number of false responses sent. */
   lieCount = 0;
   /**
-   * True once the sync provider has sent a false response that a peer may report as wrong. A message for another sync session does not
-   * count, because peers silently ignore it.
+   * True once the sync provider has sent a false response that a peer may report as wrong. A message for
+   * another sync session does not count, because peers silently ignore it.
    */
   mayBeReported = false;
   /** Called with each request that the sync provider receives. */
   onRequest: (message: ObservedMessage, sender: PeerId) => void = () => {};
-  /** Builds phantom entries, which are well-formed but were never committed. It is set only if the `phantoms` lie is used. */
+  /**
+   * Builds phantom entries, which are well-formed but were never committed. It is set only if the `phantoms`
+   * lie is used.
+   */
   framer: Framer | null = null;
   readonly probe = new ProviderProbe();
   #earlierEntryRuns: EntryRun[] = [];
@@ -175,7 +186,8 @@ export class FaultyProvider {
   /** Returns the false messages to send instead, or null to send the real one. */
   #falsify(message: SyncMessage): readonly SyncMessage[] | null {
     const { lie } = this;
-    // Claim to have the whole log. When asked for pruned entries, the sync provider then reports that it lacks them.
+    // Claim to have the whole log. When asked for pruned entries, the sync provider then reports that it
+    // lacks them.
     if (lie === 'never pruned') return message.type === 'available' ? [{ ...message, first: 1 }] : null;
     if (lie === 'boastful') {
       if (message.type === 'available') return [{ ...message, last: message.last + 1_000_000 }];
@@ -243,7 +255,10 @@ export class FaultyProvider {
     }
   }
 
-  /** Builds well-formed entries of this cluster, with valid checksums, that a deposed leader might have written. */
+  /**
+   * Builds well-formed entries of this cluster, with valid checksums, that a deposed leader might have
+   * written.
+   */
   #forgeEntries(entries: readonly Entry[]): readonly Entry[] {
     const { framer } = this;
     if (framer === null) throw new Error('phantom entries need a framer');

@@ -16,8 +16,9 @@ function frontierOf({ version, unconverted }: CheckpointFormat): string {
 }
 
 /**
- * Runs and checks a rolling upgrade to checkpoint format 2. An old program has a store that lacks that format. The conversion may start
- * only when every member has been upgraded, and the frontier of agreed checkpoints never moves back.
+ * Runs and checks a rolling upgrade to checkpoint format 2. An old program has a store that lacks that
+ * format. The conversion may start only when every member has been upgraded, and the frontier of agreed
+ * checkpoints never moves back.
  */
 export class FormatSwitch implements Checker {
   readonly name = 'the checkpoint format advances, and only when every member supports it';
@@ -45,7 +46,10 @@ export class FormatSwitch implements Checker {
     return format === null ? others : { ...others, format };
   }
 
-  /** Restarts a node with the new or the old program. Returns false if it has that program, or if it is too late for a rollback. */
+  /**
+   * Restarts a node with the new or the old program. Returns false if it has that program, or if it is too
+   * late for a rollback.
+   */
   deploy(member: Member, isUpgrade: boolean): boolean {
     const { id } = member;
     if (this.#upgraded.has(id) === isUpgrade || (!isUpgrade && this.hasStarted)) return false;
@@ -62,7 +66,10 @@ export class FormatSwitch implements Checker {
     for (const member of this.#world.members) this.deploy(member, true);
   }
 
-  /** A rolling upgrade leaves the leadership with the last old node, but only an upgraded leader could start the conversion too early. */
+  /**
+   * A rolling upgrade leaves the leadership with the last old node, but only an upgraded leader could start
+   * the conversion too early.
+   */
   restartOldLeader(): void {
     const { leader } = this.#world;
     if (leader != null && !this.#upgraded.has(leader.id)) this.#world.restart(leader);
@@ -91,7 +98,10 @@ export class FormatSwitch implements Checker {
     return index !== undefined && this.#steps.has(index);
   }
 
-  /** Returns true once the conversion has ended, or if it rightly waits: for a member that is lost, or because no member pages. */
+  /**
+   * Returns true once the conversion has ended, or if it rightly waits: for a member that is lost, or because
+   * no member pages.
+   */
   isSettled(): boolean {
     if (this.#agreed.frontier === END_FRONTIER) return true;
     const { leader, oracle } = this.#world;

@@ -25,8 +25,8 @@ export function heal(world: World): void {
     if (world.plugins !== null) world.plugins.faultsOf(member.id).misbehavior = null;
     if (member.sim.process.paused) member.sim.resume();
     for (const other of ids) if (other !== member.id) network.setDirection(member.id, other, {});
-    // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node as its
-    // status advises.
+    // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node
+    // as its status advises.
     if (member.live?.status().trouble?.includes('start the node again')) world.kill(member);
     world.announcePeerAddresses(member);
     world.boot(member);

@@ -5,14 +5,15 @@ import type { World } from './world.ts';
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * How long a node still counts as unhealthy after its sync strategies misbehaved. After all strategies have failed, the backoff lasts at
- * most as long as the period for which they were failing.
+ * How long a node still counts as unhealthy after its sync strategies misbehaved. After all strategies have
+ * failed, the backoff lasts at most as long as the period for which they were failing.
  */
 const COOLDOWN_MS = 6_000;
 
 /**
- * Tracks how long hosts, disks and links have been healthy. The invariants use this to decide what to expect of a node. Health is
- * sampled periodically. A fault that begins and ends between two samples is too short to matter, unless it ends a process or connection.
+ * Tracks how long hosts, disks and links have been healthy. The invariants use this to decide what to expect
+ * of a node. Health is sampled periodically. A fault that begins and ends between two samples is too short to
+ * matter, unless it ends a process or connection.
  */
 export class HealthTracker {
   readonly #world: World;
@@ -46,7 +47,10 @@ export class HealthTracker {
     }
   }
 
-  /** Returns the time since which the node's process has run on a healthy host and disk, or infinity if it is not doing so now. */
+  /**
+   * Returns the time since which the node's process has run on a healthy host and disk, or infinity if it is
+   * not doing so now.
+   */
   ofNode(node: string): number {
     return this.#healthyNodes.get(node)?.since ?? NEVER;
   }
@@ -56,7 +60,10 @@ export class HealthTracker {
     return this.#linkHealthySince.get(linkKey(a, b)) ?? NEVER;
   }
 
-  /** Returns the time since which both nodes and their link have been healthy, or infinity if any of them is unhealthy. */
+  /**
+   * Returns the time since which both nodes and their link have been healthy, or infinity if any of them is
+   * unhealthy.
+   */
   between(a: string, b: string): number {
     return Math.max(this.ofLink(a, b), this.ofNode(a), this.ofNode(b));
   }

@@ -15,9 +15,9 @@ const KEY = 'quiet';
 const TIMEOUT_MS = 1_500;
 
 /**
- * A second, mostly idle group on the initial members. Its entries pin old segments of the shared log, which forces the store to rewrite
- * them. Also, every per-node component has to serve two groups. All writes go to one string, so that lost and duplicated writes are
- * visible.
+ * A second, mostly idle group on the initial members. Its entries pin old segments of the shared log, which
+ * forces the store to rewrite them. Also, every per-node component has to serve two groups. All writes go to
+ * one string, so that lost and duplicated writes are visible.
  */
 export class IdleGroup {
   readonly #world: World;

@@ -15,9 +15,9 @@ import { EMPTY_HISTORY, emptyValues, extendHistory, type HistoryDigest, KvSnapsh
 export interface KvCommand {
   readonly id: number;
   /**
-   * `poison` acts like `set` in programs that support it and makes other programs fail. It is always the first command of its batch. The
-   * state machine always rejects a `refuse` command. In a `keyspace` command, `value` holds a command for the product's own state
-   * machine.
+   * `poison` acts like `set` in programs that support it and makes other programs fail. It is always the
+   * first command of its batch. The state machine always rejects a `refuse` command. In a `keyspace` command,
+   * `value` holds a command for the product's own state machine.
    */
   readonly op: 'set' | 'append' | 'cas' | 'delete' | 'poison' | 'refuse' | 'keyspace';
   readonly key: string;
@@ -25,15 +25,15 @@ export interface KvCommand {
   /** The value that `cas` expects. */
   readonly expected: string | null;
   /**
-   * The number of later commands in the same batch. A batch is applied atomically, so the state at this entry includes those commands
-   * too.
+   * The number of later commands in the same batch. A batch is applied atomically, so the state at this entry
+   * includes those commands too.
    */
   readonly more: number;
 }
 
 /**
- * The result of a command or query: the value before and after. For `keyspace`, `before` holds the group time and the result from the
- * product's state machine.
+ * The result of a command or query: the value before and after. For `keyspace`, `before` holds the group time
+ * and the result from the product's state machine.
  */
 export interface KvResult {
   readonly before: string | null;
@@ -47,7 +47,10 @@ export function isSameResult(a: KvResult, b: KvResult): boolean {
 /** The state machine's signature, which is part of the group id. */
 export const KV_SIGNATURE = 'smalti.test/kv/1';
 
-/** This limit is small enough that writes during a snapshot use both code paths: holding pending writes on the heap, and copying blocks. */
+/**
+ * This limit is small enough that writes during a snapshot use both code paths: holding pending writes on the
+ * heap, and copying blocks.
+ */
 const SPARE_HEAP_BYTES = 8 * 1024;
 
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;

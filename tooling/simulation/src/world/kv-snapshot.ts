@@ -9,8 +9,8 @@ import {
   type SnapshotSpan,
 } from '@smalti/core';
 
-// The library is CommonJS with an export named `default`. Module loaders differ in how they import such an export, but `require` is
-// consistent.
+// The library is CommonJS with an export named `default`. Module loaders differ in how they import such an
+// export, but `require` is consistent.
 const { default: BTree } = createRequire(import.meta.url)('sorted-btree') as typeof import('sorted-btree');
 
 /** String values in key order. `clone()` is O(1), because copies share unchanged nodes. */
@@ -21,7 +21,9 @@ export function emptyValues(): Values {
   return new BTree<string, string>(undefined, (a, b) => (a < b ? -1 : a === b ? 0 : 1));
 }
 
-/** A digest of a state's history. It is equal on replicas that applied the same commands in the same order. */
+/**
+ * A digest of a state's history. It is equal on replicas that applied the same commands in the same order.
+ */
 export interface HistoryDigest {
   /** Index of the last command. */
   readonly last: number;
@@ -51,11 +53,17 @@ const textDecoder = new TextDecoder();
 /** A point-in-time snapshot of the simulation's state machine. */
 export class KvSnapshot implements Snapshot {
   values: Values;
-  /** The digest of the command history. While a checkpoint is being loaded, it is null until its item has been appended. */
+  /**
+   * The digest of the command history. While a checkpoint is being loaded, it is null until its item has been
+   * appended.
+   */
   history: HistoryDigest | null;
   /** The snapshot of the product's own state machine (the keyspace). */
   readonly keyspace: Snapshot;
-  /** The state machine's `SnapshotSpan` for each key-value pair, for incremental checkpoints. If null, every checkpoint reads all items. */
+  /**
+   * The state machine's `SnapshotSpan` for each key-value pair, for incremental checkpoints. If null, every
+   * checkpoint reads all items.
+   */
   valueSpans: Map<string, SnapshotSpan> | null = null;
   /** The position at which the last range read ended, and the iterator that continues from there. */
   #cursor: { at: number; readonly rest: Iterator<[string, string]> } | null = null;

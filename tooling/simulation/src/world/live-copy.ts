@@ -16,11 +16,11 @@ import { SideProcess } from './side-process.ts';
 import type { World } from './world.ts';
 
 /**
- * A copy of a running node's directory, started elsewhere under the same id. The peers keep their connections to the original, and the
- * copy must stop as soon as a peer rejects it.
+ * A copy of a running node's directory, started elsewhere under the same id. The peers keep their connections
+ * to the original, and the copy must stop as soon as a peer rejects it.
  *
- * The scenario ends without a check if the original stops, or if the copy reaches a peer that has lost its connection to
- * the original. No peer could detect the duplicate in those cases.
+ * The scenario ends without a check if the original stops, or if the copy reaches a peer that has lost its
+ * connection to the original. No peer could detect the duplicate in those cases.
  */
 export class LiveCopy {
   readonly #world: World;

@@ -10,7 +10,9 @@ import type { PagedProcess } from './paged-process.ts';
 import type { Readiness } from './readiness.ts';
 import type { Mistake } from './strategies/invalid-lists.ts';
 
-/** The state of a node's process: not running, opening its store, participating, or shutting down gracefully. */
+/**
+ * The state of a node's process: not running, opening its store, participating, or shutting down gracefully.
+ */
 export type ProcessState = 'down' | 'starting' | 'up' | 'closing';
 
 /** One node of the cluster. */
@@ -34,7 +36,10 @@ export class Member {
   exitError: SmaltiError | null = null;
   /** A fault hit the disk since this process started, so the node is allowed to stop. */
   mayExit = false;
-  /** The disk was full during this process's life, so the process is allowed to exit for lack of space, but for no other reason. */
+  /**
+   * The disk was full during this process's life, so the process is allowed to exit for lack of space, but
+   * for no other reason.
+   */
   wasFull = false;
   /** The node will not return, because its disk is lost or too damaged to trust. */
   lost = false;
@@ -44,7 +49,9 @@ export class Member {
   heldDown = false;
   /** The node has not been started yet, and joins later. */
   notStarted = false;
-  /** The node is an initial member. Other nodes, and any node that lost its disk, join the existing cluster. */
+  /**
+   * The node is an initial member. Other nodes, and any node that lost its disk, join the existing cluster.
+   */
   isInitial = true;
   readonly observer: boolean;
   /** The node has learned that it was removed. */

@@ -69,8 +69,8 @@ const SYNC_CORRUPTIONS: readonly ((message: MessageOf<'sync'>) => MessageOf<'syn
 const HUGE_TERM = 2 ** 45;
 
 /**
- * Simulates a buggy node, which sends an impossible message before some of its real messages. The receiver must reject that message and
- * be unaffected by it.
+ * Simulates a buggy node, which sends an impossible message before some of its real messages. The receiver
+ * must reject that message and be unaffected by it.
  */
 export class MessageCorrupter {
   /** The fraction of real messages that are preceded by an impossible message. */

@@ -4,7 +4,10 @@ import { isReorderable } from './observed-transport.ts';
 /** Schedules a callback in a node's process. */
 export type Schedule = (node: string, delayMs: number, run: () => void) => void;
 
-/** Duplicates and reorders Raft messages. A bond (peer connection) guarantees order, but consensus must not depend on that. */
+/**
+ * Duplicates and reorders Raft messages. A bond (peer connection) guarantees order, but consensus must not
+ * depend on that.
+ */
 export class MessageReorderer {
   /** The fractions of messages that are duplicated and delayed. */
   duplicateShare = 0;

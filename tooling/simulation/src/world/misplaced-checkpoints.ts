@@ -36,15 +36,15 @@ type Chunks = Map<ChunkName, Uint8Array>;
 /** A checkpoint that was placed in a directory where it does not belong. */
 interface Misplacement {
   /**
-   * The error code with which a node must fail when it starts from this checkpoint. Null if the node skips the checkpoint as it would a
-   * corrupt one.
+   * The error code with which a node must fail when it starts from this checkpoint. Null if the node skips
+   * the checkpoint as it would a corrupt one.
    */
   readonly code: SmaltiError['code'] | null;
   /** Builds the replacement root and adds its new chunks. */
   readonly buildRoot: (own: CheckpointRoot, chunks: Chunks) => CheckpointRoot;
   /**
-   * Returns the log position to write into the misplaced checkpoint, or null if this log has no such position. Default: the position of
-   * the node's own checkpoint.
+   * Returns the log position to write into the misplaced checkpoint, or null if this log has no such
+   * position. Default: the position of the node's own checkpoint.
    */
   readonly place?: (log: GroupLog) => Cursor | null;
 }
@@ -56,7 +56,10 @@ function positionBeforeLog({ base }: GroupLog): Cursor | null {
   return base.index < 2 ? null : cursor(1, base.index - 1);
 }
 
-/** Returns a position after the log, as if the process had crashed between fetching the checkpoint and resetting the log. */
+/**
+ * Returns a position after the log, as if the process had crashed between fetching the checkpoint and
+ * resetting the log.
+ */
 function positionAfterLog({ last, hardState }: GroupLog): Cursor {
   return cursor(hardState.term + 1, last.index + 1);
 }
@@ -180,7 +183,8 @@ export const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
 
 /**
  * Replaces the newest checkpoint.
- * @returns false if there is no checkpoint, or the log has no position of the kind that the replacement needs.
+ * @returns false if there is no checkpoint, or the log has no position of the kind that the replacement
+ * needs.
  */
 export async function replaceCheckpoint(
   { log, checkpoints }: CopiedStores,

@@ -45,8 +45,8 @@ export function observedSnapshots(
       store.put(chunks, done, onProgress);
     },
     commit: (manifest, done, onProgress) => {
-      // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer, so this commit is an
-      // install.
+      // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer,
+      // so this commit is an install.
       const { agreed, anchor, root } = manifest;
       const installs = agreed && !store.manifests().some((known) => known.anchor.index === anchor.index);
       if (installs && alive()) traps.fetched(node, root);

@@ -16,7 +16,9 @@ import type { MachineListeners } from './programs.ts';
 const NOTE_COUNT = 100;
 const RECORD_COUNT = 300;
 const RECORD_CHANGE_EVERY = 17;
-/** One command in this many clears the drafts, one scans the notes, and one catches the errors of its reads. */
+/**
+ * One command in this many clears the drafts, one scans the notes, and one catches the errors of its reads.
+ */
 const CLEAR_EVERY = 211;
 const SCAN_EVERY = 13;
 const CATCH_EVERY = 3;
@@ -89,7 +91,9 @@ function runHandler(isCareless: boolean, work: () => KvResult): KvResult {
   }
 }
 
-/** The handlers of the state machine. An instance that is never given a view is the model of the paged ones. */
+/**
+ * The handlers of the state machine. An instance that is never given a view is the model of the paged ones.
+ */
 export const PAGED_KV = defineMachine({
   name: 'smalti.test/paged-kv',
   state: STATE_SCHEMA,
@@ -131,7 +135,9 @@ export function createPagedKvState(initialRecords: number): ReturnType<typeof PA
 
 /** Connects a {@link PagedKv} to the simulator. */
 export interface PagedHooks {
-  /** If true, snapshots hide that they are paged, so the runtime reads all their items once in each period. */
+  /**
+   * If true, snapshots hide that they are paged, so the runtime reads all their items once in each period.
+   */
   readonly hasFullPasses: boolean;
   /** Returns true if the machine must decline the next view, and load its items with `append`. */
   declinesView(): boolean;
@@ -165,7 +171,10 @@ export const UNPAGED_HOOKS: PagedHooks = {
   misused: () => {},
 };
 
-/** The state machine of the runs with paging: a machine from `defineMachine`, with the commands and the listeners of `KvMachine`. */
+/**
+ * The state machine of the runs with paging: a machine from `defineMachine`, with the commands and the
+ * listeners of `KvMachine`.
+ */
 export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult> {
   readonly descriptor = {
     name: 'seeds-paged-kv',
@@ -183,7 +192,10 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   readonly #listeners: Omit<MachineListeners, 'fails'>;
   readonly #poisonHandling: PoisonHandling | null;
   readonly #hooks: PagedHooks;
-  /** The commands of the current batch. They are reported together, because a failed read voids the whole batch. */
+  /**
+   * The commands of the current batch. They are reported together, because a failed read voids the whole
+   * batch.
+   */
   #batch: Parameters<MachineListeners['applied']>[] = [];
   #isInBatch = false;
   /** True from a failed read until the next install. */
@@ -191,7 +203,10 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   /** The snapshot from `openSnapshot` that is neither installed nor released. */
   #openedSnapshot: Snapshot | null = null;
   #isPaged = false;
-  /** The index of the last command in the state, and its highest value at a failed read. Reads must not go back behind that. */
+  /**
+   * The index of the last command in the state, and its highest value at a failed read. Reads must not go
+   * back behind that.
+   */
   #lastIndex = 0;
   #minReadIndex = 0;
 

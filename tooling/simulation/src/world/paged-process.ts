@@ -8,26 +8,37 @@ import { Readiness } from './readiness.ts';
 import type { PagingSettings } from './settings.ts';
 import type { World } from './world.ts';
 
-/** A node applies nothing above this multiple of its overlay's limit, or above the second in a catch-up or if it cannot write a checkpoint. */
+/**
+ * A node applies nothing above this multiple of its overlay's limit, or above the second in a catch-up or if
+ * it cannot write a checkpoint.
+ */
 const OVERLAY_PAUSE_FACTOR = 2;
 const STUCK_PAUSE_FACTOR = 4;
 /** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
 const FULL_PASS_SHARE = 1 / 3;
 const DECLINED_SHARE = 1 / 8;
-/** The share of restarts after which a node's own checkpoints are slow, so that it lags, and how many writes are delayed for how long. */
+/**
+ * The share of restarts after which a node's own checkpoints are slow, so that it lags, and how many writes
+ * are delayed for how long.
+ */
 const SLOW_CUT_SHARE = 1 / 4;
 const SLOW_PUTS = 3;
 const SLOW_PUT_MS = 2_000;
 /** A view's read fails after this many failed reads of the disk in a row. */
 const READ_ATTEMPTS = 2;
-/** This share of the reads of the initial state fails, until a process has had the maximum of failed reads. */
+/**
+ * This share of the reads of the initial state fails, until a process has had the maximum of failed reads.
+ */
 const INITIAL_FAILURE_SHARE = 1 / 100;
 const MAX_INITIAL_FAILURES = 2;
 const INITIAL_READ_ERROR = 'the file of the initial state is unreadable';
 /** The view of an initial state that has items reports this root. */
 const INITIAL_ROOT = '0'.repeat(64);
 
-/** Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its reads. */
+/**
+ * Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its
+ * reads.
+ */
 export class PagedProcess implements PagedHooks {
   readonly options: Required<PagingOptions>;
   readonly hasFullPasses: boolean;
@@ -39,8 +50,8 @@ export class PagedProcess implements PagedHooks {
   /** Called once, just before a view next reads a chunk that the store has. */
   beforeRead: ((chunk: ChunkName) => void) | null = null;
   /**
-   * The status when damage was found, until pending promises have settled. A listener that receives an earlier event late needs it,
-   * because the repair sets the applied index back.
+   * The status when damage was found, until pending promises have settled. A listener that receives an
+   * earlier event late needs it, because the repair sets the applied index back.
    */
   beforeRepair: GroupStatus | null = null;
   /** The intact chunks whose read has failed because of {@link failReads}, until the next repair. */
@@ -56,7 +67,10 @@ export class PagedProcess implements PagedHooks {
   /** True from the report of damage until the next install. */
   #isDamaged = false;
   #readiness: Readiness | null = null;
-  /** The term in which the node was found level, with a small overlay. Null if it has installed a state or been offline since. */
+  /**
+   * The term in which the node was found level, with a small overlay. Null if it has installed a state or
+   * been offline since.
+   */
   #caughtUpTerm: number | null = null;
 
   /** Returns null if this start of the node is unpaged. */
@@ -229,7 +243,8 @@ export class PagedProcess implements PagedHooks {
     this.#failedChunks.clear();
     const isFetched = this.#member.group?.status().sync?.session?.progress?.phase === 'installing';
     this.#world.count(isFetched ? 'repair from peers' : 'local repair');
-    // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
+    // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is
+    // queried.
     this.#world.sim.schedule(1, 'read during a replay', () =>
       this.#member.live?.ask('any', () => {}, { consistency: 'weak' }),
     );

@@ -109,12 +109,16 @@ class CountedSnapshot extends KvSnapshot {
 }
 
 /**
- * Selects the program that a node starts with. Initial members run the old program first, and the new program from their second start. A
- * corrected program for poison commands is rolled out node by node. It cannot apply poison commands that are issued later.
+ * Selects the program that a node starts with. Initial members run the old program first, and the new program
+ * from their second start. A corrected program for poison commands is rolled out node by node. It cannot
+ * apply poison commands that are issued later.
  */
 export class ProgramSelector {
   readonly #upgrades: Settings['upgrades'];
-  /** The highest poison command id that each node's program can apply. Nodes that can apply all commands are not listed. */
+  /**
+   * The highest poison command id that each node's program can apply. Nodes that can apply all commands are
+   * not listed.
+   */
   readonly #maxPoisonIds: Map<string, number>;
   readonly #quirks: MachineQuirks | undefined;
   readonly #hasPaging: boolean;
@@ -160,7 +164,10 @@ export class ProgramSelector {
     this.#note(`${id} is given a program without version 1`);
   }
 
-  /** Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is allowed to stop. */
+  /**
+   * Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is
+   * allowed to stop.
+   */
   isDowngraded(id: string): boolean {
     return this.#downgradedNodes.has(id);
   }
@@ -196,8 +203,8 @@ export class ProgramSelector {
         oldestVersion,
       );
     }
-    // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
-    // hashes that are computed from scratch.
+    // Every third node reads its whole state for each checkpoint. This compares the other nodes'
+    // incrementally computed root hashes with hashes that are computed from scratch.
     const quirks = { ...this.#quirks, incremental: [...this.#startedNodes].indexOf(id) % 3 !== 1 };
     if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, onPoison, quirks);
     const inForce = (): void => {

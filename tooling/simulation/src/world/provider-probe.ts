@@ -16,8 +16,8 @@ interface SyncMessage {
 }
 
 /**
- * Acts as a peer's sync session, and sends each of a node's sync providers as many concurrent requests as it should accept. A provider
- * that has leaked capacity cannot answer them all.
+ * Acts as a peer's sync session, and sends each of a node's sync providers as many concurrent requests as it
+ * should accept. A provider that has leaked capacity cannot answer them all.
  */
 export class ProviderProbe {
   /** The sync providers by strategy name. */
@@ -72,7 +72,10 @@ export class ProviderProbe {
     }
   }
 
-  /** Returns true if the sync provider's message is a response to this `ProviderProbe`, and not to a real peer. */
+  /**
+   * Returns true if the sync provider's message is a response to this `ProviderProbe`, and not to a real
+   * peer.
+   */
   takesResponse(output: SyncMessage): boolean {
     const { nonce, type } = output.message ?? output;
     if (nonce !== NONCE) return false;

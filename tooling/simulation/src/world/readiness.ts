@@ -3,8 +3,8 @@ import type { Group } from '@smalti/raft';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 
 /**
- * Tracks whether a node is ready, using the same conditions as `/readyz` in the reference cluster. It stops when the group closes or the
- * process ends.
+ * Tracks whether a node is ready, using the same conditions as `/readyz` in the reference cluster. It stops
+ * when the group closes or the process ends.
  */
 export class Readiness {
   ready = false;
@@ -16,8 +16,8 @@ export class Readiness {
   }
 
   /**
-   * Take the term from the group's events and not from its status. By the time a promise's callback runs, the status may show a later
-   * term.
+   * Take the term from the group's events and not from its status. By the time a promise's callback runs, the
+   * status may show a later term.
    */
   async #reportOnline(
     group: Group<KvCommand, string, KvResult>,

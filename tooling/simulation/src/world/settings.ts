@@ -16,7 +16,10 @@ export interface Bounds {
   readonly queueBytes: Readonly<Record<Lane, number>>;
   /** The size of a log segment. It is small, so that a run has many segments. */
   readonly segmentBytes: number;
-  /** The group's limits on each node. `maxInflightBytes` also bounds what a node buffers from the leader while catching up. */
+  /**
+   * The group's limits on each node. `maxInflightBytes` also bounds what a node buffers from the leader while
+   * catching up.
+   */
   readonly group: Partial<Limits> & Pick<Limits, 'maxInflightBytes'>;
   /** The options of the checkpoint stores. */
   readonly chunks: ChunksOptions;
@@ -37,8 +40,9 @@ export const DEFAULT_BOUNDS: Bounds = {
 };
 
 /**
- * The maximum number of entries by which a leader is ahead of the commit index. It allows for one forwarded batch that exceeds the
- * leader's limit. Such a batch can hold everything that a follower's clients have queued during ten seconds without a leader.
+ * The maximum number of entries by which a leader is ahead of the commit index. It allows for one forwarded
+ * batch that exceeds the leader's limit. Such a batch can hold everything that a follower's clients have
+ * queued during ten seconds without a leader.
  */
 export const MAX_UNCOMMITTED = 1_200;
 
@@ -65,13 +69,16 @@ export interface CheckpointSettings {
 export interface PoisonSettings {
   /** The nodes whose programs fail on poison commands until they are replaced. */
   readonly nodes: readonly string[];
-  /** If true, the operator occasionally deploys a corrected program to a node. If false, the operator does so only as a last resort. */
+  /**
+   * If true, the operator occasionally deploys a corrected program to a node. If false, the operator does so
+   * only as a last resort.
+   */
   readonly mends: boolean;
 }
 
 /**
- * Which nodes get the bootstrap flag at every start. `first`: only n1. `all`: every node. `nobody`: none, so nodes with
- * identical peers bootstrap automatically. `alone`: n1 with no peers, and the others join it.
+ * Which nodes get the bootstrap flag at every start. `first`: only n1. `all`: every node. `nobody`: none, so
+ * nodes with identical peers bootstrap automatically. `alone`: n1 with no peers, and the others join it.
  */
 export type BootstrapMode = 'first' | 'all' | 'nobody' | 'alone';
 
@@ -79,7 +86,10 @@ export type BootstrapMode = 'first' | 'all' | 'nobody' | 'alone';
 export interface PluginSettings {
   /** If true, the third-party strategies are tried before the built-in ones. */
   readonly first: boolean;
-  /** Some runs compose all sync strategies into one. This sets whether the composed strategy chooses among them by cost or by order. */
+  /**
+   * Some runs compose all sync strategies into one. This sets whether the composed strategy chooses among
+   * them by cost or by order.
+   */
   readonly choose: 'cheapest' | 'first';
 }
 
@@ -117,7 +127,10 @@ export interface Settings {
   readonly bytesPerMs: number;
   /** The range of fsync latencies, in milliseconds. */
   readonly syncMs: readonly [min: number, max: number];
-  /** The bytes of entries that a leader keeps in memory. A small window forces lagging nodes into a sync session. */
+  /**
+   * The bytes of entries that a leader keeps in memory. A small window forces lagging nodes into a sync
+   * session.
+   */
   readonly windowBytes: number;
   readonly maxAppendBytes: number;
   /** The bytes of fetched data that a sync session may buffer. Defaults to the product's default. */
@@ -128,7 +141,10 @@ export interface Settings {
   readonly bounds?: Partial<Bounds>;
   /** Overrides of product constants for this run, on all nodes. Default: none. */
   readonly limits?: DrawnLimits;
-  /** The maximum size of a store's write batch, which holds at least one write. If it is small, each write gets its own fsync. */
+  /**
+   * The maximum size of a store's write batch, which holds at least one write. If it is small, each write
+   * gets its own fsync.
+   */
   readonly maxBatchBytes: number;
   /** Whether leaders use leases for linearizable reads. Default false. */
   readonly leases?: boolean;
@@ -136,7 +152,9 @@ export interface Settings {
   readonly checkpoints?: CheckpointSettings;
   /** Restarted nodes run a newer state machine, which has a bug if `atOnce` is set. Default: no upgrades. */
   readonly upgrades?: { readonly atOnce: boolean };
-  /** At the end, all nodes but one are lost and a new cluster is recovered from the survivor. Default false. */
+  /**
+   * At the end, all nodes but one are lost and a new cluster is recovered from the survivor. Default false.
+   */
   readonly succeeds?: boolean;
   /** The nodes also run a second, mostly idle group. No disk may then be lost permanently. Default false. */
   readonly quiet?: boolean;

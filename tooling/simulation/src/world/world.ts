@@ -77,7 +77,10 @@ export class World {
   readonly random: SimRandom;
   /** A human-readable record of events. */
   readonly timeline: { readonly at: number; readonly what: string }[] = [];
-  /** The number of processes starting or closing. While it is above zero, the run must let promises settle after each event. */
+  /**
+   * The number of processes starting or closing. While it is above zero, the run must let promises settle
+   * after each event.
+   */
   starting = 0;
   crashes = 0;
   readonly faultyProviders = new Map<string, FaultyProvider>();
@@ -88,7 +91,10 @@ export class World {
   readonly copies: LiveCopy[] = [];
   /** The second group on the same nodes, if any. */
   readonly idleGroup: IdleGroup | null;
-  /** Counts of power-loss effects, interrupted installs, bad states detected, and completed multi-fault scenarios. */
+  /**
+   * Counts of power-loss effects, interrupted installs, bad states detected, and completed multi-fault
+   * scenarios.
+   */
   readonly faultEffects = {
     'sector lost': 0,
     'torn sector': 0,
@@ -110,7 +116,10 @@ export class World {
       : this.random.between(0.01, 0.1);
   /** Null unless the run switches to checkpoint format 2. */
   readonly formatSwitch: FormatSwitch | null;
-  /** Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop turn. */
+  /**
+   * Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop
+   * turn.
+   */
   readonly #readinessNode: string;
   readonly #exitListeners: ((member: Member) => void)[] = [];
 
@@ -419,7 +428,8 @@ export class World {
   }
 
   /**
-   * Builds the sync strategies, whose providers may send false responses. Without checkpoints there is only log replay.
+   * Builds the sync strategies, whose providers may send false responses. Without checkpoints there is only
+   * log replay.
    *
    * @param member null for a process that is not one of the members.
    */
@@ -436,7 +446,10 @@ export class World {
     return checkpoints?.auto === true ? [autoSync(wrapped, plugins) as unknown as SyncStrategy] : wrapped;
   }
 
-  /** The run's memory limit for sync sessions, as an option of a strategy. `SyncSessionChecker` checks it for all strategies. */
+  /**
+   * The run's memory limit for sync sessions, as an option of a strategy. `SyncSessionChecker` checks it for
+   * all strategies.
+   */
   get #sessionOptions(): { readonly windowBytes?: number } {
     const { sessionBytes } = this.settings;
     return sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
@@ -446,7 +459,8 @@ export class World {
     const { checkpoints } = this.settings;
     if (checkpoints === undefined) return { store };
     const { cutBytesPerSecond, smallPacks: _, auto: __, ...options } = checkpoints;
-    // Set `divergenceSpan` to 0, so that a node does not stop when it diverges again. Faults may corrupt its state repeatedly.
+    // Set `divergenceSpan` to 0, so that a node does not stop when it diverges again. Faults may corrupt its
+    // state repeatedly.
     const all = {
       ...options,
       store,
@@ -459,8 +473,8 @@ export class World {
   }
 
   /**
-   * Returns the node's bootstrap or join flags, which are normally the same at every start. The exception is a node that no peer dials,
-   * which is given the current peer addresses.
+   * Returns the node's bootstrap or join flags, which are normally the same at every start. The exception is
+   * a node that no peer dials, which is given the current peer addresses.
    */
   #startFlagsFor(member: Member): Pick<JoinOptions<never, never, never>, 'peers' | 'join' | 'bootstrap'> {
     const { id, isInitial } = member;
@@ -496,7 +510,10 @@ export class World {
     return this.#isInAllConfigurations(member.id, () => true) && !this.isListed(member);
   }
 
-  /** Returns true if the node is a member with a matching address in every configuration that may be in effect. */
+  /**
+   * Returns true if the node is a member with a matching address in every configuration that may be in
+   * effect.
+   */
   #isInAllConfigurations(id: string, isThere: (address: string) => boolean): boolean {
     const { key } = this.oracle.mirror(id);
     return this.oracle.activeConfigurations.every(({ configuration }) =>
@@ -504,7 +521,10 @@ export class World {
     );
   }
 
-  /** Gives the current peer addresses to a node whose own list is outdated and whose own address no peer knows. */
+  /**
+   * Gives the current peer addresses to a node whose own list is outdated and whose own address no peer
+   * knows.
+   */
   announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
     const isLost = this.#hasAnyNodeMoved && !this.isListed(member) && member.givenPeers.join() !== now.join();
@@ -549,7 +569,8 @@ export class World {
       warn: (message, fields) => {
         if (!current() || message !== 'a peer gave a wrong answer') return;
         const { peer, reason } = fields as { readonly peer: string; readonly reason: string };
-        // Blaming a peer with a damaged disk is justified too, because that disk can serve bad data before its node detects the damage.
+        // Blaming a peer with a damaged disk is justified too, because that disk can serve bad data before
+        // its node detects the damage.
         const isWrong =
           this.faultyProviders.get(peer)?.mayBeReported === true || this.corrupterOf(peer).sentCount > 0;
         if (!isWrong && !this.oracle.mirror(peer).damaged)
@@ -613,7 +634,9 @@ export class World {
     this.#exitListeners.push(listener);
   }
 
-  /** Simulates a power loss. Each unsynced sector, file length and directory entry is randomly kept or lost. */
+  /**
+   * Simulates a power loss. Each unsynced sector, file length and directory entry is randomly kept or lost.
+   */
   powerLoss(member: Member): void {
     const { budget, faultEffects, random } = this;
     const tornSectors = random.chance(0.5) && budget.mayTearLog(member.id);

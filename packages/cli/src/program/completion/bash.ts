@@ -1,8 +1,8 @@
 import type { CommandShape, ValueKind } from './command-shape.ts';
 
 /*
- * File names are left to the shell (`default`, `dirnames`), which knows how to quote names with spaces. The bash of macOS has no
- * `compopt`, so on macOS the script offers files wherever nothing else matches.
+ * File names are left to the shell (`default`, `dirnames`), which knows how to quote names with spaces. The
+ * bash of macOS has no `compopt`, so on macOS the script offers files wherever nothing else matches.
  */
 
 export function bashScript(commands: readonly CommandShape[]): string {

@@ -26,15 +26,18 @@ import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
 export interface BatchOptions {
-  /** Selects one run, such as the `batchRun` or `afterRun` of a job's status. Default: the newest run at the time of each call. */
+  /**
+   * Selects one run, such as the `batchRun` or `afterRun` of a job's status. Default: the newest run at the
+   * time of each call.
+   */
   readonly run?: number | undefined;
 }
 
 /** The options of {@link Batch.open}. */
 export interface BatchOpenOptions extends CallOptions {
   /**
-   * How long the run is kept while no job has been put with it as `after`. The milliseconds count from the run's last put, or from the end
-   * of its last job. Default: a week.
+   * How long the run is kept while no job has been put with it as `after`. The milliseconds count from the
+   * run's last put, or from the end of its last job. Default: a week.
    */
   readonly keepMs?: number;
 }
@@ -48,8 +51,8 @@ export interface BatchStatus {
   /** The number of members: the sum of `unfinished`, `completed` and `failed`. */
   readonly total: number;
   /**
-   * The members that are waiting, delayed or running. The members of a destroyed queue count here until the group has marked them as
-   * failed, which it does in the background.
+   * The members that are waiting, delayed or running. The members of a destroyed queue count here until the
+   * group has marked them as failed, which it does in the background.
    */
   readonly unfinished: number;
   readonly completed: number;
@@ -69,11 +72,14 @@ export interface BatchMember<R = unknown> {
   readonly queue: string;
   /** A member that was removed by `drain` or `destroy` on its queue is `cancelled`. */
   readonly state: JobState;
-  /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
+  /**
+   * The value that the handler of a completed member has returned. The field is absent if `resultDropped` is
+   * set.
+   */
   readonly result?: R;
   /**
-   * Set if the result is not available. A result is not stored if it is too large or not JSON, or if memory or the run's space for results
-   * is full. `cancel` or a shortage of memory can also delete a stored result.
+   * Set if the result is not available. A result is not stored if it is too large or not JSON, or if memory
+   * or the run's space for results is full. `cancel` or a shortage of memory can also delete a stored result.
    */
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
@@ -96,17 +102,19 @@ const DEFAULT_KEEP_MS = 7 * 86_400_000;
 const ownBatchHandles = new WeakSet<Batch>();
 
 /**
- * A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results.
+ * A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members'
+ * results.
  *
- * A job is in at most one batch, and waits for at most one. Jobs refer to one *run* of the batch, and a name stands for its newest run. A
- * job that waits for a run is *held*. A run ends once all its members have finished and at least one held job has stopped waiting for it.
- * Cancelling a run also ends it.
+ * A job is in at most one batch, and waits for at most one. Jobs refer to one *run* of the batch, and a name
+ * stands for its newest run. A job that waits for a run is *held*. A run ends once all its members have
+ * finished and at least one held job has stopped waiting for it. Cancelling a run also ends it.
  *
- * A run is kept while an unfinished or dead job refers to it, and then for an hour. For a run from {@link open}, `keepMs` replaces that
- * hour, but only until a held job has stopped waiting for the run or you cancel the run.
+ * A run is kept while an unfinished or dead job refers to it, and then for an hour. For a run from
+ * {@link open}, `keepMs` replaces that hour, but only until a held job has stopped waiting for the run or you
+ * cancel the run.
  *
- * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. Once no job refers to a run, its results are deleted when
- * you cancel the run, or when [memory is short](docs/reference/memory.md).
+ * A run keeps its members' results as JSON: up to 1 MiB each, and 64 MiB in all. Once no job refers to a run,
+ * its results are deleted when you cancel the run, or when [memory is short](docs/reference/memory.md).
  */
 export class Batch<R = unknown> {
   /** All runs of the batch share this name, which has up to 256 bytes. */
@@ -125,9 +133,9 @@ export class Batch<R = unknown> {
   }
 
   /**
-   * Starts a new run, and returns its handle for the options `batch` and `after`. Earlier runs are unaffected. A put with the handle is
-   * refused once the run is cancelled or removed. A job's step cannot store a handle as its result, so a step that opens a batch should
-   * return the handle's `run` number.
+   * Starts a new run, and returns its handle for the options `batch` and `after`. Earlier runs are
+   * unaffected. A put with the handle is refused once the run is cancelled or removed. A job's step cannot
+   * store a handle as its result, so a step that opens a batch should return the handle's `run` number.
    *
    * @example
    * ```ts
@@ -155,8 +163,8 @@ export class Batch<R = unknown> {
   }
 
   /**
-   * Returns the run's status, with its numbers of unfinished, completed and failed members; undefined if the run does not exist, or has
-   * been removed.
+   * Returns the run's status, with its numbers of unfinished, completed and failed members; undefined if the
+   * run does not exist, or has been removed.
    */
   async status(options: ReadOptions = {}): Promise<BatchStatus | undefined> {
     const page = await this.#readPage(this.#reference, '', 0, options);
@@ -196,13 +204,14 @@ export class Batch<R = unknown> {
   }
 
   /**
-   * Cancels the jobs that wait for the batch, and its waiting and delayed members. With `running: true`, it also cancels the running
-   * members.
+   * Cancels the jobs that wait for the batch, and its waiting and delayed members. With `running: true`, it
+   * also cancels the running members.
    *
-   * Cancelling is final: the run accepts no more members. If no unfinished or dead job refers to the run, its results are deleted. Other
-   * batches for which the members wait are not cancelled.
+   * Cancelling is final: the run accepts no more members. If no unfinished or dead job refers to the run, its
+   * results are deleted. Other batches for which the members wait are not cancelled.
    *
-   * Cancelling a large batch takes many log entries. `timeoutMs` applies to each entry, and workers keep taking jobs in between.
+   * Cancelling a large batch takes many log entries. `timeoutMs` applies to each entry, and workers keep
+   * taking jobs in between.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#storedKey.where, options);
@@ -231,15 +240,19 @@ export class Batch<R = unknown> {
   }
 }
 
-/** Marks the handle of a job's own run. A put with it adds nothing to a cancelled run, and does not throw, so that the job can complete. */
+/**
+ * Marks the handle of a job's own run. A put with it adds nothing to a cancelled run, and does not throw, so
+ * that the job can complete.
+ */
 export function asMemberHandle(batch: Batch | undefined): Batch | undefined {
   if (batch !== undefined) ownBatchHandles.add(batch);
   return batch;
 }
 
 /**
- * Returns the operation for a put with this `batch` option. At machine version 6 the node may be too old to decode `putstrict`. While the
- * version is unknown the put is strict, and the node downgrades it if necessary.
+ * Returns the operation for a put with this `batch` option. At machine version 6 the node may be too old to
+ * decode `putstrict`. While the version is unknown the put is strict, and the node downgrades it if
+ * necessary.
  */
 export function linkedPutOp(client: Backend, batch: string | Batch | undefined): 'putlinked' | 'putstrict' {
   const isStrict = batch instanceof Batch && batch.run !== undefined && !ownBatchHandles.has(batch);

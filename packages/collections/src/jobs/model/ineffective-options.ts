@@ -47,7 +47,9 @@ interface StartWindow {
   readonly startBy: number | null;
 }
 
-/** Warns if a job's deadline passes before the job is due. That depends on a clock, so the put is not refused. */
+/**
+ * Warns if a job's deadline passes before the job is due. That depends on a clock, so the put is not refused.
+ */
 export function warnOfEarlyDeadline(
   at: StoredKey,
   { delayMs, runAt, startWithin, startBy }: StartWindow,

@@ -23,7 +23,10 @@ export interface Failure {
   readonly error: JobError | undefined;
   /** True if the job must not be retried. */
   readonly isUnrecoverable: boolean;
-  /** Set if the attempt failed only because the group lacked memory, a quorum, or the machine version for a step. The attempt is then not counted. */
+  /**
+   * Set if the attempt failed only because the group lacked memory, a quorum, or the machine version for a
+   * step. The attempt is then not counted.
+   */
   readonly refusal?: SmaltiError | undefined;
 }
 
@@ -33,13 +36,22 @@ const MAX_STACK_LENGTH = 2_000;
 const MAX_NAME_LENGTH = 100;
 const MAX_NESTED_ERRORS = 7;
 
-/** The errors of a call that found no leader, or whose leader lost its majority. A client drops its link to a node without a leader. */
+/**
+ * The errors of a call that found no leader, or whose leader lost its majority. A client drops its link to a
+ * node without a leader.
+ */
 const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME', 'LINK_LOST'];
 
-/** The refusals for the machine version that steps or their effects have thrown. Elsewhere in a handler, such a refusal is a failure. */
+/**
+ * The refusals for the machine version that steps or their effects have thrown. Elsewhere in a handler, such
+ * a refusal is a failure.
+ */
 const stepVersionErrors = new WeakSet<SmaltiError>();
 
-/** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
+/**
+ * Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular
+ * cause.
+ */
 export function toFailure(thrown: unknown): Failure {
   const error = toJobError(thrown, 1, { left: MAX_NESTED_ERRORS });
   let reason = isError(thrown) ? tryOr(() => String(thrown), error.message) : error.message;
@@ -58,7 +70,9 @@ export function failureFromReason(reason: string): Failure {
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined, isUnrecoverable: false };
 }
 
-/** Returns true if the error, or one of its causes, comes from an aborted signal or from this process closing. */
+/**
+ * Returns true if the error, or one of its causes, comes from an aborted signal or from this process closing.
+ */
 export function isInterruption(thrown: unknown, reason: unknown): boolean {
   let error = thrown;
   for (
@@ -73,7 +87,10 @@ export function isInterruption(thrown: unknown, reason: unknown): boolean {
   return false;
 }
 
-/** Returns true if a call was refused because its machine version is not active. Released nodes state that only in the message. */
+/**
+ * Returns true if a call was refused because its machine version is not active. Released nodes state that
+ * only in the message.
+ */
 export function isVersionError(error: unknown): boolean {
   return (
     error instanceof SmaltiError &&
@@ -82,7 +99,9 @@ export function isVersionError(error: unknown): boolean {
   );
 }
 
-/** Records that a step or its effect has thrown, so that a refusal for the machine version costs no attempt. */
+/**
+ * Records that a step or its effect has thrown, so that a refusal for the machine version costs no attempt.
+ */
 export function noteStepError(thrown: unknown): void {
   const refusal = findCause(thrown, isVersionError);
   if (refusal !== undefined) stepVersionErrors.add(refusal);
@@ -120,7 +139,8 @@ function toJobError(thrown: unknown, share: number, budget: { left: number }): J
     values.flatMap((each) => (budget.left-- > 0 ? [toJobError(each, 1 / 4, budget)] : []));
   const [described] = cause === undefined ? [] : nested([cause]);
   const all = nested(tryOr(() => (Array.isArray(errors) ? errors.slice(0, MAX_NESTED_ERRORS) : []), []));
-  // A stack trace begins with the message. A long message must not push the stack frames past the length limit.
+  // A stack trace begins with the message. A long message must not push the stack frames past the length
+  // limit.
   const frames =
     typeof stack === 'string' ? stack.replace(message, () => message.slice(0, MAX_NAME_LENGTH)) : null;
   return {

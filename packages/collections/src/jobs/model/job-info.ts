@@ -57,16 +57,22 @@ export interface JobStatus<R = unknown> {
   readonly reason?: string;
   /** The error that a dead job's last attempt threw, if any. */
   readonly error?: JobError;
-  /** The last ten failed attempts that were followed by a retry, oldest first. Only an unfinished or dead job has them. */
+  /**
+   * The last ten failed attempts that were followed by a retry, oldest first. Only an unfinished or dead job
+   * has them.
+   */
   readonly errors?: readonly FailedAttempt[];
   /** True for a running job that was cancelled, until its handler has ended. */
   readonly cancelling?: boolean;
-  /** The name of the batch of which an unfinished or dead job is a member. `batchRun` is the number of that batch's run. */
+  /**
+   * The name of the batch of which an unfinished or dead job is a member. `batchRun` is the number of that
+   * batch's run.
+   */
   readonly batch?: string;
   readonly batchRun?: number;
   /**
-   * The name of the batch for which a delayed job waits, or for which a dead job would wait again if it were requeued. `afterRun` is the
-   * number of that batch's run.
+   * The name of the batch for which a delayed job waits, or for which a dead job would wait again if it were
+   * requeued. `afterRun` is the number of that batch's run.
    */
   readonly after?: string;
   readonly afterRun?: number;
@@ -77,8 +83,8 @@ export interface JobStatus<R = unknown> {
 /** The status of a job, with the `value` that was put. */
 export interface JobInfo<V, R = unknown> extends JobStatus<R> {
   /**
-   * The value with which the job was put. It is undefined after the job has completed or was cancelled, or if the queue's codec cannot
-   * decode it.
+   * The value with which the job was put. It is undefined after the job has completed or was cancelled, or if
+   * the queue's codec cannot decode it.
    */
   readonly value: V | undefined;
 }
@@ -124,8 +130,8 @@ export function toJobStatus<R>(client: Backend, view: JobView): JobStatus<R> {
 }
 
 /**
- * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent the other jobs from being
- * listed.
+ * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent
+ * the other jobs from being listed.
  */
 export function tryDecodeValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
   try {

@@ -20,10 +20,14 @@ export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
   return (client.machineVersion?.() ?? FEATURE_VERSIONS[feature]) >= FEATURE_VERSIONS[feature];
 }
 
-/** A node of an older release can neither decode the newer operations nor compute an interval, so they must not be sent to it. */
+/**
+ * A node of an older release can neither decode the newer operations nor compute an interval, so they must
+ * not be sent to it.
+ */
 export async function demandFeature(at: StoredKey, feature: Feature, options: CallOptions): Promise<void> {
   const { client } = at;
-  // A remote client cannot tell a late member from an old one, so it waits for a limited time, and then asks for an upgrade.
+  // A remote client cannot tell a late member from an old one, so it waits for a limited time, and then asks
+  // for an upgrade.
   const maxWaitMs = client.isActivating === undefined ? DEFAULT_CALL_TIMEOUT_MS : Number.POSITIVE_INFINITY;
   const deadline = client.clock.now() + Math.min(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, maxWaitMs);
   // This process may not know the active version yet.

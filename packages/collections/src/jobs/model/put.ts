@@ -26,11 +26,14 @@ import {
 import { hasVersion5 } from './queue-state.ts';
 import type { JobTracing } from './tracing.ts';
 
-/** The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of a job. */
+/**
+ * The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of
+ * a job.
+ */
 export interface PutResult extends Changed {
   /**
-   * The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3, or
-   * if the job was not added because its batch was cancelled.
+   * The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade
+   * from state machine version 3, or if the job was not added because its batch was cancelled.
    */
   readonly id: string | null;
 }
@@ -38,11 +41,14 @@ export interface PutResult extends Changed {
 /** The result of `putAll`. `changed` is true if at least one job was added. */
 export interface PutAllResult extends Changed {
   /**
-   * One id for each value, as in {@link PutResult}. `ids` is null only during a rolling upgrade from state machine version 3, or if the
-   * jobs were not added because their batch was cancelled.
+   * One id for each value, as in {@link PutResult}. `ids` is null only during a rolling upgrade from state
+   * machine version 3, or if the jobs were not added because their batch was cancelled.
    */
   readonly ids: readonly string[] | null;
-  /** The positions of the values that were not added, because an earlier job or an earlier value of this call holds their `dedupKey`. */
+  /**
+   * The positions of the values that were not added, because an earlier job or an earlier value of this call
+   * holds their `dedupKey`.
+   */
   readonly duplicates: readonly number[];
 }
 
@@ -55,7 +61,10 @@ export interface PutDefaults {
   readonly tracing: JobTracing | null;
 }
 
-/** Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined with the listed ones. */
+/**
+ * Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined
+ * with the listed ones.
+ */
 const CONFLICTING_OPTIONS = {
   runAt: ['delayMs'],
   debounceMs: ['delayMs', 'runAt', 'dedupUntil', 'batch', 'after'],
@@ -73,8 +82,8 @@ const SHARED_KEY_WARNINGS = {
 };
 
 /**
- * Checks the options of a put, and returns the function that builds its command. Older state machine versions refuse the newer operations,
- * so those commands are used only if an option needs them.
+ * Checks the options of a put, and returns the function that builds its command. Older state machine versions
+ * refuse the newer operations, so those commands are used only if an option needs them.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -238,7 +247,10 @@ function parseDedup(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished')
   return { dedupUntil: 'finished', dedupMs } as const;
 }
 
-/** Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
+/**
+ * Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction
+ * the result is a placeholder.
+ */
 export function parsePutResult(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
     return {

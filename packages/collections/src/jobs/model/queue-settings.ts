@@ -11,40 +11,44 @@ import { isVersionError } from './job-error.ts';
 import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
 /**
- * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its stored value.
- * `work` and `configure` both set them, and the last call wins.
+ * Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not
+ * given keeps its stored value. `work` and `configure` both set them, and the last call wins.
  *
- * The limits count the jobs that hold a lease, not the handlers that are running. So the next job of a key can start while the
- * previous handler still runs. That happens if the handler continues after it has lost its lease, or continues for more than
- * `leaseMs` after its time limit.
+ * The limits count the jobs that hold a lease, not the handlers that are running. So the next job of a key
+ * can start while the previous handler still runs. That happens if the handler continues after it has lost
+ * its lease, or continues for more than `leaseMs` after its time limit.
  */
 export interface QueueLimits {
   /**
-   * At most `limit` attempts start within any `windowMs`. `false` removes the limit. When you change the rate, the queue remembers only the
-   * starts within the old `windowMs`. A longer window can therefore begin with a burst, which `pause({ forMs })` avoids.
+   * At most `limit` attempts start within any `windowMs`. `false` removes the limit. When you change the
+   * rate, the queue remembers only the starts within the old `windowMs`. A longer window can therefore begin
+   * with a burst, which `pause({ forMs })` avoids.
    */
   readonly rateLimit?: RateLimit | false;
   /**
-   * The maximum number of jobs with the same `key` that run at a time. Initially 1, which also keeps them in order. A new value applies
-   * from a key's next start. After the value is lowered, the jobs that were ready may start out of order.
+   * The maximum number of jobs with the same `key` that run at a time. Initially 1, which also keeps them in
+   * order. A new value applies from a key's next start. After the value is lowered, the jobs that were ready
+   * may start out of order.
    */
   readonly keyConcurrency?: number;
   /**
-   * The maximum number of the queue's jobs that run at a time. `false` removes the limit. A free slot goes to the job with the highest
-   * priority.
+   * The maximum number of the queue's jobs that run at a time. `false` removes the limit. A free slot goes to
+   * the job with the highest priority.
    */
   readonly queueConcurrency?: number | false;
   /**
-   * At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. Jobs without a key are not limited,
-   * and a throttled key does not hold up the others. The queue remembers each start for `windowMs`, which takes about 200 bytes of memory.
+   * At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. Jobs
+   * without a key are not limited, and a throttled key does not hold up the others. The queue remembers each
+   * start for `windowMs`, which takes about 200 bytes of memory.
    *
-   * A job that this limit holds back counts as `delayed`, and the key's later jobs as `waiting`. A new rate applies from a key's next
-   * start, so a job that is already delayed waits as long as the old rate requires. Call `retry(id)` to apply the new rate to that job.
+   * A job that this limit holds back counts as `delayed`, and the key's later jobs as `waiting`. A new rate
+   * applies from a key's next start, so a job that is already delayed waits as long as the old rate requires.
+   * Call `retry(id)` to apply the new rate to that job.
    */
   readonly keyRateLimit?: RateLimit | false;
   /**
-   * Dead jobs beyond these limits are deleted, oldest first. `false` removes the limits, so that all are retained. That is the initial
-   * setting.
+   * Dead jobs beyond these limits are deleted, oldest first. `false` removes the limits, so that all are
+   * retained. That is the initial setting.
    */
   readonly keepDead?: DeadJobRetention | false;
 }
@@ -77,8 +81,8 @@ export const QUEUE_LIMIT_OPTIONS: OptionNames<QueueLimits> = {
 /** The options of `pause`. */
 export interface PauseOptions extends CallOptions {
   /**
-   * The queue resumes by itself after this many milliseconds, unless another call of `pause` has paused it for longer. Default: it stays
-   * paused until `resume`.
+   * The queue resumes by itself after this many milliseconds, unless another call of `pause` has paused it
+   * for longer. Default: it stays paused until `resume`.
    */
   readonly forMs?: number;
 }
@@ -128,8 +132,8 @@ function setLimitsCommand(
 }
 
 /**
- * Returns the commands that store the settings that are given. The one that needs the newer state machine version comes first, so that an
- * older group stores nothing.
+ * Returns the commands that store the settings that are given. The one that needs the newer state machine
+ * version comes first, so that an older group stores nothing.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -206,8 +210,9 @@ export function parseConfigureResult(result: KvResult): {
 }
 
 /**
- * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying while the group still runs an
- * older state machine version. If the process exited instead, it would halt the rolling upgrade that it is waiting for.
+ * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying
+ * while the group still runs an older state machine version. If the process exited instead, it would halt the
+ * rolling upgrade that it is waiting for.
  *
  * @param build is called for each try.
  * @param what the action, as the phrase that follows "cannot" in messages.

@@ -11,8 +11,8 @@ export interface QueueState {
   /** The number of waiting and running jobs. */
   readonly size: number;
   /**
-   * Like `due`, but for suspects: jobs that keep losing their lease and wait to be run in isolation. `due` leaves those jobs out. The
-   * value is 0 if a suspect can be taken now.
+   * Like `due`, but for suspects: jobs that keep losing their lease and wait to be run in isolation. `due`
+   * leaves those jobs out. The value is 0 if a suspect can be taken now.
    */
   readonly suspectDue: number | null;
   readonly deadSize: number;
@@ -33,7 +33,10 @@ export function parseQueueState(result: KvResult): QueueState {
   };
 }
 
-/** Returns true if the group is known to run state machine version 5. A node of an older release cannot even decode its operations. */
+/**
+ * Returns true if the group is known to run state machine version 5. A node of an older release cannot even
+ * decode its operations.
+ */
 export function hasVersion5(client: Pick<Backend, 'machineVersion'>): boolean {
   return (client.machineVersion?.() ?? 0) >= 5;
 }

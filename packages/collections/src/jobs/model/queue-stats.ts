@@ -16,20 +16,26 @@ import type { QueueLimitStats } from './queue-settings.ts';
 export interface QueueStats extends QueueLimitStats {
   readonly name: string;
   /**
-   * The number of jobs that are due, including those that wait for an earlier job of their `key` or `dedupKey`, and those whose lease has
-   * expired. A job is counted within 250 ms of becoming due, even in an idle group without workers. An autoscaler can therefore use this
-   * number to start the first worker.
+   * The number of jobs that are due, including those that wait for an earlier job of their `key` or
+   * `dedupKey`, and those whose lease has expired. A job is counted within 250 ms of becoming due, even in an
+   * idle group without workers. An autoscaler can therefore use this number to start the first worker.
    */
   readonly waiting: number;
-  /** The number of jobs that wait for their due time, for a retry, for `keyRateLimit` to allow them, or for a batch. */
+  /**
+   * The number of jobs that wait for their due time, for a retry, for `keyRateLimit` to allow them, or for a
+   * batch.
+   */
   readonly delayed: number;
   readonly running: number;
   readonly dead: number;
-  /** The time since which the oldest waiting job has been due, also if it waits for another job; null if none waits. */
+  /**
+   * The time since which the oldest waiting job has been due, also if it waits for another job; null if none
+   * waits.
+   */
   readonly oldestWaitingAt: Date | null;
   /**
-   * Running totals of completed jobs, failed attempts and dead-lettered jobs. They restart at 0 when no job has ended for one to two
-   * days.
+   * Running totals of completed jobs, failed attempts and dead-lettered jobs. They restart at 0 when no job
+   * has ended for one to two days.
    */
   readonly totals: QueueCounters;
   readonly paused: boolean;
@@ -62,7 +68,10 @@ export function toQueueStats(
   };
 }
 
-/** Drops the properties that are null, at any depth. The result's type demands a field in `QueueLimitStats` for every limit. */
+/**
+ * Drops the properties that are null, at any depth. The result's type demands a field in `QueueLimitStats`
+ * for every limit.
+ */
 function withoutNulls(limits: object): Partial<Pick<QueueLimitStats, keyof QueueLimitsView>> {
   return JSON.parse(JSON.stringify(limits, (_, value) => value ?? undefined));
 }

@@ -17,8 +17,8 @@ export interface ResultOptions extends CallOptions {
 
 const IDS_PER_QUERY = 1_000;
 /**
- * Every change of the queue makes this process look up all awaited jobs. To limit the load, the process then pauses. The pause in
- * milliseconds is the number of jobs divided by this constant.
+ * Every change of the queue makes this process look up all awaited jobs. To limit the load, the process then
+ * pauses. The pause in milliseconds is the number of jobs divided by this constant.
  */
 const IDS_PER_PAUSE_MS = 50;
 
@@ -34,8 +34,8 @@ interface Waiter {
 }
 
 /**
- * The calls in one process that await job results from one queue. They share one subscription to the queue's changes, and their jobs are
- * looked up in batches.
+ * The calls in one process that await job results from one queue. They share one subscription to the queue's
+ * changes, and their jobs are looked up in batches.
  */
 export class ResultWaiters {
   readonly #storedKey: StoredKey;
@@ -86,7 +86,10 @@ export class ResultWaiters {
     this.#wakeUp.notify();
   }
 
-  /** Subscribes to the queue's changes before the first lookup, so that no change is missed between the two. It never rejects. */
+  /**
+   * Subscribes to the queue's changes before the first lookup, so that no change is missed between the two.
+   * It never rejects.
+   */
   async #followQueue(): Promise<void> {
     const { client, key: name } = this.#storedKey;
     this.#isFollowing = true;
@@ -120,8 +123,8 @@ export class ResultWaiters {
    */
   async #refreshWaiters(): Promise<number> {
     const waiters = [...this.#waiters];
-    // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can be weak, since they are at
-    // least as new as that lookup.
+    // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can
+    // be weak, since they are at least as new as that lookup.
     let consistency: 'strong' | 'weak' = waiters.some(({ view }) => view === undefined) ? 'strong' : 'weak';
     try {
       for (let from = 0; from < waiters.length; consistency = 'weak') {

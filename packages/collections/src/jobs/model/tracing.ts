@@ -8,7 +8,10 @@ import { type Failure, toFailure } from './job-error.ts';
 /** The headers of a trace context, such as `traceparent`. */
 export type TraceContext = Readonly<Record<string, string>>;
 
-/** The part of the module `@opentelemetry/api` that a queue uses. Pass the result of `import * as api from '@opentelemetry/api'`. */
+/**
+ * The part of the module `@opentelemetry/api` that a queue uses. Pass the result of
+ * `import * as api from '@opentelemetry/api'`.
+ */
 export interface JobTelemetry {
   /** A worker extracts the producer's headers into this empty context. */
   readonly ROOT_CONTEXT: object;
@@ -85,7 +88,10 @@ export class JobTracing {
     return JSON.stringify({ traceparent: carrier.traceparent });
   }
 
-  /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
+  /**
+   * Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys
+   * or values.
+   */
   during(job: TracedJob, lease: TracedLease, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
     const queue = toText(this.#storedKey.key);

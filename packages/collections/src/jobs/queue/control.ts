@@ -8,8 +8,8 @@ import { type CancelOptions, readCancelOptions } from '../model/cancel-options.t
 import { parseJobPage, toStoredJobId } from '../model/job-info.ts';
 
 /**
- * Names a job by its id, or by the `dedupKey` with which it was put. The type admits null because the `id` from `put` can be null, but a
- * call with null throws `BAD_OPTION`.
+ * Names a job by its id, or by the `dedupKey` with which it was put. The type admits null because the `id`
+ * from `put` can be null, but a call with null throws `BAD_OPTION`.
  */
 export type JobReference = string | null | { readonly dedupKey: Name };
 

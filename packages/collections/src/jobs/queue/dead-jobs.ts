@@ -29,8 +29,8 @@ export interface DeadJob<V> {
 const JOBS_PER_PAGE = 100;
 
 /**
- * The dead-letter queue holds the dead jobs of a job queue. They stay in memory until they are removed or requeued, or until
- * {@link QueueLimits.keepDead} deletes them.
+ * The dead-letter queue holds the dead jobs of a job queue. They stay in memory until they are removed or
+ * requeued, or until {@link QueueLimits.keepDead} deletes them.
  */
 export class DeadJobs<V> {
   readonly #storedKey: StoredKey;
@@ -78,8 +78,8 @@ export class DeadJobs<V> {
   }
 
   /**
-   * Requeues jobs, with their failures and lost leases reset to 0. A job stays dead while another job holds its `dedupKey`. `changed` is
-   * false if no job was requeued.
+   * Requeues jobs, with their failures and lost leases reset to 0. A job stays dead while another job holds
+   * its `dedupKey`. `changed` is false if no job was requeued.
    *
    * @example
    * ```ts

@@ -14,14 +14,14 @@ import { configureCommand, parseConfigureResult, sendUntilApplied } from '../mod
 import { hasVersion5 } from '../model/queue-state.ts';
 
 /**
- * An event that reports the end of an attempt or of a job. `failed` means that the job will be retried; after its last attempt the event
- * is `dead`.
+ * An event that reports the end of an attempt or of a job. `failed` means that the job will be retried; after
+ * its last attempt the event is `dead`.
  */
 export interface JobEvent {
   readonly type: JobEventView['type'];
   /**
-   * The event's sequence number. Pass it as `after` to resume after this event, in any process. The same numbers can be used again for
-   * other events, so discard stored numbers after a restore or `destroy`.
+   * The event's sequence number. Pass it as `after` to resume after this event, in any process. The same
+   * numbers can be used again for other events, so discard stored numbers after a restore or `destroy`.
    */
   readonly sequence: number;
   readonly id: string;
@@ -31,12 +31,15 @@ export interface JobEvent {
   readonly time: Date;
 }
 
-/** The reader has fallen behind by more events than the queue retains, or its `after` is beyond the queue's last event, as after a restore or `destroy`. */
+/**
+ * The reader has fallen behind by more events than the queue retains, or its `after` is beyond the queue's
+ * last event, as after a restore or `destroy`.
+ */
 export interface JobEventsLagged {
   readonly type: 'lagged';
   /**
-   * The number of skipped events. If `after` was beyond the last event, the reader may have missed any of them, so `missed` counts all
-   * events that the queue has recorded.
+   * The number of skipped events. If `after` was beyond the last event, the reader may have missed any of
+   * them, so `missed` counts all events that the queue has recorded.
    */
   readonly missed: number;
 }
@@ -45,7 +48,10 @@ export interface JobEventsLagged {
 export interface JobEventOptions {
   /** Ends the loop. */
   readonly signal?: AbortSignal;
-  /** The `sequence` of the last event that the reader has seen. Default: the events from `ready` on are yielded. */
+  /**
+   * The `sequence` of the last event that the reader has seen. Default: the events from `ready` on are
+   * yielded.
+   */
   readonly after?: number;
 }
 
@@ -75,7 +81,10 @@ export function watchEvents(
   return iterator;
 }
 
-/** Turns recording on. Returns the sequence number of the last event before that write, and the series to which it belongs. */
+/**
+ * Turns recording on. Returns the sequence number of the last event before that write, and the series to
+ * which it belongs.
+ */
 async function startRecording(at: StoredKey, signal: AbortSignal): Promise<JobEventPage> {
   const command = configureCommand(at, { events: true });
   for (;;) {
@@ -143,7 +152,10 @@ async function* eventsOfSeries(
   observation.close();
 }
 
-/** Returns true if the queue was deleted between two observations. A queue whose recording began before machine version 5 has no `since`. */
+/**
+ * Returns true if the queue was deleted between two observations. A queue whose recording began before
+ * machine version 5 has no `since`.
+ */
 function wasDestroyed(before: JobEventPage, after: JobEventPage): boolean {
   return after.last < before.last || (before.since !== undefined && after.since !== before.since);
 }

@@ -63,11 +63,12 @@ import { type JobEvent, type JobEventOptions, type JobEventsLagged, watchEvents 
 const JOBS_PER_PAGE = 100;
 
 /**
- * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least once, so handlers should be
- * idempotent. `V` is the type of a job's `value`, and `R` that of its result.
+ * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least
+ * once, so handlers should be idempotent. `V` is the type of a job's `value`, and `R` that of its result.
  *
- * A ticket with the grant `put` allows `put`, `putAll`, `status`, `result`, `size` and `stats`. The other calls need `work`. An option that
- * has no effect where it is given, such as `timeLimitMs` with `take`, causes one warning for each queue.
+ * A ticket with the grant `put` allows `put`, `putAll`, `status`, `result`, `size` and `stats`. The other
+ * calls need `work`. An option that has no effect where it is given, such as `timeLimitMs` with `take`,
+ * causes one warning for each queue.
  */
 export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
@@ -104,7 +105,8 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Adds one job, and returns `{ id, changed, at }`. If another job holds the `dedupKey`, `changed` is false, and `id` is that job's.
+   * Adds one job, and returns `{ id, changed, at }`. If another job holds the `dedupKey`, `changed` is false,
+   * and `id` is that job's.
    *
    * @example
    * ```ts
@@ -120,11 +122,12 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Adds all the jobs atomically, in order, and returns `{ ids, duplicates, changed, at }`. With `batch`, an empty list creates the batch
-   * too.
+   * Adds all the jobs atomically, in order, and returns `{ ids, duplicates, changed, at }`. With `batch`, an
+   * empty list creates the batch too.
    *
-   * A call with `batch`, `after`, `startWithinMs` or `startBy` may add at most 10,000 jobs. A transaction can add about 12,000 such jobs
-   * with several calls of `putAll`, or 7,000 with `put`, before it reaches its [work limit](docs/reference/redis-limits.md#large-writes).
+   * A call with `batch`, `after`, `startWithinMs` or `startBy` may add at most 10,000 jobs. A transaction can
+   * add about 12,000 such jobs with several calls of `putAll`, or 7,000 with `put`, before it reaches its
+   * [work limit](docs/reference/redis-limits.md#large-writes).
    */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);
@@ -139,9 +142,10 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running jobs have ended. A job is
-   * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter
-   * queue. [Failures](docs/reference/jobs.md#failures) describes outages and crashes.
+   * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running
+   * jobs have ended. A job is acknowledged when `work` resolves. If `work` throws, the job is retried later,
+   * and after its last attempt moves to the dead-letter queue. [Failures](docs/reference/jobs.md#failures)
+   * describes outages and crashes.
    *
    * @example
    * ```ts
@@ -169,9 +173,10 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
-   * `take` waits until there is a job, or returns undefined after `timeoutMs`. `timeLimitMs` and `backoff` do not apply to a job from
-   * `take`, and the caller renews its lease with {@link Job.extend}.
+   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits
+   * until the job has ended. `take` waits until there is a job, or returns undefined after `timeoutMs`.
+   * `timeLimitMs` and `backoff` do not apply to a job from `take`, and the caller renews its lease with
+   * {@link Job.extend}.
    *
    * @example
    * ```ts
@@ -205,7 +210,10 @@ export class WorkQueue<V, R = unknown> {
     return parseQueueState((await this.#storedKey.query(query, options)).result).size;
   }
 
-  /** Returns the number of jobs in each state, the running totals of completions and failures, and the queue's limits. */
+  /**
+   * Returns the number of jobs in each state, the running totals of completions and failures, and the queue's
+   * limits.
+   */
   async stats(options: ReadOptions = {}): Promise<QueueStats> {
     return toQueueStats(
       this.#storedKey.client,
@@ -216,9 +224,9 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Returns a job's status and its `value`; undefined if the job does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds
-   * the job that holds that key. If no job holds the key, it finds the job that released the key by starting, as with
-   * `dedupUntil: 'started'`.
+   * Returns a job's status and its `value`; undefined if the job does not exist, or has ended without
+   * `keepResultMs`. `{ dedupKey }` finds the job that holds that key. If no job holds the key, it finds the
+   * job that released the key by starting, as with `dedupUntil: 'started'`.
    */
   async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
     const {
@@ -231,8 +239,8 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Returns the job as {@link get} does, including its `result`, but without its `value`. A ticket that allows only `put` may call this
-   * method.
+   * Returns the job as {@link get} does, including its `result`, but without its `value`. A ticket that
+   * allows only `put` may call this method.
    */
   async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
     const [job] = (await lookUpJob(this.#storedKey, id, false, options)).jobs;
@@ -240,8 +248,9 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Yields the jobs that are `waiting`, `delayed`, `running` or `dead`, or that `keepResultMs` retains as `completed` or `cancelled`. It
-   * reads them in pages, so a job that changes meanwhile may be missed or repeated.
+   * Yields the jobs that are `waiting`, `delayed`, `running` or `dead`, or that `keepResultMs` retains as
+   * `completed` or `cancelled`. It reads them in pages, so a job that changes meanwhile may be missed or
+   * repeated.
    */
   list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
     return this.#storedKey.iterate(options, (read) => this.#list(state, read));
@@ -265,7 +274,8 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Waits until a job has completed, and returns what its handler returned. The job must have been put with `keepResultMs`.
+   * Waits until a job has completed, and returns what its handler returned. The job must have been put with
+   * `keepResultMs`.
    *
    * If no result can come, the error's `details.reason` is one of these:
    *
@@ -283,7 +293,8 @@ export class WorkQueue<V, R = unknown> {
    * const { url } = await reports.result(id, { onProgress: console.log });
    * ```
    *
-   * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
+   * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced
+   * put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
    */
   async result(id: string | null, options: ResultOptions = {}): Promise<R> {
     const read = this.#storedKey.options(options, { ...CALL_OPTIONS, onProgress: true });
@@ -296,43 +307,46 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Removes a waiting or delayed job. By default, a job in any other state is left alone, and `changed` is false.
+   * Removes a waiting or delayed job. By default, a job in any other state is left alone, and `changed` is
+   * false.
    *
    * With `running: true`, the call also cancels a running job:
    *
    * - `job.signal` aborts. The job ends as cancelled, unless its handler still completes it.
    * - The job counts against the concurrency limits until its handler ends.
-   * - Its `dedupKey` is free at once, but the next job with that key waits until the handler ends. This rule does not apply to a key with
-   *   `dedupUntil: { afterMs }`.
+   * - Its `dedupKey` is free at once, but the next job with that key waits until the handler ends. This rule
+   *   does not apply to a key with `dedupUntil: { afterMs }`.
    *
-   * `cancel({ dedupKey })` applies to the job that holds the key, and also to a job that released the key by starting.
+   * `cancel({ dedupKey })` applies to the job that holds the key, and also to a job that released the key by
+   * starting.
    */
   cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
     return cancel(this.#storedKey, id, options);
   }
 
   /**
-   * Cancels all jobs that are waiting or delayed at the time of the call, newest first, and returns their number as `removed`. If there are
-   * none, as in an empty queue, `removed` is 0 and `changed` is false. Each log entry cancels up to 1,000 jobs. `timeoutMs` applies to each
-   * entry, and workers go on meanwhile.
+   * Cancels all jobs that are waiting or delayed at the time of the call, newest first, and returns their
+   * number as `removed`. If there are none, as in an empty queue, `removed` is 0 and `changed` is false. Each
+   * log entry cancels up to 1,000 jobs. `timeoutMs` applies to each entry, and workers go on meanwhile.
    */
   drain(options: CallOptions = {}): Promise<Drained> {
     return drain(this.#storedKey, options);
   }
 
   /**
-   * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases, and the `signal`
-   * of each aborts when its worker next tries to renew the lease. Readers of events get `lagged`, and go on. Stop the workers first,
-   * because the queue limits that were passed to `work` are deleted too, and a running worker does not store them again.
+   * Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose
+   * their leases, and the `signal` of each aborts when its worker next tries to renew the lease. Readers of
+   * events get `lagged`, and go on. Stop the workers first, because the queue limits that were passed to
+   * `work` are deleted too, and a running worker does not store them again.
    */
   destroy(options: CallOptions = {}): Promise<Changed> {
     return this.#storedKey.change({ op: 'deletequeue', name: this.#storedKey.key }, options);
   }
 
   /**
-   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a
-   * dead job whose `dedupKey` another job holds. The call does not bypass `keyRateLimit`, and does not release a job that waits for a
-   * batch.
+   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job
+   * in any other state, and for a dead job whose `dedupKey` another job holds. The call does not bypass
+   * `keyRateLimit`, and does not release a job that waits for a batch.
    */
   async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
     return await this.#storedKey.change(
@@ -346,7 +360,10 @@ export class WorkQueue<V, R = unknown> {
     );
   }
 
-  /** Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can still be put. */
+  /**
+   * Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can
+   * still be put.
+   */
   pause(options: PauseOptions = {}): Promise<Changed> {
     return pause(this.#storedKey, options);
   }
@@ -365,10 +382,11 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call makes a write that turns on the queue's
-   * recording of events, and the stream's `ready` resolves once that write is applied. The queue then retains its last 10,000 events. After
-   * `configure({ events: false })`, the loop yields nothing. Events arrive in order, and a reader that falls behind the retained ones gets
-   * a `lagged` event.
+   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call makes a
+   * write that turns on the queue's recording of events, and the stream's `ready` resolves once that write is
+   * applied. The queue then retains its last 10,000 events. After `configure({ events: false })`, the loop
+   * yields nothing. Events arrive in order, and a reader that falls behind the retained ones gets a `lagged`
+   * event.
    *
    * @example
    * ```ts

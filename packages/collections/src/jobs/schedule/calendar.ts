@@ -18,8 +18,8 @@ function cached<Value>(cache: Map<string, Value>, max: number, key: string, crea
 }
 
 /**
- * Splits an expression with one time of day into a pattern for midnight and that time in milliseconds. The daily schedules of many users then
- * share one pattern. Any other expression is its own pattern.
+ * Splits an expression with one time of day into a pattern for midnight and that time in milliseconds. The
+ * daily schedules of many users then share one pattern. Any other expression is its own pattern.
  */
 function splitTimeOfDay(
   expression: string,
@@ -36,7 +36,8 @@ function splitTimeOfDay(
 /** The occurrences of a cron expression or an interval. */
 export interface Occurrences extends Pick<Calendar, 'next' | 'last'> {
   /**
-   * Returns the occurrences for a record. An interval that names no start keeps that of `pending`, or else starts at `now`.
+   * Returns the occurrences for a record. An interval that names no start keeps that of `pending`, or else
+   * starts at `now`.
    * @param setBackMs how far the clocks were set back since `pending` was computed.
    */
   continuing(pending: Occurrence | null | undefined, now: number, setBackMs?: number): Occurrences;
@@ -45,11 +46,12 @@ export interface Occurrences extends Pick<Calendar, 'next' | 'last'> {
 }
 
 /**
- * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are
- * implemented in this class.
+ * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC;
+ * the daylight-saving rules are implemented in this class.
  *
- * An expression with fixed hours runs once for each local time: if the clocks skip that time, it runs when they change, and if they repeat
- * that time, it runs only the first time. An expression whose hour starts with `*` runs whenever the clocks show a matching time.
+ * An expression with fixed hours runs once for each local time: if the clocks skip that time, it runs when
+ * they change, and if they repeat that time, it runs only the first time. An expression whose hour starts
+ * with `*` runs whenever the clocks show a matching time.
  */
 export class Calendar {
   readonly #cron: Cron;
@@ -97,8 +99,8 @@ export class Calendar {
   /**
    * Returns the first occurrence after the instant `after`; null if there is none.
    *
-   * @param lastLocal the local time of the previous occurrence. An expression with fixed hours continues after that local time, even if the
-   * previous occurrence was computed with other time zone rules.
+   * @param lastLocal the local time of the previous occurrence. An expression with fixed hours continues
+   * after that local time, even if the previous occurrence was computed with other time zone rules.
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
     if (this.#cachedNext?.after !== after || this.#cachedNext.lastLocal !== lastLocal)
@@ -129,8 +131,8 @@ export class Calendar {
       const local = match.getTime() + this.#timeOfDayMs;
       const change = this.#findOffsetChange(since, local - offset, offset);
       if (change === null) {
-        // The search may have crossed two changes of the UTC offset. In that case it has found the second pass through a repeated local
-        // time.
+        // The search may have crossed two changes of the UTC offset. In that case it has found the second
+        // pass through a repeated local time.
         const isRepeat = this.#hasFixedHours && this.#latestLocal(local - offset) > local;
         return [local - (isRepeat ? this.#offsetAt(local - offset - DAY_MS) : offset), local];
       }
@@ -141,8 +143,8 @@ export class Calendar {
   }
 
   /**
-   * Returns the latest local time that the clocks have shown up to `time`. While the clocks repeat an hour, the result is the end of the
-   * first pass through that hour.
+   * Returns the latest local time that the clocks have shown up to `time`. While the clocks repeat an hour,
+   * the result is the end of the first pass through that hour.
    */
   #latestLocal(time: number): number {
     const earlier = this.#offsetAt(time - DAY_MS);
@@ -151,8 +153,8 @@ export class Calendar {
   }
 
   /**
-   * Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if the offset is still `offset` both at
-   * `to` and one day after `from`.
+   * Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if the offset
+   * is still `offset` both at `to` and one day after `from`.
    */
   #findOffsetChange(from: number, to: number, offset: number): number | null {
     let high = [Math.min(to, from + DAY_MS), to].find((time) => this.#offsetAt(time) !== offset);

@@ -57,7 +57,10 @@ export function formatInterval({ everyMs, startAt }: IntervalSpec): string {
   return `@every ${everyMs / ms}${unit}${startAt === null ? '' : ` from ${new Date(startAt).toISOString()}`}`;
 }
 
-/** Computes the occurrences of an interval. Each occurrence carries the start, so the group keeps a start that no declaration names. */
+/**
+ * Computes the occurrences of an interval. Each occurrence carries the start, so the group keeps a start that
+ * no declaration names.
+ */
 export class IntervalCalendar implements Occurrences {
   readonly #spec: IntervalSpec;
   readonly #start: number;
@@ -75,11 +78,13 @@ export class IntervalCalendar implements Occurrences {
     const hasStart = pending != null && pending[1] < 0;
     if (!(/* mark: interval-keeps-start */ hasStart)) return after(now);
     const [at, start] = [pending[0], -1 - pending[1]];
-    // Only a start that a declaration has named is an occurrence. A default start is never pending, and never ahead of the clocks that chose it.
-    // The two look alike beside an overdue run, so a named start that wrong clocks have passed then counts as begun.
+    // Only a start that a declaration has named is an occurrence. A default start is never pending, and never
+    // ahead of the clocks that chose it. The two look alike beside an overdue run, so a named start that
+    // wrong clocks have passed then counts as begun.
     if (at === start || (at < start && now + setBackMs < start))
       return new IntervalCalendar(this.#spec, start, /* mark: inherited-start */ start);
-    // The interval has begun, so a start in the future means that the clocks were set back. That must not stall the schedule.
+    // The interval has begun, so a start in the future means that the clocks were set back. That must not
+    // stall the schedule.
     const intervalsAhead = start - now > MAX_START_SKEW_MS ? Math.ceil((start - now) / everyMs) : 0;
     return after(Math.max(0, start - intervalsAhead * everyMs));
   }

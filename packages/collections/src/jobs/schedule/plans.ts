@@ -14,7 +14,10 @@ import type { Occurrences } from './calendar.ts';
 import { MAX_START_SKEW_MS } from './interval.ts';
 import { parseTiming, type Timing } from './timing.ts';
 
-/* The occurrences that a process or the leader proposes to the group. Times are calendar time, unless a comment says otherwise. */
+/*
+ * The occurrences that a process or the leader proposes to the group. Times are calendar time, unless a
+ * comment says otherwise.
+ */
 
 export interface FiringPlan {
   readonly at: number;
@@ -24,8 +27,8 @@ export interface FiringPlan {
 }
 
 /**
- * Plans the firing of a record's pending occurrence. Each occurrence within the grace period gets its own job. Older ones are missed, and the
- * pending one represents all of them.
+ * Plans the firing of a record's pending occurrence. Each occurrence within the grace period gets its own
+ * job. Older ones are missed, and the pending one represents all of them.
  */
 export function planFiring(
   timing: Timing,
@@ -72,13 +75,14 @@ interface Change {
 }
 
 /**
- * Returns the occurrence at which a record continues with another calendar, so that the change loses no run. If it is in the past, it is
- * fired by the new declaration's rules for late and missed occurrences. It is the first of these that exists:
+ * Returns the occurrence at which a record continues with another calendar, so that the change loses no run.
+ * If it is in the past, it is fired by the new declaration's rules for late and missed occurrences. It is the
+ * first of these that exists:
  *
  * 1. the record's pending occurrence, if that was due before `lookbackMs`;
  * 2. the first occurrence within `lookbackMs`;
- * 3. the last occurrence before `now`, if it is nearer to the pending one than the first after `now`, because the run has then moved into
- *    the past. An overdue pending occurrence stands for it;
+ * 3. the last occurrence before `now`, if it is nearer to the pending one than the first after `now`, because
+ *    the run has then moved into the past. An overdue pending occurrence stands for it;
  * 4. the first occurrence after `now`.
  */
 export function planChange(
@@ -101,7 +105,10 @@ export function planChange(
   return moved === null ? upcoming : (overdue ?? moved);
 }
 
-/** Returns the start of a stored interval; null for a cron expression, and undefined for a text that is absent or unreadable. */
+/**
+ * Returns the start of a stored interval; null for a cron expression, and undefined for a text that is absent
+ * or unreadable.
+ */
 function firstOccurrenceOf(spec: string | undefined): Occurrence | null | undefined {
   if (spec === undefined) return undefined;
   try {

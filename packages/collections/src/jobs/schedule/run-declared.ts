@@ -50,7 +50,8 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   checkFunction(at.where, 'the handler', handler as () => void);
   const options = at.options(call.options, SCHEDULE_OPTIONS);
   const { timeZone, graceMs, missed, overlap, onTimeLimit = 'wait', signal, ...jobOptions } = options;
-  // The worker would check this too late: an invalid call must not supersede the declaration of other processes.
+  // The worker would check this too late: an invalid call must not supersede the declaration of other
+  // processes.
   if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
     throw badOption(at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
   const timing = resolveTiming(`schedule ${name}`, expression, options);

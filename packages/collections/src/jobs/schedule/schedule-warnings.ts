@@ -14,7 +14,9 @@ import type { Spec } from './schedule-types.ts';
 export const PILED_UP_RUNS = 3;
 /** During a deploy, an older declaration is superseded for a short time without a warning. */
 const MAX_SUPERSEDED_MS = 120_000;
-/** Overlaps and piled-up runs that come and go are one condition, until they have been absent for this long. */
+/**
+ * Overlaps and piled-up runs that come and go are one condition, until they have been absent for this long.
+ */
 const QUIET_PERIOD_MS = 600_000;
 
 /** Describes the occurrences of a firing that got no job of their own. `count` must be at least 1. */
@@ -32,8 +34,8 @@ export function overlapText(overlap: Spec['overlap']): string {
 }
 
 /**
- * Returns true if the occurrence after a firing is due already. The schedule then enqueues its runs at once, so this firing and the next
- * find a pile although the workers are fine. `now` is calendar time.
+ * Returns true if the occurrence after a firing is due already. The schedule then enqueues its runs at once,
+ * so this firing and the next find a pile although the workers are fine. `now` is calendar time.
  */
 export function isNextOccurrenceDue({ next }: FiringPlan, now: number): boolean {
   return next !== null && next[0] <= now;
@@ -43,7 +45,9 @@ export function pileUpText(unfinished: number): string {
   return `runs pile up: ${unfinished} have not ended. Check that a worker takes them and that none hangs, or set overlap to 'skip' or 'latest'`;
 }
 
-/** Describes the effect of a correction; null if it has none that deserves a warning. `now` is calendar time. */
+/**
+ * Describes the effect of a correction; null if it has none that deserves a warning. `now` is calendar time.
+ */
 export function correctionText({ ms, isLarge, after }: Correction, now: number): string | null {
   if (ms === 0 || (!isLarge && after <= now)) return null;
   const effect = isLarge
@@ -56,7 +60,9 @@ function formatIso(time: number): string {
   return new Date(time).toISOString();
 }
 
-/** Logs the warnings of one process about a declared schedule. A lasting condition is logged when it starts. */
+/**
+ * Logs the warnings of one process about a declared schedule. A lasting condition is logged when it starts.
+ */
 export class ScheduleWarnings {
   readonly #storedKey: StoredKey;
   readonly #spec: Spec;
@@ -96,7 +102,10 @@ export class ScheduleWarnings {
     );
   }
 
-  /** @param isReported is false for the command of machine version 4, which has no overlap policy and returns no `Fired`. */
+  /**
+   * @param isReported is false for the command of machine version 4, which has no overlap policy and returns
+   * no `Fired`.
+   */
   firing(plan: FiringPlan, isReported: boolean): void {
     this.#firing = { plan, isReported };
     if (isReported || this.#spec.overlap === 'queue' || this.#lacksVersion) return;

@@ -17,7 +17,9 @@ import { planChange, planFiring } from './plans.ts';
 import { ScheduleWarnings } from './schedule-warnings.ts';
 import type { Timing } from './timing.ts';
 
-/** The pause after a command, because the local estimate of group time may be ahead of the real group time. */
+/**
+ * The pause after a command, because the local estimate of group time may be ahead of the real group time.
+ */
 const MIN_PAUSE_MS = 20;
 /** The longest sleep, because group time can jump. */
 const MAX_SLEEP_MS = 5_000;
@@ -25,21 +27,21 @@ const MAX_SLEEP_MS = 5_000;
 const UNKNOWN_TIME_PAUSE_MS = 200;
 
 /**
- * Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each occurrence from only one
- * process.
+ * Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each
+ * occurrence from only one process.
  */
 export class Scheduler {
   readonly #storedKey: StoredKey;
   readonly #timing: Timing;
   readonly #warnings: ScheduleWarnings;
   /**
-   * The declaration is refreshed when it has this long left. The value is random for each process, so that one process refreshes first
-   * and the others need not.
+   * The declaration is refreshed when it has this long left. The value is random for each process, so that
+   * one process refreshes first and the others need not.
    */
   readonly #refreshMarginMs: number;
   /**
-   * How far ahead to look for the first occurrence. The group refuses a first occurrence that is already in the past, so a slow process
-   * must look further ahead.
+   * How far ahead to look for the first occurrence. The group refuses a first occurrence that is already in
+   * the past, so a slow process must look further ahead.
    */
   #lookaheadMs = 0;
   /** The token of the declaration, with which it keeps its age if it lapses. */
@@ -55,7 +57,8 @@ export class Scheduler {
   /**
    * Runs until the signal aborts or this process leaves the group.
    *
-   * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer declaration.
+   * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer
+   * declaration.
    */
   async run(signal: AbortSignal, onStored: () => void): Promise<void> {
     const { client, key: name } = this.#storedKey;
@@ -127,8 +130,8 @@ export class Scheduler {
   }
 
   /**
-   * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry, the function builds the
-   * command again with the current time. `now` is group time.
+   * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry,
+   * the function builds the command again with the current time. `now` is group time.
    *
    * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
    */
@@ -176,7 +179,10 @@ export class Scheduler {
     };
   }
 
-  /** True if this declaration is the active one, and the stored record has another, or predates a correction of the calendar. */
+  /**
+   * True if this declaration is the active one, and the stored record has another, or predates a correction
+   * of the calendar.
+   */
   #mustStart({ record, declarations, leadMs = 0 }: ScheduleView, now: number): boolean {
     if (declarations[0]?.spec !== this.#timing.text) return false;
     return record?.spec !== this.#timing.text || correctionOf(record, leadMs, now).isDue;

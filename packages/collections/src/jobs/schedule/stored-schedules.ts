@@ -12,16 +12,18 @@ import type { FedQueue } from './stored-schedule-calls.ts';
 import { withCron } from './with-cron.ts';
 
 /**
- * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, even while no process that has set the
- * schedule or works on the queue is running. The schedule's id is the `key` of its jobs. All calls need state machine version 5 or later.
- * Intervals and pauses need version 6 or later.
+ * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, even
+ * while no process that has set the schedule or works on the queue is running. The schedule's id is the `key`
+ * of its jobs. All calls need state machine version 5 or later. Intervals and pauses need version 6 or later.
  *
  * - The runs of one schedule do not overlap unless you raise the queue's `keyConcurrency`.
- * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most once a minute.
- * - Schedules that are due at one instant are fired up to 200 at a time, between other writes. With `missed: 'skip'`, `graceMs` must be
- *   longer than it takes to fire them all, or the last ones are skipped.
- * - While memory is full, `pause` and `resume` work, and jobs are put within the [memory reserve](docs/reference/memory.md#the-reserve).
- *   When the reserve is used up, occurrences are delayed, and count as missed after `graceMs`.
+ * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most
+ *   once a minute.
+ * - Schedules that are due at one instant are fired up to 200 at a time, between other writes. With
+ *   `missed: 'skip'`, `graceMs` must be longer than it takes to fire them all, or the last ones are skipped.
+ * - While memory is full, `pause` and `resume` work, and jobs are put within the
+ *   [memory reserve](docs/reference/memory.md#the-reserve). When the reserve is used up, occurrences are
+ *   delayed, and count as missed after `graceMs`.
  * - A ticket needs `put` and `work` on the queue.
  */
 export class StoredSchedules<V> {
@@ -33,10 +35,11 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Creates or replaces a schedule. `changed` is false if an identical schedule was already stored. A paused schedule stays paused.
+   * Creates or replaces a schedule. `changed` is false if an identical schedule was already stored. A paused
+   * schedule stays paused.
    *
-   * An id has up to 256 bytes, and a value up to 1 MiB. The queue's options apply as they do to `put`. A `get` followed by a `set` is not
-   * atomic, so the last `set` wins.
+   * An id has up to 256 bytes, and a value up to 1 MiB. The queue's options apply as they do to `put`. A
+   * `get` followed by a `set` is not atomic, so the last `set` wins.
    *
    * @example
    * ```ts
@@ -51,7 +54,10 @@ export class StoredSchedules<V> {
     return withCron((cron) => cron.setSchedule(this.#queue, { id, expression, value }, options));
   }
 
-  /** Checks all schedules, and then sets them in order, with up to 250 schedules in each write. The call is not atomic, but is safe to repeat. */
+  /**
+   * Checks all schedules, and then sets them in order, with up to 250 schedules in each write. The call is
+   * not atomic, but is safe to repeat.
+   */
   setAll(
     schedules: Iterable<StoredScheduleEntry<V, string | Interval>>,
     options: CallOptions = {},
@@ -60,8 +66,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Returns a schedule with its options and recent runs; undefined if it does not exist. The options include those that came from the
-   * queue.
+   * Returns a schedule with its options and recent runs; undefined if it does not exist. The options include
+   * those that came from the queue.
    */
   get(id: Name, options: ReadOptions = {}): Promise<StoredScheduleInfo<V> | undefined> {
     return withCron((cron) => cron.getSchedule(this.#queue, id, options));
@@ -76,8 +82,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Stops a schedule from putting jobs. The jobs that it has already put stay in the queue. `changed` is false if the schedule was already
-   * paused. {@link runNow} still works.
+   * Stops a schedule from putting jobs. The jobs that it has already put stay in the queue. `changed` is
+   * false if the schedule was already paused. {@link runNow} still works.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */
@@ -86,8 +92,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Continues a paused schedule with its next occurrence in the future. Occurrences that have passed get no job whatever `missed` is, and
-   * are not listed as skipped.
+   * Continues a paused schedule with its next occurrence in the future. Occurrences that have passed get no
+   * job whatever `missed` is, and are not listed as skipped.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */
@@ -101,8 +107,8 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Puts a job for the schedule now, whatever its `overlap` is, and returns the job's `id` as `put` does. The job waits for earlier runs,
-   * and the schedule's regular times do not change.
+   * Puts a job for the schedule now, whatever its `overlap` is, and returns the job's `id` as `put` does. The
+   * job waits for earlier runs, and the schedule's regular times do not change.
    *
    * @throws SmaltiError `REJECTED` if the schedule does not exist.
    */

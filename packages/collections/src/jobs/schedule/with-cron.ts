@@ -2,7 +2,10 @@ import type * as cronCode from './cron-code.ts';
 
 type CronCode = typeof cronCode;
 
-/** The code, once it is loaded. From then on no call waits for the module loader, whose timing a simulation cannot control. */
+/**
+ * The code, once it is loaded. From then on no call waits for the module loader, whose timing a simulation
+ * cannot control.
+ */
 let loadedCron: CronCode | undefined;
 
 /** Supplies the code that `withCron` would otherwise load on first use. */

@@ -23,8 +23,9 @@ export class Cancellations {
   }
 
   /**
-   * Subscribes until the returned function is called, once or more. Each request for jobs and each lease does so, because a client needs a round
-   * trip to learn of a cancellation, and a handler may look at its signal only once. A client that is short of subscriptions waits for {@link watch}.
+   * Subscribes until the returned function is called, once or more. Each request for jobs and each lease does
+   * so, because a client needs a round trip to learn of a cancellation, and a handler may look at its signal
+   * only once. A client that is short of subscriptions waits for {@link watch}.
    */
   subscribe(): () => void {
     const release = (): void => {
@@ -37,7 +38,10 @@ export class Cancellations {
     return release;
   }
 
-  /** Calls `listener` when the job is cancelled, possibly at once and more than once. The job's lease must have subscribed. */
+  /**
+   * Calls `listener` when the job is cancelled, possibly at once and more than once. The job's lease must
+   * have subscribed.
+   */
   watch(id: string, listener: () => void): () => void {
     this.#subscribe();
     this.#listeners.set(listener, id);

@@ -17,8 +17,9 @@ interface Batch {
 }
 
 /**
- * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next request for jobs (a take). If no
- * take follows at once, the acknowledgements are sent alone. Sharing an entry requires state machine version 4.
+ * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next request
+ * for jobs (a take). If no take follows at once, the acknowledgements are sent alone. Sharing an entry
+ * requires state machine version 4.
  */
 export class Completions {
   readonly #storedKey: StoredKey;
@@ -38,8 +39,8 @@ export class Completions {
   }
 
   /**
-   * Sends the collected acknowledgements together with the request for the next jobs, and returns the result. Returns null if there are
-   * no acknowledgements.
+   * Sends the collected acknowledgements together with the request for the next jobs, and returns the result.
+   * Returns null if there are no acknowledgements.
    */
   send(next: TakeRequest | null): Promise<KvResult> | null {
     this.#dropStaleBatch();

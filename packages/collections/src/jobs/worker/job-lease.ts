@@ -33,7 +33,10 @@ export interface LeaseContext {
   readonly hasCodec: boolean;
 }
 
-/** The lease on one job that this process has taken: it sends the job's commands, extends the lease, and takes part in the shutdown. */
+/**
+ * The lease on one job that this process has taken: it sends the job's commands, extends the lease, and takes
+ * part in the shutdown.
+ */
 export class JobLease {
   readonly at: StoredKey;
   readonly job: TakenJob;
@@ -52,7 +55,9 @@ export class JobLease {
     | undefined;
   /** The slots of the worker that runs the job and renews its lease; undefined for a job from `take`. */
   slots: Slots | undefined;
-  /** True once the handler has thrown or {@link fail} was called, even if the group does not know that yet. */
+  /**
+   * True once the handler has thrown or {@link fail} was called, even if the group does not know that yet.
+   */
   hasFailed = false;
   /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
   isCompleted = false;
@@ -66,7 +71,9 @@ export class JobLease {
   #controller: AbortController | null = null;
   #abortReason: unknown;
   #lostReason: unknown;
-  /** The next progress report to send, and a promise that resolves when all pending reports have been sent. */
+  /**
+   * The next progress report to send, and a promise that resolves when all pending reports have been sent.
+   */
   #nextProgress: string | null = null;
   #progressSent: Promise<void> | null = null;
   /** The end of the lease on the local clock. */
@@ -190,7 +197,10 @@ export class JobLease {
     runDetached(() => this.#controller?.abort(reason));
   }
 
-  /** Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has timed out. */
+  /**
+   * Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has
+   * timed out.
+   */
   onDisposed(listener: () => void): void {
     this.#cleanups.push(listener);
   }
@@ -203,8 +213,9 @@ export class JobLease {
   }
 
   /**
-   * Like {@link done}, but the acknowledgement may share one command with those of other jobs and with the next request for jobs.
-   * Sharing a command requires a tracked job, and only state machine version 4 hands out tracked jobs.
+   * Like {@link done}, but the acknowledgement may share one command with those of other jobs and with the
+   * next request for jobs. Sharing a command requires a tracked job, and only state machine version 4 hands
+   * out tracked jobs.
    */
   doneAmong(completions: Completions, result: unknown): Promise<void> {
     const sendsResult = this.job.isMember ? result !== undefined : this.job.extras.keepResultMs > 0;
@@ -216,8 +227,8 @@ export class JobLease {
   }
 
   /**
-   * Returns the command that completes the job. A result that cannot be stored is dropped, and the job still completes, because its work
-   * is done.
+   * Returns the command that completes the job. A result that cannot be stored is dropped, and the job still
+   * completes, because its work is done.
    */
   completion(result: unknown): KvPlainCommand {
     if (this.#forcedOutcome !== null) throw this.#forcedOutcome.refusal;
@@ -237,7 +248,10 @@ export class JobLease {
     }
   }
 
-  /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A refusal costs no attempt. */
+  /**
+   * Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A
+   * refusal costs no attempt.
+   */
   fail(delayMs: number, failure: Failure, options: CallOptions, ready?: Promise<void>): Promise<void> {
     const { refusal } = failure;
     this.failure ??= failure;
@@ -264,8 +278,8 @@ export class JobLease {
   }
 
   /**
-   * Gives the job back because its first step was refused, and returns the refusal. The decision is final: a handler that catches the
-   * refusal can neither complete nor fail a job whose work has not run.
+   * Gives the job back because its first step was refused, and returns the refusal. The decision is final: a
+   * handler that catches the refusal can neither complete nor fail a job whose work has not run.
    */
   turnAway(refusal: SmaltiError): SmaltiError {
     this.failure ??= { ...toFailure(refusal), refusal };
@@ -291,15 +305,18 @@ export class JobLease {
   async extend(options: CallOptions): Promise<void> {
     const until = this.at.client.clock.now() + SAFE_TTL_SHARE * this.terms.leaseMs;
     const { result } = await this.#execute(this.command('keep', this.terms.leaseMs), options);
-    // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
-    // has not ended.
+    // A lease extension can be applied before or after the command that ends the job, so a refused extension
+    // is an error only if the job has not ended.
     if (integerOf(result) !== 1 && !this.isEnded) throw this.#markNotOwner();
     if (integerOf(result) !== 1 || this.#expiryTimer === null) return;
     this.#expiresAt = Math.max(this.#expiresAt, until);
     this.#watchExpiry();
   }
 
-  /** Logs that the job's outcome has not reached the group, unless the loss of its lease has already been logged. */
+  /**
+   * Logs that the job's outcome has not reached the group, unless the loss of its lease has already been
+   * logged.
+   */
   reportUnsettled(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error);
     this.#warnOnce(this.#leaseLostError(`its outcome could not be recorded, so it may run again: ${why}`));
@@ -392,8 +409,8 @@ export class JobLease {
   }
 
   /**
-   * Gives the job back without counting the attempt. The handler may still be running, so the job stays invisible to other workers for
-   * the rest of its lease.
+   * Gives the job back without counting the attempt. The handler may still be running, so the job stays
+   * invisible to other workers for the rest of its lease.
    */
   #handBack(): void {
     if (!this.isEnded && this.#notOwnerError === null) {

@@ -34,9 +34,10 @@ export interface RetryOptions extends CallOptions {
   /** Why the attempt failed. The reason is stored if the job moves to the dead-letter queue. */
   readonly reason?: string;
   /**
-   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given. An
-   * `UnrecoverableError` moves the job to the dead-letter queue without further attempts. If the error shows that the group has refused a
-   * call for lack of memory or of a quorum, the attempt is not counted.
+   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason
+   * if `reason` is not given. An `UnrecoverableError` moves the job to the dead-letter queue without further
+   * attempts. If the error shows that the group has refused a call for lack of memory or of a quorum, the
+   * attempt is not counted.
    */
   readonly error?: unknown;
 }
@@ -44,8 +45,8 @@ export interface RetryOptions extends CallOptions {
 const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true, error: true };
 
 /**
- * A job that this process has taken. Jobs run at least once: if the worker neither ends the job nor extends its lease within `leaseMs`,
- * another worker takes it, and the first worker's calls on the job are rejected.
+ * A job that this process has taken. Jobs run at least once: if the worker neither ends the job nor extends
+ * its lease within `leaseMs`, another worker takes it, and the first worker's calls on the job are rejected.
  */
 export class Job<V> {
   /** The job's id, which stays the same across attempts. It can serve as an idempotency key. */
@@ -54,17 +55,23 @@ export class Job<V> {
   readonly attempt: number;
   /** How many earlier attempts have failed. */
   readonly failures: number;
-  /** The job moves to the dead-letter queue when it has failed this often. This attempt is its last if `failures + 1` reaches `maxAttempts`. */
+  /**
+   * The job moves to the dead-letter queue when it has failed this often. This attempt is its last if
+   * `failures + 1` reaches `maxAttempts`.
+   */
   readonly maxAttempts: number;
   /** How many earlier attempts have lost their lease. */
   readonly lostLeases: number;
   /** The `key` with which the job was put. */
   readonly key: string | undefined;
-  /** The id of the stored schedule that has put the job, and the time of the occurrence or of `runNow`; undefined for any other job. */
+  /**
+   * The id of the stored schedule that has put the job, and the time of the occurrence or of `runNow`;
+   * undefined for any other job.
+   */
   readonly schedule: { readonly id: string; readonly scheduledAt: Date } | undefined;
   /**
-   * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done` adds this condition
-   * automatically.
+   * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done`
+   * adds this condition automatically.
    */
   readonly held: Condition;
   readonly #lease: JobLease;
@@ -92,7 +99,8 @@ export class Job<V> {
   }
 
   /**
-   * The value with which the job was put. It is decoded once for each attempt, and changes to it are not stored.
+   * The value with which the job was put. It is decoded once for each attempt, and changes to it are not
+   * stored.
    * @throws SmaltiError `ENCODING` if the queue's codec cannot decode it.
    */
   get value(): V {
@@ -107,8 +115,8 @@ export class Job<V> {
   }
 
   /**
-   * The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or if a worker of release 0.3.0 ran
-   * that attempt.
+   * The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or if a
+   * worker of release 0.3.0 ran that attempt.
    */
   get errors(): readonly FailedAttempt[] {
     this.#failedAttempts ??= toFailedAttempts(
@@ -118,7 +126,10 @@ export class Job<V> {
     return this.#failedAttempts;
   }
 
-  /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
+  /**
+   * The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the
+   * producer's queue has `telemetry`.
+   */
   get traceContext(): TraceContext {
     this.#traceContext ??= {
       ...(parseStoredJson(decodeJobNotes(this.#lease.job.notes).trace) as TraceContext),
@@ -126,28 +137,34 @@ export class Job<V> {
     return this.#traceContext;
   }
 
-  /** The [run](docs/reference/words.md#run) of the batch of which this job is a member; undefined if the job is in no batch. */
+  /**
+   * The [run](docs/reference/words.md#run) of the batch of which this job is a member; undefined if the job
+   * is in no batch.
+   */
   get batch(): Batch | undefined {
     return asMemberHandle(this.#linkedBatch('batch'));
   }
 
   /**
-   * The run of the batch for which this job has waited; undefined if the job was put without `after`. Read the run's counts with
-   * `status()`, and its members' results with `members()`.
+   * The run of the batch for which this job has waited; undefined if the job was put without `after`. Read
+   * the run's counts with `status()`, and its members' results with `members()`.
    */
   get after(): Batch | undefined {
     return this.#linkedBatch('after');
   }
 
   /**
-   * Calls `run`, stores its result with the job, and returns that result after a round trip through JSON. A later attempt gets the stored
-   * result without calling `run`. A step runs at least once: if the worker crashes before the result is stored, the next attempt calls
-   * `run` again.
+   * Calls `run`, stores its result with the job, and returns that result after a round trip through JSON. A
+   * later attempt gets the stored result without calling `run`. A step runs at least once: if the worker
+   * crashes before the result is stored, the next attempt calls `run` again.
    *
-   * - Steps may run in parallel. Their promises resolve in the same order in every attempt, so a `Promise.race` of steps keeps its winner.
-   * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that has thrown.
+   * - Steps may run in parallel. Their promises resolve in the same order in every attempt, so a
+   *   `Promise.race` of steps keeps its winner.
+   * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that
+   *   has thrown.
    * - Stored results survive `giveBack` and a requeue, and are deleted with their job.
-   * - If a result cannot be stored, the job moves to the dead-letter queue, because every retry would repeat the step's effect.
+   * - If a result cannot be stored, the job moves to the dead-letter queue, because every retry would repeat
+   *   the step's effect.
    *
    * The reference describes [steps during failures and while memory is full](docs/reference/jobs.md#steps).
    *
@@ -159,9 +176,9 @@ export class Job<V> {
    * const status = await job.step('notify', async () => (await fetch(job.value, { method: 'POST' })).status);
    * ```
    *
-   * @throws the error of `run`, or the reason of `signal`; SmaltiError `BAD_OPTION` if the attempt uses a name twice, `REJECTED` if the
-   *   lease is lost; `UnrecoverableError` if the result is not JSON or exceeds 256 KiB, or if the job exceeds 1,000 steps or 1 MiB of step
-   *   results.
+   * @throws the error of `run`, or the reason of `signal`; SmaltiError `BAD_OPTION` if the attempt uses a
+   *   name twice, `REJECTED` if the lease is lost; `UnrecoverableError` if the result is not JSON or exceeds
+   *   256 KiB, or if the job exceeds 1,000 steps or 1 MiB of step results.
    */
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
     this.#steps ??= new Steps(this.#lease);
@@ -175,9 +192,9 @@ export class Job<V> {
   }
 
   /**
-   * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler
-   * that stops early should throw. A client with 768 or more subscriptions starts to watch for cancellations only when this property is
-   * first read, which takes a round trip.
+   * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out
+   * waiting for the job. A handler that stops early should throw. A client with 768 or more subscriptions
+   * starts to watch for cancellations only when this property is first read, which takes a round trip.
    */
   get signal(): AbortSignal {
     return this.#lease.signal;
@@ -189,8 +206,8 @@ export class Job<V> {
   }
 
   /**
-   * True if another worker may have the job. This property reads the clock, so it is up to date even after the event loop was blocked, when
-   * `signal` may not have aborted yet.
+   * True if another worker may have the job. This property reads the clock, so it is up to date even after
+   * the event loop was blocked, when `signal` may not have aborted yet.
    */
   get lost(): boolean {
     return this.#lease.isLost;
@@ -207,8 +224,9 @@ export class Job<V> {
   }
 
   /**
-   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is being sent, only the newest of
-   * the later reports is kept, and a report that the group does not store is dropped. The promise need not be awaited, and never rejects.
+   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is
+   * being sent, only the newest of the later reports is kept, and a report that the group does not store is
+   * dropped. The promise need not be awaited, and never rejects.
    *
    * @throws SmaltiError `ENCODING`, synchronously, if the value is too large or is not JSON.
    */
@@ -217,8 +235,8 @@ export class Job<V> {
   }
 
   /**
-   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter
-   * queue. The call waits for running steps as {@link giveBack} does.
+   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last
+   * attempt it moves to the dead-letter queue. The call waits for running steps as {@link giveBack} does.
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
@@ -248,10 +266,12 @@ export class Job<V> {
   }
 
   /**
-   * Gives the job back as if it had not been taken, so the attempt is not counted. The job can be taken again after `delayMs`, by default
-   * at once. Meanwhile it keeps its place in the order of its `key`, and still counts against `keyConcurrency`.
+   * Gives the job back as if it had not been taken, so the attempt is not counted. The job can be taken again
+   * after `delayMs`, by default at once. Meanwhile it keeps its place in the order of its `key`, and still
+   * counts against `keyConcurrency`.
    *
-   * The call first [waits for running steps](docs/reference/jobs.md#ending-an-attempt-while-steps-run), for up to `leaseMs`.
+   * The call first [waits for running steps](docs/reference/jobs.md#ending-an-attempt-while-steps-run), for
+   * up to `leaseMs`.
    */
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.

@@ -7,7 +7,10 @@ import { continuous } from '../../waiting/deadline.ts';
 /** A refused job waits for as long as the refusals of its queue have lasted, within these bounds. */
 const MIN_WAIT_MS = 1_000;
 const MAX_WAIT_MS = 10_000;
-/** The refused jobs of a queue become due at least this far apart, so that a large backlog does not keep its workers spinning. */
+/**
+ * The refused jobs of a queue become due at least this far apart, so that a large backlog does not keep its
+ * workers spinning.
+ */
 const MIN_SPACING_MS = 5;
 const MAX_DELAY_MS = 300_000;
 const WARN_EVERY_MS = 60_000;
@@ -25,7 +28,8 @@ interface Streak {
 const streaks = new WeakMap<Backend, Map<string, Streak>>();
 
 /**
- * Records that the group has refused a call of a job's handler, and returns the delay in milliseconds with which the job is given back.
+ * Records that the group has refused a call of a job's handler, and returns the delay in milliseconds with
+ * which the job is given back.
  *
  * @param elapsedMs the time since the job was requested.
  */
@@ -33,8 +37,8 @@ export function noteRefusal(at: StoredKey, refusal: SmaltiError, elapsedMs: numb
   const now = continuous(at.client.clock).now();
   const streak = streakOf(at, now);
   const isMemory = refusal.code === 'OUT_OF_MEMORY';
-  // Other jobs may fit into the memory. Spacing the refused jobs by twice the time that they took leaves half of a worker's time to the
-  // others, even if those have a lower priority.
+  // Other jobs may fit into the memory. Spacing the refused jobs by twice the time that they took leaves half
+  // of a worker's time to the others, even if those have a lower priority.
   const spacingMs = Math.max(MIN_SPACING_MS, isMemory ? 2 * Math.min(elapsedMs, now - streak.refusedAt) : 0);
   const waitMs = Math.min(Math.max(MIN_WAIT_MS, now - streak.startedAt), MAX_WAIT_MS);
   streak.dueAt = Math.min(Math.max(now + waitMs, streak.dueAt + spacingMs), now + MAX_DELAY_MS);

@@ -11,7 +11,10 @@ export type RetryMs = number | ((attempt: number) => number);
 /** A longer delay from `retryMs`, such as Infinity, is capped at this value, a century. */
 const MAX_DELAY_MS = 100 * 365 * 86_400_000;
 
-/** Returns the delay after a failed attempt: by the job's own backoff, else by `retryMs`, else by the backoff of the worker's queue. */
+/**
+ * Returns the delay after a failed attempt: by the job's own backoff, else by `retryMs`, else by the backoff
+ * of the worker's queue.
+ */
 export function retryDelayMs(
   lease: JobLease,
   retryMs: RetryMs | undefined,

@@ -15,11 +15,12 @@ interface Lease {
 }
 
 /**
- * The concurrency slots of one worker. A job whose step cannot be recorded for lack of memory is *parked*: it keeps its lease and its result,
- * but leaves its slot to jobs that may free memory. Handlers can therefore interleave even with a `concurrency` of 1.
+ * The concurrency slots of one worker. A job whose step cannot be recorded for lack of memory is *parked*: it
+ * keeps its lease and its result, but leaves its slot to jobs that may free memory. Handlers can therefore
+ * interleave even with a `concurrency` of 1.
  *
- * If no job can finish within the memory reserve, jobs with steps wait for memory while the others run. A parked job still counts against
- * `queueConcurrency`, and against the limit of its key.
+ * If no job can finish within the memory reserve, jobs with steps wait for memory while the others run. A
+ * parked job still counts against `queueConcurrency`, and against the limit of its key.
  */
 export class Slots {
   /** Fires when a slot may have become free. */
@@ -44,7 +45,10 @@ export class Slots {
     return this.#concurrency - this.#holders.size - this.#waitingLeases.size;
   }
 
-  /** True if jobs should not begin their steps. They would be parked too, ahead of the half-finished jobs that can free memory. */
+  /**
+   * True if jobs should not begin their steps. They would be parked too, ahead of the half-finished jobs that
+   * can free memory.
+   */
   get isCongested(): boolean {
     return !this.#canPark || this.#clock.now() < this.#congestedUntil;
   }
@@ -58,8 +62,8 @@ export class Slots {
   }
 
   /**
-   * Gives a job a slot, and returns a promise if the job must wait for it. The first job in line exceeds `concurrency` after one lease,
-   * because the running handlers may be waiting for a lock that it holds.
+   * Gives a job a slot, and returns a promise if the job must wait for it. The first job in line exceeds
+   * `concurrency` after one lease, because the running handlers may be waiting for a lock that it holds.
    */
   acquire(lease: Lease): Promise<void> | undefined {
     if (this.free > 0) return void this.#holders.add(lease);

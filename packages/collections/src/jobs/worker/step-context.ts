@@ -1,4 +1,7 @@
-/* Tracks inside which steps a piece of a handler runs. Only the asynchronous context distinguishes a nested call from one of a parallel branch. */
+/*
+ * Tracks inside which steps a piece of a handler runs. Only the asynchronous context distinguishes a nested
+ * call from one of a parallel branch.
+ */
 
 interface AsyncStorage {
   run<T>(steps: readonly object[], work: () => T): T;
@@ -25,7 +28,10 @@ function getAsyncStorage(): AsyncStorage | undefined {
   return asyncStorage;
 }
 
-/** Returns the steps, of any job, whose effects have led to this call. In a browser that is unknown after an `await`, and the result is undefined. */
+/**
+ * Returns the steps, of any job, whose effects have led to this call. In a browser that is unknown after an
+ * `await`, and the result is undefined.
+ */
 export function enclosingSteps(): readonly object[] | undefined {
   const context = getAsyncStorage();
   return context === undefined ? stepsOnStack : (context.getStore() ?? []);

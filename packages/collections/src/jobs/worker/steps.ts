@@ -27,7 +27,10 @@ interface RunningStep {
   readonly isNested: boolean;
   /** The size of the result; null while the effect runs. */
   resultBytes: number | null;
-  /** True if the effect has called `giveBack` or `retry`. It cannot wait for itself, and a record would skip its work in the next attempt. */
+  /**
+   * True if the effect has called `giveBack` or `retry`. It cannot wait for itself, and a record would skip
+   * its work in the next attempt.
+   */
   endsAttempt: boolean;
 }
 
@@ -39,10 +42,11 @@ interface SettleWaiter {
 }
 
 /**
- * The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them.
+ * The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its
+ * lease can add to them.
  *
- * Every attempt sees the results in the order of their records. For that, one record is in flight at a time, and one call returns in each
- * turn of the event loop.
+ * Every attempt sees the results in the order of their records. For that, one record is in flight at a time,
+ * and one call returns in each turn of the event loop.
  */
 export class Steps {
   readonly #lease: JobLease;
@@ -109,8 +113,8 @@ export class Steps {
   }
 
   /**
-   * Waits for the running steps, because an attempt that ended before their records would repeat their effects. It waits `effectsMs` for
-   * effects, and for records as long as a worker renews the lease.
+   * Waits for the running steps, because an attempt that ended before their records would repeat their
+   * effects. It waits `effectsMs` for effects, and for records as long as a worker renews the lease.
    */
   async settled(effectsMs: number): Promise<void> {
     const lease = this.#lease;
@@ -135,7 +139,8 @@ export class Steps {
     for (const step of this.#enclosingSteps ?? (effects.length === 1 && !this.#hasThrown ? effects : []))
       step.endsAttempt = true;
     this.#changed.notify();
-    // Nothing renews the lease of a job from `take`. Only the siblings of a failed step are worth the risk of losing it.
+    // Nothing renews the lease of a job from `take`. Only the siblings of a failed step are worth the risk of
+    // losing it.
     return this.settled(
       lease.slots !== undefined || this.#hasThrown ? lease.terms.leaseMs : lease.leftMs / 2,
     );
@@ -149,7 +154,9 @@ export class Steps {
     return [...this.#running].filter(({ resultBytes }) => resultBytes !== null);
   }
 
-  /** The running effects inside which the current call is made; undefined if the host cannot determine them. */
+  /**
+   * The running effects inside which the current call is made; undefined if the host cannot determine them.
+   */
   get #enclosingSteps(): RunningStep[] | undefined {
     const enclosing = enclosingSteps();
     return enclosing && this.#stepsInEffect.filter((step) => enclosing.includes(step));
@@ -219,12 +226,16 @@ export class Steps {
     return result;
   }
 
-  /** Repeats a record while the lease lasts. It never throws a refusal, which would give the job back and repeat the effect at no cost. */
+  /**
+   * Repeats a record while the lease lasts. It never throws a refusal, which would give the job back and
+   * repeat the effect at no cost.
+   */
   async #sendRecord({ name: step, endsAttempt }: RunningStep, result: string): Promise<void> {
     const [lease, { at, job }] = [this.#lease, this.#lease];
     // A step that has completed its job needs no record.
     for (let refusals = 0; !lease.isCompleted; ) {
-      // A lease that has run out on the local clock is worth one try, because the group may still accept its token.
+      // A lease that has run out on the local clock is worth one try, because the group may still accept its
+      // token.
       if (lease.isEnded && (endsAttempt || this.#settledWaitCount === 0)) lease.checkActive();
       try {
         return await lease.send(
@@ -267,7 +278,8 @@ export class Steps {
     const mayContinue = (): boolean =>
       !lease.slots?.isAwaitedBy(lease) || this.#settledWaitCount > 0 || lease.signal.aborted;
     while (this.#settleQueue.length > 0) {
-      // A microtask would not do, because the branches of a race pass a result through different numbers of promises.
+      // A microtask would not do, because the branches of a race pass a result through different numbers of
+      // promises.
       await waitForAny(this.#clock, 0);
       if (!mayContinue())
         await this.#changed.until(
@@ -278,7 +290,8 @@ export class Steps {
         );
       const turn = this.#settleQueue.shift();
       turn?.settle();
-      // Steps that fail together share a turn, so that each can start its fallback before the first error ends the attempt.
+      // Steps that fail together share a turn, so that each can start its fallback before the first error
+      // ends the attempt.
       while (turn?.throws && this.#settleQueue[0]?.throws) this.#settleQueue.shift()?.settle();
     }
   }

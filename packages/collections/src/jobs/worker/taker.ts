@@ -24,7 +24,10 @@ import { Cancellations } from './cancellations.ts';
 import { Completions } from './completions.ts';
 import { JobLease, type LeaseContext } from './job-lease.ts';
 
-/** The minimum pause after a request that found no job, because the local estimate of group time may be ahead of the real group time. */
+/**
+ * The minimum pause after a request that found no job, because the local estimate of group time may be ahead
+ * of the real group time.
+ */
 const MIN_POLL_MS = 10;
 /** The longest sleep before a job is due, because group time can jump. */
 const MAX_SLEEP_MS = 5_000;
@@ -32,11 +35,16 @@ const MAX_SLEEP_MS = 5_000;
 /** A condition that interrupts a worker's wait for ordinary jobs. */
 export interface Interrupt {
   holds(): boolean;
-  /** An event after which `holds` must be checked again. `holds` is also checked after each change of the queue. */
+  /**
+   * An event after which `holds` must be checked again. `holds` is also checked after each change of the
+   * queue.
+   */
   readonly changed: Listen;
 }
 
-/** Takes jobs for this process. Waiting is local, so the group never hands a job to a process that is gone. */
+/**
+ * Takes jobs for this process. Waiting is local, so the group never hands a job to a process that is gone.
+ */
 export class Taker {
   readonly at: StoredKey;
   /** The worker's options. */
@@ -61,7 +69,10 @@ export class Taker {
     this.#leaseContext = { at, shutdown, cancellations: new Cancellations(at), hasCodec };
   }
 
-  /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
+  /**
+   * Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only
+   * during that time.
+   */
   async whileObserving<T>(work: () => Promise<T>, isWorker = false): Promise<T> {
     this.#addObservers(1, isWorker);
     try {
@@ -71,7 +82,10 @@ export class Taker {
     }
   }
 
-  /** All followers share one observation. It states the number of workers, so it is replaced when that number changes. */
+  /**
+   * All followers share one observation. It states the number of workers, so it is replaced when that number
+   * changes.
+   */
   #addObservers(change: 1 | -1, isWorker: boolean): void {
     this.#observerCount += change;
     if (isWorker) this.#workerCount += change;
@@ -87,8 +101,8 @@ export class Taker {
   }
 
   /**
-   * True if the queue is known to have a suspect that can be taken now. A suspect is a job that keeps losing its lease, and is run in
-   * isolation.
+   * True if the queue is known to have a suspect that can be taken now. A suspect is a job that keeps losing
+   * its lease, and is run in isolation.
    */
   get hasSuspects(): boolean {
     const { suspectDue, time } = this.#queueState;
@@ -96,8 +110,8 @@ export class Taker {
   }
 
   /**
-   * Makes the next request for jobs go out at once, because a command in flight may make a job ready. The request and that command then
-   * share a log entry or a commit.
+   * Makes the next request for jobs go out at once, because a command in flight may make a job ready. The
+   * request and that command then share a log entry or a commit.
    */
   expectJob(): void {
     this.#isJobExpected = true;
@@ -111,10 +125,12 @@ export class Taker {
   }
 
   /**
-   * Waits for jobs, and takes up to `count()` of them. `count` is called again for each request. Returns no jobs at the timeout.
+   * Waits for jobs, and takes up to `count()` of them. `count` is called again for each request. Returns no
+   * jobs at the timeout.
    *
-   * @param interrupt is given by a worker, which runs suspects (jobs that keep losing their lease) in isolation. A worker gets no suspects
-   * from this call, and no jobs at all once `interrupt` holds. Other callers get suspects like any other job.
+   * @param interrupt is given by a worker, which runs suspects (jobs that keep losing their lease) in
+   * isolation. A worker gets no suspects from this call, and no jobs at all once `interrupt` holds. Other
+   * callers get suspects like any other job.
    */
   async take(
     count: () => number,
@@ -126,7 +142,8 @@ export class Taker {
     const request = (): Promise<readonly JobLease[]> =>
       this.#requestJobs(count(), interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
-      // Ask the group at once. The local replica may lag, and a caller with a timeout expects every job that was put before the call.
+      // Ask the group at once. The local replica may lag, and a caller with a timeout expects every job that
+      // was put before the call.
       const leases = await request();
       if (leases.length > 0) return leases;
     }
@@ -151,8 +168,8 @@ export class Taker {
   }
 
   /**
-   * Takes a suspect (a job that keeps losing its lease), or an ordinary job if another worker took the suspect first. It does not wait
-   * for a job.
+   * Takes a suspect (a job that keeps losing its lease), or an ordinary job if another worker took the
+   * suspect first. It does not wait for a job.
    */
   async takeSuspect(signal: AbortSignal): Promise<JobLease | undefined> {
     return (await this.#requestJobs(1, true, signal, this.#createDeadline({ signal })))[0];
@@ -166,16 +183,18 @@ export class Taker {
   async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
     const { client } = this.at;
     const checkSubject = subjectGuard(client);
-    // Once this process has left the group, stop waiting. The request that follows then fails with the reason.
+    // Once this process has left the group, stop waiting. The request that follows then fails with the
+    // reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
       checkSubject();
       if (interrupt?.holds() === true) return false;
       const { due, suspectDue, time } = this.#queueState;
-      // Asking early would take each slot of `queueConcurrency` as it becomes free, and leave none for a suspect.
+      // Asking early would take each slot of `queueConcurrency` as it becomes free, and leave none for a
+      // suspect.
       if (this.#isJobExpected && suspectDue === null) break;
       const now = client.time() ?? time;
-      // If the worker is not allowed to take a suspect (a job to be run in isolation) right now, it needs no timer for a suspect that is
-      // already due. `interrupt.changed` wakes the worker instead.
+      // If the worker is not allowed to take a suspect (a job to be run in isolation) right now, it needs no
+      // timer for a suspect that is already due. `interrupt.changed` wakes the worker instead.
       const next = interrupt !== null && (suspectDue ?? 0) <= now ? null : suspectDue;
       const waitMs = Math.max(
         min,
@@ -219,7 +238,10 @@ export class Taker {
     }
   }
 
-  /** An abort does not cancel the command: the reply is needed to give back any jobs that the command has taken. */
+  /**
+   * An abort does not cancel the command: the reply is needed to give back any jobs that the command has
+   * taken.
+   */
   #sendUnlessAborted(
     count: number,
     suspect: boolean,
@@ -261,8 +283,9 @@ export class Taker {
   }
 
   /**
-   * Returns the local time from which a job's lease counts. If the request had to wait, for a leader or behind a burst of writes, much
-   * of the lease may already be used up. In that case the lease is extended before the job starts.
+   * Returns the local time from which a job's lease counts. If the request had to wait, for a leader or
+   * behind a burst of writes, much of the lease may already be used up. In that case the lease is extended
+   * before the job starts.
    */
   async #leaseStart({ id, token, terms }: TakenJob, sentAt: number): Promise<number> {
     const { leaseMs } = effectiveTerms(terms, this.terms);
@@ -281,7 +304,10 @@ export class Taker {
     return answer !== null && integerOf(answer.result) === 1 ? now : sentAt;
   }
 
-  /** A worker that has crashed cannot log its lost leases, so the worker that finds the expired leases logs them. */
+  /**
+   * A worker that has crashed cannot log its lost leases, so the worker that finds the expired leases logs
+   * them.
+   */
   #logExpired({ id, lostLeases, isDead }: ExpiredLease): void {
     const { client, where, key } = this.at;
     const job = formatJobId(id);

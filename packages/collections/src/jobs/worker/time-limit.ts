@@ -4,10 +4,12 @@ import { findRefusal } from '../model/job-error.ts';
 import type { JobLease } from './job-lease.ts';
 
 /**
- * Runs a handler, and fails if it takes longer than `limitMs`. The job's signal aborts at the limit. The failure waits for the handler to
- * return, but for one lease at most, so that the next attempt does not start beside a handler that is still cleaning up.
+ * Runs a handler, and fails if it takes longer than `limitMs`. The job's signal aborts at the limit. The
+ * failure waits for the handler to return, but for one lease at most, so that the next attempt does not start
+ * beside a handler that is still cleaning up.
  *
- * @param onAbandoned is called if the failure stops waiting. Its argument resolves when the handler has ended.
+ * @param onAbandoned is called if the failure stops waiting. Its argument resolves when the handler has
+ * ended.
  */
 export function withinTimeLimit(
   lease: JobLease,
@@ -30,7 +32,8 @@ export function withinTimeLimit(
       });
       expire();
     });
-    // If `close` gives up waiting for the handler, the timer must not keep the process alive, and `work` must still resolve.
+    // If `close` gives up waiting for the handler, the timer must not keep the process alive, and `work` must
+    // still resolve.
     lease.onDisposed(() => {
       timer.cancel();
       reject(lease.lostReason);
@@ -50,8 +53,9 @@ export function withinTimeLimit(
 }
 
 /**
- * Runs a handler, and resolves with its settled promise and its duration. A handler that is done when it returns is measured at that moment,
- * because the other handlers of its batch start before any promise callback runs.
+ * Runs a handler, and resolves with its settled promise and its duration. A handler that is done when it
+ * returns is measured at that moment, because the other handlers of its batch start before any promise
+ * callback runs.
  */
 function runTimed(
   clock: Clock,

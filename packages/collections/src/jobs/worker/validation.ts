@@ -8,8 +8,9 @@ const STORED_FORM_HINT =
   "A job holds the output of its producer's schema, as the codec returns it: if that differs from the input, pass a schema of the stored value as validate";
 
 /**
- * Returns a handler that first checks each job against a schema, as the option `validate` of `work` describes. By default a mismatch only
- * causes a warning: the stored value is the schema's output, which a schema that transforms its input may reject.
+ * Returns a handler that first checks each job against a schema, as the option `validate` of `work`
+ * describes. By default a mismatch only causes a warning: the stored value is the schema's output, which a
+ * schema that transforms its input may reject.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -54,7 +55,9 @@ export function withValidation<V>(
   };
 }
 
-/** Calls `next` at once unless the schema is asynchronous, so that handlers start in the order of their jobs. */
+/**
+ * Calls `next` at once unless the schema is asynchronous, so that handlers start in the order of their jobs.
+ */
 function whenResolved<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
   return value instanceof Promise ? value.then(next) : next(value);
 }

@@ -25,34 +25,38 @@ import { Slots } from './slots.ts';
 import type { Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
 
-/** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
+/**
+ * The options of a worker. If queue limits are given, the worker stores them in the group before it takes its
+ * first job.
+ */
 export interface WorkOptions extends QueueLimits {
   /** Stops the worker from taking more jobs. */
   readonly signal?: AbortSignal;
   /**
-   * The maximum number of jobs that the worker runs at a time. Default 1. A job whose [step waits for memory](docs/reference/jobs.md#steps)
-   * does not count, so more handlers can be in progress while memory is full.
+   * The maximum number of jobs that the worker runs at a time. Default 1. A job whose
+   * [step waits for memory](docs/reference/jobs.md#steps) does not count, so more handlers can be in progress
+   * while memory is full.
    */
   readonly concurrency?: number;
   /**
-   * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`. Default: one second, doubling with
-   * each attempt up to five minutes. The `backoff` that a producer has set overrides it. If the function returns a negative number, the job
-   * is retried at once.
+   * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`.
+   * Default: one second, doubling with each attempt up to five minutes. The `backoff` that a producer has set
+   * overrides it. If the function returns a negative number, the job is retried at once.
    */
   readonly retryMs?: number | ((attempt: number) => number);
   /**
-   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, the handler counts
-   * against `concurrency` until it ends. With `abandon`, the handler stops counting once its attempt has failed, so any number
-   * of such handlers can pile up.
+   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, the
+   * handler counts against `concurrency` until it ends. With `abandon`, the handler stops counting once its
+   * attempt has failed, so any number of such handlers can pile up.
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
   /**
-   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`. By default such a job
-   * runs, and a warning is logged. `false` skips the check.
+   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's
+   * `schema`. By default such a job runs, and a warning is logged. `false` skips the check.
    *
-   * A job's stored value is the output of the producer's schema. If that schema transforms its input, pass a schema of the stored value
-   * here; `job.value` is then the output of the schema that you pass. Also pass a schema if the producer's schema accepts a `Date`, which
-   * JSON stores as text.
+   * A job's stored value is the output of the producer's schema. If that schema transforms its input, pass a
+   * schema of the stored value here; `job.value` is then the output of the schema that you pass. Also pass a
+   * schema if the producer's schema accepts a `Date`, which JSON stores as text.
    */
   readonly validate?: boolean | Schema<unknown>;
 }
@@ -69,8 +73,9 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
 /**
  * A handler runs one job, and returns the job's result.
  *
- * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text, and the worker logs a warning if
- * JSON loses a `Map`, bytes or the like. The same conversion applies to {@link Job.progress}.
+ * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text, and
+ * the worker logs a warning if JSON loses a `Map`, bytes or the like. The same conversion applies to
+ * {@link Job.progress}.
  */
 export type Work<V> = (job: Job<V>) => unknown;
 
@@ -78,8 +83,8 @@ export type Work<V> = (job: Job<V>) => unknown;
 export class ProcessWorkers {
   readonly shutdown: Shutdown;
   /**
-   * True while this process isolates a suspect (a job that keeps losing its lease). A crash ends the whole process, so the process runs
-   * only one suspect at a time, across all queues.
+   * True while this process isolates a suspect (a job that keeps losing its lease). A crash ends the whole
+   * process, so the process runs only one suspect at a time, across all queues.
    */
   isIsolating = false;
   readonly isolationEnded = new Notifier();
@@ -105,7 +110,9 @@ export class Worker<V> {
   readonly #limitCommands: ReturnType<typeof settingsCommands>;
   readonly #stopSignal: AbortSignal;
   readonly #jobEnded = new Notifier();
-  /** Gives each job the async context of the call of `work`, whatever context the job before it has entered. */
+  /**
+   * Gives each job the async context of the call of `work`, whatever context the job before it has entered.
+   */
   readonly #runInContext = captureContext();
   /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
   #unsettledCount = 0;
@@ -181,9 +188,10 @@ export class Worker<V> {
   }
 
   /**
-   * Runs a suspect (a job that keeps losing its lease) in isolation, so that another crash counts against that job alone. The worker
-   * stops taking other jobs. That pause lasts at most one lease duration before the suspect starts, and at most one lease duration after
-   * it has started. These limits keep a long job from stalling the queue.
+   * Runs a suspect (a job that keeps losing its lease) in isolation, so that another crash counts against
+   * that job alone. The worker stops taking other jobs. That pause lasts at most one lease duration before
+   * the suspect starts, and at most one lease duration after it has started. These limits keep a long job
+   * from stalling the queue.
    */
   async #isolateSuspect(): Promise<void> {
     const taker = this.#taker;
@@ -229,8 +237,9 @@ export class Worker<V> {
   }
 
   /**
-   * Runs a job and records its outcome. The job's concurrency slot is freed before the group has confirmed the outcome. The next request
-   * for jobs can therefore share a log entry with an acknowledgement, or share a commit with any other outcome.
+   * Runs a job and records its outcome. The job's concurrency slot is freed before the group has confirmed
+   * the outcome. The next request for jobs can therefore share a log entry with an acknowledgement, or share
+   * a commit with any other outcome.
    */
   async #runJob(lease: JobLease): Promise<void> {
     let end: () => Promise<void>;
@@ -289,7 +298,10 @@ export class Worker<V> {
     }
   }
 
-  /** Applies `onTimeLimit` to a handler that still runs after its attempt has failed. Stopping the worker does not wait for the handler. */
+  /**
+   * Applies `onTimeLimit` to a handler that still runs after its attempt has failed. Stopping the worker does
+   * not wait for the handler.
+   */
   #handleOverrun(ended: Promise<void>, { at, id }: JobLease): void {
     const fate = this.#abandonsHandlers
       ? "is abandoned while it still runs, because onTimeLimit is 'abandon'"
@@ -303,7 +315,8 @@ export class Worker<V> {
   #handleFailure(lease: JobLease, thrown: unknown): () => Promise<void> {
     const { at, id, job, terms, lostReason } = lease;
     if (lease.isTurnedAway) return () => lease.giveBack();
-    // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
+    // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has
+    // already been logged.
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     // The group ends a cancelled job instead of running it again.
     if (lease.isCancelled) return () => lease.giveBack();

@@ -53,7 +53,10 @@ class Schedule {
   }
 }
 
-/** Changes a schedule up to four times, and returns its history if a run contradicts the arithmetic of the manual. */
+/**
+ * Changes a schedule up to four times, and returns its history if a run contradicts the arithmetic of the
+ * manual.
+ */
 function findFailure(seed: number): string | null {
   const [random, schedule] = [new SimRandom(`changes ${seed}`), new Schedule()];
   const [history, runs, forms] = [[] as string[], new Set<number>(), [] as Form[]];
@@ -102,7 +105,8 @@ function findFailure(seed: number): string | null {
     forms.push(form);
     note(JSON.stringify(form));
     schedule.set(formatSpec(form));
-    // The next change comes before this one is planned, before an overdue run has fired, or after some service or downtime.
+    // The next change comes before this one is planned, before an overdue run has fired, or after some
+    // service or downtime.
     if (random.chance(0.25)) continue;
     plan();
     if (random.chance(0.6)) serve(random.below(50));

@@ -47,7 +47,10 @@ export class Group extends LockHarness {
     return this.sim.runFor(MIDNIGHT + minute * MINUTE_MS - START - this.sim.now);
   }
 
-  /** Like `runFor`, beside a process of release 0.3.0. That process fires a schedule of every minute by group time. */
+  /**
+   * Like `runFor`, beside a process of release 0.3.0. That process fires a schedule of every minute by group
+   * time.
+   */
   async runWithOldProcess(minutes: number): Promise<number[]> {
     const before = this.runs.length;
     for (let second = 0; second < minutes * 60; second++) {

@@ -85,8 +85,8 @@ describe('a schedule', () => {
     await until(harness, 60);
     b.node.kill();
     await until(harness, 135);
-    // The test starts at second 40 of a minute. The newer declaration of the schedule lapses about 60 seconds after its last refresh, and
-    // the older one then catches up.
+    // The test starts at second 40 of a minute. The newer declaration of the schedule lapses about 60 seconds
+    // after its last refresh, and the older one then catches up.
     expect(runs).toEqual([10, 25, 55, 60, 70, 80, 90, 100, 110, 120, 130]);
   });
 

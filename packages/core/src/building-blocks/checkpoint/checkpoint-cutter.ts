@@ -20,18 +20,21 @@ import {
   type UnchangedRun,
 } from './unchanged.ts';
 
-/** The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node of the previous Merkle tree. */
+/**
+ * The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node
+ * of the previous Merkle tree.
+ */
 const SPAN_COST = 16;
 const NODE_COST = 64;
 
 /**
- * The metadata that a `CheckpointCutter` retains about its checkpoint, so that the next checkpoint can be incremental. The metadata
- * includes none of the state's data.
+ * The metadata that a `CheckpointCutter` retains about its checkpoint, so that the next checkpoint can be
+ * incremental. The metadata includes none of the state's data.
  */
 export interface CheckpointBase {
   /**
-   * The checkpoint format and the state machine version. Chunks are reused only if both stay the same. A step of the conversion to format
-   * 2 does not count as a change of the format.
+   * The checkpoint format and the state machine version. Chunks are reused only if both stay the same. A step
+   * of the conversion to format 2 does not count as a change of the format.
    */
   readonly encoding: string;
   /** The checkpoint format, from which a later cutter learns which keys it must convert. */
@@ -53,7 +56,10 @@ interface OpenSection {
   readonly name: string;
   readonly source: ItemSource;
   readonly builder: TreeBuilder;
-  /** The runs of unchanged items that the cutter has not passed yet, in reverse order: the next run is at the end. */
+  /**
+   * The runs of unchanged items that the cutter has not passed yet, in reverse order: the next run is at the
+   * end.
+   */
   readonly runs: UnchangedRun[];
   /** The top of the earlier tree that the runs refer to. */
   readonly earlierTop: Subtree | undefined;
@@ -72,14 +78,14 @@ export interface CheckpointCutterOptions {
   /** Allocates the bytes of chunks. By default each chunk gets its own buffer. */
   readonly memory?: ChunkMemory;
   /**
-   * The `base` of an earlier cutter. With a base, the cutter neither reads nor returns subtrees whose items are unchanged according to
-   * the sources' `spans`. The caller must therefore still have the chunks of those subtrees. The resulting root is the same as without a
-   * base.
+   * The `base` of an earlier cutter. With a base, the cutter neither reads nor returns subtrees whose items
+   * are unchanged according to the sources' `spans`. The caller must therefore still have the chunks of those
+   * subtrees. The resulting root is the same as without a base.
    */
   readonly base?: CheckpointBase | null;
   /**
-   * If true, the cutter also reads the items whose spans come from a `CheckpointView`. By default, it reuses the view's chunks for those
-   * items, if the formats allow that.
+   * If true, the cutter also reads the items whose spans come from a `CheckpointView`. By default, it reuses
+   * the view's chunks for those items, if the formats allow that.
    */
   readonly ignoresViews?: boolean;
 }
@@ -94,9 +100,9 @@ export interface CutCheckpoint {
 }
 
 /**
- * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The output depends only on the header
- * and the items, never on the sizes passed to `step`. The cutter does no I/O, and holds only the tree's inner nodes and one leaf in memory:
- * the caller stores the chunks.
+ * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The
+ * output depends only on the header and the items, never on the sizes passed to `step`. The cutter does no
+ * I/O, and holds only the tree's inner nodes and one leaf in memory: the caller stores the chunks.
  *
  * @example
  * ```ts
@@ -134,7 +140,10 @@ export class CheckpointCutter {
     return this.#result;
   }
 
-  /** The bytes processed so far: the items that fit in a leaf, plus the chunks of the larger items, which are split. */
+  /**
+   * The bytes processed so far: the items that fit in a leaf, plus the chunks of the larger items, which are
+   * split.
+   */
   get done(): number {
     return this.#processedBytes;
   }
@@ -160,17 +169,22 @@ export class CheckpointCutter {
     return this.#base;
   }
 
-  /** The group time of the earlier checkpoint whose `CheckpointView` this cutter has used as its base, or null if it has used no view. */
+  /**
+   * The group time of the earlier checkpoint whose `CheckpointView` this cutter has used as its base, or null
+   * if it has used no view.
+   */
   get viewTime(): number | null {
     return this.#viewTime;
   }
 
   /**
-   * Processes about `bytes` more bytes, overshooting by at most one item or chunk. Returns the completed chunks, children before parents and the
-   * root last. A chunk may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
+   * Processes about `bytes` more bytes, overshooting by at most one item or chunk. Returns the completed
+   * chunks, children before parents and the root last. A chunk may be returned again if the same bytes occur
+   * in several places. After an error the cutter is unusable.
    *
    * @throws InvariantError if the items are not in canonical order.
-   * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed on.
+   * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed
+   * on.
    */
   step(bytes: number): readonly CutChunk[] {
     invariant(bytes > 0, 'a step has some bytes');
@@ -257,7 +271,10 @@ export class CheckpointCutter {
     });
   }
 
-  /** Returns the number of items before a key: in the stored tree if there is one, and otherwise in the source. */
+  /**
+   * Returns the number of items before a key: in the stored tree if there is one, and otherwise in the
+   * source.
+   */
   *#findRank(key: Uint8Array, stored: StoredBase | null, source: ItemSource): Generator<void, number> {
     if (stored !== null) return stored.seek(key).rank;
     let low = 0;
@@ -283,9 +300,9 @@ export class CheckpointCutter {
   }
 
   /**
-   * Reuses the largest unchanged subtrees within `siblings`. They belong to the previous checkpoint's tree, where they began at item
-   * `firstRank`. Before each unchanged subtree is attached to the new tree, the items that precede it are added. Most siblings are
-   * unchanged, so their path starts no generator.
+   * Reuses the largest unchanged subtrees within `siblings`. They belong to the previous checkpoint's tree,
+   * where they began at item `firstRank`. Before each unchanged subtree is attached to the new tree, the
+   * items that precede it are added. Most siblings are unchanged, so their path starts no generator.
    */
   *#reuseSubtrees(
     section: OpenSection,

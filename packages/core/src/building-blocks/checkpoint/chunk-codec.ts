@@ -33,8 +33,8 @@ export type LeafEntry = InlineEntry | SplitEntry;
 /**
  * A decoded leaf. Its entries are created on demand, because many leaves are only verified, never read.
  *
- * This is a class rather than an object literal with a getter: V8 retains each literal's getter, and with it the chunk's bytes, until the
- * next full garbage collection.
+ * This is a class rather than an object literal with a getter: V8 retains each literal's getter, and with it
+ * the chunk's bytes, until the next full garbage collection.
  */
 export class Leaf {
   readonly kind = 'leaf';
@@ -147,7 +147,10 @@ export function inlineBytes({ key, value }: InlineEntry): number {
   return varintBytes(2 * key.length) + key.length + varintBytes(value.length) + value.length;
 }
 
-/** Writes a leaf entry. An inline item starts with twice its key length, which is even; a split item starts with 1. */
+/**
+ * Writes a leaf entry. An inline item starts with twice its key length, which is even; a split item starts
+ * with 1.
+ */
 export function writeEntry(writer: ByteWriter, entry: LeafEntry): void {
   if ('key' in entry) {
     writer
@@ -160,8 +163,8 @@ export function writeEntry(writer: ByteWriter, entry: LeafEntry): void {
 }
 
 /**
- * Decodes a chunk, except for the contents of a root. The result holds views into `bytes`. Only the canonical encoding is accepted, so
- * encoding the result gives the same bytes again.
+ * Decodes a chunk, except for the contents of a root. The result holds views into `bytes`. Only the canonical
+ * encoding is accepted, so encoding the result gives the same bytes again.
  *
  * @throws DecodeError if the bytes are not a chunk.
  */

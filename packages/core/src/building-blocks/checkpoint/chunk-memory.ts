@@ -11,8 +11,9 @@ export const unpooledMemory: ChunkMemory = { take: (length) => new Uint8Array(le
 const BLOCK_BYTES = 256 * 1024;
 
 /**
- * A reusable arena for chunks, for callers that store each step's chunks before taking the next step. A large state has hundreds of
- * thousands of chunks. Separate buffers would be off-heap, and about every 64 MiB of them would trigger a full garbage collection.
+ * A reusable arena for chunks, for callers that store each step's chunks before taking the next step. A large
+ * state has hundreds of thousands of chunks. Separate buffers would be off-heap, and about every 64 MiB of
+ * them would trigger a full garbage collection.
  */
 export class ReusedChunkMemory implements ChunkMemory {
   readonly #blocks: Uint8Array[] = [];
@@ -32,7 +33,10 @@ export class ReusedChunkMemory implements ChunkMemory {
     return (this.#blocks[this.#fullBlocks] as Uint8Array).subarray(from, this.#usedBytes);
   }
 
-  /** Makes the memory available again. Afterwards, the caller must not read any array that `take` returned before this call. */
+  /**
+   * Makes the memory available again. Afterwards, the caller must not read any array that `take` returned
+   * before this call.
+   */
   reuse(): void {
     this.#fullBlocks = 0;
     this.#usedBytes = 0;

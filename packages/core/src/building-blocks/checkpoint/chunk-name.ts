@@ -22,14 +22,17 @@ export function nameOfChunk(bytes: Uint8Array, hasher: Hasher): ChunkName {
   return (hasher.sha256Hex?.(bytes) ?? toHex(hasher.sha256(bytes))) as ChunkName;
 }
 
-/** Caches the names (hashes) of byte arrays that this process has hashed, for as long as each array is alive. */
+/**
+ * Caches the names (hashes) of byte arrays that this process has hashed, for as long as each array is alive.
+ */
 const nameCache = new WeakMap<Uint8Array, ChunkName>();
 
 /**
- * Returns true if `name` is the hash of `bytes`. A match is cached for this array, so the caller must not modify the array afterwards.
+ * Returns true if `name` is the hash of `bytes`. A match is cached for this array, so the caller must not
+ * modify the array afterwards.
  *
- * The cache lets the sync session, the store and later readers all verify a chunk at the cost of one hash. Bytes read from disk are always a
- * new array, so they are always hashed.
+ * The cache lets the sync session, the store and later readers all verify a chunk at the cost of one hash.
+ * Bytes read from disk are always a new array, so they are always hashed.
  */
 export function isNameOf(name: ChunkName, bytes: Uint8Array, hasher: Hasher): boolean {
   if (nameCache.get(bytes) === name) return true;
@@ -39,14 +42,17 @@ export function isNameOf(name: ChunkName, bytes: Uint8Array, hasher: Hasher): bo
 }
 
 /**
- * Returns true if {@link isNameOf} has already verified that this same array object has the hash `name`. Computes no hash, and relies on the
- * array being unmodified.
+ * Returns true if {@link isNameOf} has already verified that this same array object has the hash `name`.
+ * Computes no hash, and relies on the array being unmodified.
  */
 export function isCachedAsVerified(name: ChunkName, bytes: Uint8Array): boolean {
   return nameCache.get(bytes) === name;
 }
 
-/** Hashes a newly built chunk and caches the name for {@link isNameOf}. The caller must not modify the bytes afterwards. */
+/**
+ * Hashes a newly built chunk and caches the name for {@link isNameOf}. The caller must not modify the bytes
+ * afterwards.
+ */
 export function nameNewChunk(bytes: Uint8Array, hasher: Hasher): ChunkName {
   const name = nameOfChunk(bytes, hasher);
   nameCache.set(bytes, name);

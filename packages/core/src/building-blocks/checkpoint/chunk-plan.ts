@@ -19,14 +19,18 @@ export interface ChunkPlanOptions {
   /** Computes the SHA-256 hashes by which the data is verified. */
   readonly hasher: Hasher;
   /**
-   * Returns true if this chunk and its whole subtree are stored locally, for example because the chunk is reachable from the root of a
-   * complete checkpoint. The plan then skips the subtree. A chunk that is merely present may lack descendants: `take` returns it like
-   * any other, and the caller supplies its bytes from the local store. `isChildless` is true for a chunk that has no descendants.
+   * Returns true if this chunk and its whole subtree are stored locally, for example because the chunk is
+   * reachable from the root of a complete checkpoint. The plan then skips the subtree. A chunk that is merely
+   * present may lack descendants: `take` returns it like any other, and the caller supplies its bytes from
+   * the local store. `isChildless` is true for a chunk that has no descendants.
    */
   readonly whole: (name: ChunkName, isChildless?: boolean) => boolean;
 }
 
-/** The byte counts of a checkpoint, as far as they are known. A chunk that occurs in several places counts once for each. */
+/**
+ * The byte counts of a checkpoint, as far as they are known. A chunk that occurs in several places counts
+ * once for each.
+ */
 export interface PlanBytes {
   /** The size of all chunks, or 0 until the root is known. */
   readonly total: number;
@@ -39,7 +43,10 @@ export interface PlanBytes {
 /** Sibling chunks that `take` has not returned yet. */
 interface PendingSiblings {
   readonly chunks: readonly ExpectedChunk[];
-  /** The index of the next chunk, and its byte offset in the checkpoint. Offsets count a chunk once for each reference to it. */
+  /**
+   * The index of the next chunk, and its byte offset in the checkpoint. Offsets count a chunk once for each
+   * reference to it.
+   */
   next: number;
   at: number;
 }
@@ -51,20 +58,25 @@ interface InFlightChunk {
 }
 
 /**
- * Works out which chunks of a checkpoint are missing while they are being fetched. It descends only into subtrees that are not complete
- * locally. Chunks may be added in any order, and each is verified against its parent.
+ * Works out which chunks of a checkpoint are missing while they are being fetched. It descends only into
+ * subtrees that are not complete locally. Chunks may be added in any order, and each is verified against its
+ * parent.
  *
- * `take` returns chunks in the order in which the checkpoint is read, so a reader can start before all have arrived. That order also bounds
- * the plan's memory to the tree height times the fan-out, plus the chunks in flight.
+ * `take` returns chunks in the order in which the checkpoint is read, so a reader can start before all have
+ * arrived. That order also bounds the plan's memory to the tree height times the fan-out, plus the chunks in
+ * flight.
  */
 export class ChunkPlan {
   readonly #deps: ChunkPlanOptions;
   /**
-   * A stack of the chunks that `take` has yet to return, grouped into runs of sibling chunks. The next run is on top. No run starts
-   * inside the byte range of another run.
+   * A stack of the chunks that `take` has yet to return, grouped into runs of sibling chunks. The next run is
+   * on top. No run starts inside the byte range of another run.
    */
   readonly #pending: PendingSiblings[] = [];
-  /** The chunks in flight. Several parents may refer to the same chunk, and the chunk must match each parent's description. */
+  /**
+   * The chunks in flight. Several parents may refer to the same chunk, and the chunk must match each parent's
+   * description.
+   */
   readonly #inFlight = new Map<ChunkName, InFlightChunk[]>();
   #isRootTaken = false;
   #root: CheckpointRoot | null = null;
@@ -96,7 +108,10 @@ export class ChunkPlan {
     return { total: this.#totalBytes, added: this.#addedBytes, reused: this.#reusedBytes };
   }
 
-  /** Returns up to `max` missing chunks and marks them as in flight. The result is empty if no further chunk is known yet. */
+  /**
+   * Returns up to `max` missing chunks and marks them as in flight. The result is empty if no further chunk
+   * is known yet.
+   */
   take(max: number): readonly ChunkName[] {
     if (this.#root === null) {
       if (this.#isRootTaken || max < 1) return [];
@@ -148,7 +163,10 @@ export class ChunkPlan {
     return true;
   }
 
-  /** Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not in flight. */
+  /**
+   * Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not
+   * in flight.
+   */
   giveBack(name: ChunkName): void {
     if (this.#root === null && name === this.#deps.root) this.#isRootTaken = false;
     const taken = this.#inFlight.get(name);
@@ -158,8 +176,8 @@ export class ChunkPlan {
   }
 
   /**
-   * Estimates the size in bytes of a chunk in flight. The result is exact if the chunk has no children, or belongs to an item that was too
-   * large for a leaf. Call this only after the root is known.
+   * Estimates the size in bytes of a chunk in flight. The result is exact if the chunk has no children, or
+   * belongs to an item that was too large for a leaf. Call this only after the root is known.
    */
   likelyBytes(name: ChunkName): number {
     const [taken] = this.#inFlight.get(name) ?? [];
@@ -169,7 +187,10 @@ export class ChunkPlan {
       : subtreeBytes(taken.expected, this.format);
   }
 
-  /** Returns true if a chunk in flight may have children, which would be taken next. Call this only after the root is known. */
+  /**
+   * Returns true if a chunk in flight may have children, which would be taken next. Call this only after the
+   * root is known.
+   */
   mayNameOthers(name: ChunkName): boolean {
     const [taken] = this.#inFlight.get(name) ?? [];
     return taken !== undefined && mayHaveChildren(taken.expected, this.format);
@@ -206,7 +227,8 @@ export class ChunkPlan {
 
   #pushPending(chunks: readonly ExpectedChunk[], at: number): void {
     if (chunks.length === 0) return;
-    // Chunks arrive roughly in the order they were taken, so their children belong at or near the top of the stack.
+    // Chunks arrive roughly in the order they were taken, so their children belong at or near the top of the
+    // stack.
     let place = this.#pending.length;
     while (place > 0 && (this.#pending[place - 1] as PendingSiblings).at < at) place -= 1;
     this.#pending.splice(place, 0, { chunks, next: 0, at });

@@ -8,8 +8,9 @@ import {
   sizesOf,
 } from './format.ts';
 
-// A state is converted from format 1 to format 2 over many checkpoints. The format of each has a frontier: a leaf whose first key sorts
-// before the frontier is keyed, and the other leaves keep format 1. Each of these checkpoints is complete and canonical.
+// A state is converted from format 1 to format 2 over many checkpoints. The format of each has a frontier: a
+// leaf whose first key sorts before the frontier is keyed, and the other leaves keep format 1. Each of these
+// checkpoints is complete and canonical.
 
 /** The keys `from`, inclusive, to `to`, exclusive. A `to` of null sorts after all keys. */
 export interface KeyRange {
@@ -45,8 +46,8 @@ function haveEqualSizes(a: CheckpointFormat, b: CheckpointFormat, isKeyed: boole
 }
 
 /**
- * Returns a frontier near `key` that fits in a format and sorts after `current`, as `key` must. Returns null if there is none. Keys that
- * share their first 1,024 bytes are converted in one step.
+ * Returns a frontier near `key` that fits in a format and sorts after `current`, as `key` must. Returns null
+ * if there is none. Keys that share their first 1,024 bytes are converted in one step.
  */
 export function fitFrontier(key: Uint8Array, current: Uint8Array): Uint8Array | null {
   const prefix = new Uint8Array(key.subarray(0, MAX_FRONTIER_BYTES));

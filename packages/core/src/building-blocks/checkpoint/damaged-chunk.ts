@@ -3,7 +3,8 @@ import { brand } from '../../errors/brand.ts';
 
 /** Thrown when a chunk is missing, does not match its hash, or contradicts its parent's description of it. */
 export class DamagedChunk extends Error {
-  // The brand and the name keep their released spelling, by which other copies of this package recognize the error.
+  // The brand and the name keep their released spelling, by which other copies of this package recognize the
+  // error.
   static {
     brand(DamagedChunk, 'DamagedPart');
   }

@@ -61,15 +61,17 @@ export function subtreeBytes(expected: ExpectedChunk, format: CheckpointFormat):
   return expected.kind === 'node' ? expected.bytes : splitChunkBytes(expected.length, format);
 }
 
-/** Returns the maximum size of the chunk itself, in bytes. For a chunk of a split item this is the exact size. */
+/**
+ * Returns the maximum size of the chunk itself, in bytes. For a chunk of a split item this is the exact size.
+ */
 export function maxBytesOf(expected: ExpectedChunk, format: CheckpointFormat): number {
   if (expected.kind === 'split') return splitTopBytes(expected.length, format);
   return format.maxBytes;
 }
 
 /**
- * Returns true if a chunk may have children. A leaf with a split item (an item too large to store inline) is recognized by a subtree
- * size above `maxBytes`.
+ * Returns true if a chunk may have children. A leaf with a split item (an item too large to store inline) is
+ * recognized by a subtree size above `maxBytes`.
  */
 export function mayHaveChildren(expected: ExpectedChunk, format: CheckpointFormat): boolean {
   if (expected.kind === 'split') return expected.length > segmentBytes(format);
@@ -77,7 +79,8 @@ export function mayHaveChildren(expected: ExpectedChunk, format: CheckpointForma
 }
 
 /**
- * Verifies a chunk against its parent's description: hash, size limit, level, the item and byte totals, and the last key's CRC.
+ * Verifies a chunk against its parent's description: hash, size limit, level, the item and byte totals, and
+ * the last key's CRC.
  *
  * @throws DamagedChunk if a check fails.
  */

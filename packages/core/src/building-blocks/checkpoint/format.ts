@@ -4,15 +4,16 @@ import { fromHex, toHex } from '../../codec/hex.ts';
 import { sharedState } from '../../vocabulary/shared-state.ts';
 
 /**
- * The parameters that determine how a state is split into chunks. The checkpoint marker entry carries these parameters, so that all
- * replicas produce the same chunks. The root repeats the parameters, so that a checkpoint is self-describing.
+ * The parameters that determine how a state is split into chunks. The checkpoint marker entry carries these
+ * parameters, so that all replicas produce the same chunks. The root repeats the parameters, so that a
+ * checkpoint is self-describing.
  */
 export interface CheckpointFormat {
   /**
-   * One version for the chunk encoding, the chunk boundary rule and the hash function (SHA-256): 1 or 2. In version 2, an inner node
-   * holds the last key of each child, so a search reads one chunk for each level. An inner node holds at most the first `minBytes / 4` bytes
-   * of each key, and never more than 1,024 bytes. Among keys whose common prefix is longer than that, a search reads as many chunks as in
-   * version 1.
+   * One version for the chunk encoding, the chunk boundary rule and the hash function (SHA-256): 1 or 2. In
+   * version 2, an inner node holds the last key of each child, so a search reads one chunk for each level. An
+   * inner node holds at most the first `minBytes / 4` bytes of each key, and never more than 1,024 bytes.
+   * Among keys whose common prefix is longer than that, a search reads as many chunks as in version 1.
    */
   readonly version: number;
   /** The size in bytes that a leaf or inner node must reach before a content-defined boundary can end it. */
@@ -20,13 +21,14 @@ export interface CheckpointFormat {
   /** The approximate average size of a leaf or inner node, in bytes. */
   readonly targetBytes: number;
   /**
-   * The maximum size of a leaf, an inner node or a segment list, in bytes. An item too large for a leaf is split into segments, which may
-   * be up to {@link SEGMENT_BOUNDS} times this size.
+   * The maximum size of a leaf, an inner node or a segment list, in bytes. An item too large for a leaf is
+   * split into segments, which may be up to {@link SEGMENT_BOUNDS} times this size.
    */
   readonly maxBytes: number;
   /**
-   * The runtime sets this field in a format of version 2, while it converts the checkpoints from version 1. Tree nodes whose first key is at
-   * least `fromKey` (in lower-case hex) still have version 1, with the sizes in this field.
+   * The runtime sets this field in a format of version 2, while it converts the checkpoints from version 1.
+   * Tree nodes whose first key is at least `fromKey` (in lower-case hex) still have version 1, with the sizes
+   * in this field.
    */
   readonly unconverted?: {
     /** The first key that is not converted yet, in lower-case hex. */
@@ -42,8 +44,9 @@ export interface CheckpointFormat {
 export type NodeSizes = Pick<CheckpointFormat, 'minBytes' | 'targetBytes'>;
 
 /**
- * The maximum size of a segment, as a multiple of `maxBytes`. A value usually changes as a whole, so smaller segments would deduplicate
- * little. Also, fetching and reading a chunk costs about the same whatever its size.
+ * The maximum size of a segment, as a multiple of `maxBytes`. A value usually changes as a whole, so smaller
+ * segments would deduplicate little. Also, fetching and reading a chunk costs about the same whatever its
+ * size.
  */
 export const SEGMENT_BOUNDS = 4;
 
@@ -57,8 +60,8 @@ export const MAX_FRONTIER_BYTES = 1024;
 const MAX_INNER_KEY_BYTES = 1024;
 
 /**
- * The default format has leaves of 2 KiB on average: small enough that changing one item rewrites few bytes, and large enough that
- * hashes take only 2 % of a checkpoint.
+ * The default format has leaves of 2 KiB on average: small enough that changing one item rewrites few bytes,
+ * and large enough that hashes take only 2 % of a checkpoint.
  */
 export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
   version: CHECKPOINT_VERSION,
@@ -68,10 +71,12 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
 });
 
 /**
- * The default format of `openSmalti` and the server. A group recognizes this object as a default, so pass it on without copying it.
+ * The default format of `openSmalti` and the server. A group recognizes this object as a default, so pass it
+ * on without copying it.
  *
- * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
- * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks.
+ * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to
+ * write, fetch, store and read, equal to that of a few KiB of data. With smaller chunks, a state of small
+ * values would have millions of chunks.
  */
 export const NODE_CHECKPOINT_FORMAT: CheckpointFormat = sharedState(
   'nodeCheckpointFormat',
@@ -84,11 +89,14 @@ export const NODE_CHECKPOINT_FORMAT: CheckpointFormat = sharedState(
 );
 
 /**
- * The lower limit for node sizes. At this size an inner node holds at least two entries, so that each tree level has fewer nodes than
- * the level below.
+ * The lower limit for node sizes. At this size an inner node holds at least two entries, so that each tree
+ * level has fewer nodes than the level below.
  */
 const MIN_NODE_BYTES = 256;
-/** Up to this size a segment fits in any message, and the arithmetic of the chunk boundary rule stays within safe integers. */
+/**
+ * Up to this size a segment fits in any message, and the arithmetic of the chunk boundary rule stays within
+ * safe integers.
+ */
 const MAX_NODE_BYTES = 128 * 1024;
 
 /** Returns true if the format has keyed nodes, which are those of version 2. */
@@ -106,7 +114,10 @@ export function sizesOf(format: CheckpointFormat, isKeyed: boolean): NodeSizes {
   return isKeyed ? format : (format.unconverted ?? format);
 }
 
-/** Returns how many bytes of a key an inner node holds. With this limit, two entries always fit in a node, and one never ends it. */
+/**
+ * Returns how many bytes of a key an inner node holds. With this limit, two entries always fit in a node, and
+ * one never ends it.
+ */
 export function maxInnerKeyBytes({ minBytes }: CheckpointFormat): number {
   return Math.min(MAX_INNER_KEY_BYTES, minBytes >> 2);
 }
@@ -114,7 +125,8 @@ export function maxInnerKeyBytes({ minBytes }: CheckpointFormat): number {
 /**
  * Validates a checkpoint format, and returns it.
  *
- * @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072.
+ * @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes <
+ * targetBytes < maxBytes <= 131072.
  */
 export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   const { version, maxBytes, unconverted } = format;

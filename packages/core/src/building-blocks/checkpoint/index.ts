@@ -1,4 +1,7 @@
-/** Builds, walks, compares and verifies a checkpoint's Merkle tree. For authors of checkpoint stores and sync strategies. */
+/**
+ * Builds, walks, compares and verifies a checkpoint's Merkle tree. For authors of checkpoint stores and sync
+ * strategies.
+ */
 export {
   type CheckpointBase,
   CheckpointCutter,

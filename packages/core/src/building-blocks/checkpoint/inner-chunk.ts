@@ -5,8 +5,9 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
 import { type CheckpointFormat, maxInnerKeyBytes } from './format.ts';
 
-// An inner node has its kind and its level, and then an entry for each child: the name, the items and the bytes. In a keyed node, a tag
-// follows. The tag is 0 if the entry has no key. Otherwise it is 1 + 4 * key length + flags, and the CRC and the key follow.
+// An inner node has its kind and its level, and then an entry for each child: the name, the items and the
+// bytes. In a keyed node, a tag follows. The tag is 0 if the entry has no key. Otherwise it is 1 + 4 * key
+// length + flags, and the CRC and the key follow.
 
 export const INNER_HEADER_BYTES = 2;
 const MAX_VARINT_BYTES = 8;
@@ -23,7 +24,10 @@ export interface LastKey {
   /** The CRC-32 of the whole key. */
   readonly crc: number;
   readonly isTruncated: boolean;
-  /** True if the subtree ends at a content-defined boundary on each of its levels, so that no later item has influenced it. */
+  /**
+   * True if the subtree ends at a content-defined boundary on each of its levels, so that no later item has
+   * influenced it.
+   */
   readonly isSealed: boolean;
 }
 
@@ -32,11 +36,17 @@ export interface Child {
   readonly name: ChunkName;
   /** The number of items in the child's subtree. */
   readonly items: number;
-  /** The size of the child's subtree in bytes, including the child. A chunk that occurs in several places counts once for each. */
+  /**
+   * The size of the child's subtree in bytes, including the child. A chunk that occurs in several places
+   * counts once for each.
+   */
   readonly bytes: number;
   /** Present if the subtree's last leaf has format 2. */
   readonly last?: LastKey | undefined;
-  /** The encoded entry of a child with `last`, if an earlier node has it. Copying it is cheaper than encoding the members again. */
+  /**
+   * The encoded entry of a child with `last`, if an earlier node has it. Copying it is cheaper than encoding
+   * the members again.
+   */
   readonly keyedEntry?: Uint8Array | undefined;
 }
 
@@ -79,11 +89,16 @@ function hasFlag(tag: number, flag: number): boolean {
   return tag !== NO_KEY_TAG && ((tag - 1) & flag) !== 0;
 }
 
-/** A decoded inner node. It reads its entries in place, because a search needs only one child and a few keys. */
+/**
+ * A decoded inner node. It reads its entries in place, because a search needs only one child and a few keys.
+ */
 export class InnerChunk {
   readonly kind = 'inner';
   readonly level: number;
-  /** True if the first entry has a key. Entries without a key come last, and only in a node that crosses a conversion's frontier. */
+  /**
+   * True if the first entry has a key. Entries without a key come last, and only in a node that crosses a
+   * conversion's frontier.
+   */
   readonly isKeyed: boolean;
   readonly encoded: Uint8Array;
   /** The totals of the children's subtrees. */
@@ -159,7 +174,10 @@ export class InnerChunk {
     return new ChildEntry(this, this.#offsets[index] as number);
   }
 
-  /** Returns the children except those for which `skips` returns true. That function receives the node and the offset of a child's name. */
+  /**
+   * Returns the children except those for which `skips` returns true. That function receives the node and the
+   * offset of a child's name.
+   */
   childrenExcept(skips: (node: Uint8Array, offset: number) => boolean): ChildEntry[] {
     const children: ChildEntry[] = [];
     for (const offset of this.#offsets)
@@ -178,7 +196,10 @@ export class InnerChunk {
     return low;
   }
 
-  /** Compares a child's last key with `key`. Returns null if the entry does not hold enough of the last key to decide. */
+  /**
+   * Compares a child's last key with `key`. Returns null if the entry does not hold enough of the last key to
+   * decide.
+   */
   compareKeyAt(index: number, key: Uint8Array): number | null {
     if (!this.isKeyed) return null;
     const reader = new ByteReader(this.encoded, (this.#offsets[index] as number) + NAME_BYTES);
@@ -195,7 +216,9 @@ export class InnerChunk {
   }
 }
 
-/** One entry of an inner node, which reads from the node's bytes. The name and the key are decoded on demand. */
+/**
+ * One entry of an inner node, which reads from the node's bytes. The name and the key are decoded on demand.
+ */
 export class ChildEntry implements Child {
   readonly kind = 'node';
   /** The level of the child. */

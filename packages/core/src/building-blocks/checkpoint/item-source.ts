@@ -20,8 +20,8 @@ export function readItems(source: ItemSource, from: number, to: number): readonl
 const MAX_BATCH_ITEMS = 256;
 
 /**
- * Yields the items from `from` to `end`, exclusive, in batches of about `bytes`. A state machine may have to encode items on demand, and
- * must not be made to encode hundreds of large items at once.
+ * Yields the items from `from` to `end`, exclusive, in batches of about `bytes`. A state machine may have to
+ * encode items on demand, and must not be made to encode hundreds of large items at once.
  */
 export function* readItemBatches(
   source: ItemSource,

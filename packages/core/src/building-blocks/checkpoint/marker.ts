@@ -3,9 +3,10 @@ import { ByteWriter } from '../../codec/byte-writer.ts';
 import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './format.ts';
 
 /**
- * The payload of a checkpoint marker entry, which makes every replica take a checkpoint at the entry's index. The payload holds all
- * checkpoint parameters that cannot be derived from the preceding log. The state machine version can be derived, so it is not included.
- * A node that does not support these parameters reports no root hash, so that it never reports one that differs from its peers'.
+ * The payload of a checkpoint marker entry, which makes every replica take a checkpoint at the entry's index.
+ * The payload holds all checkpoint parameters that cannot be derived from the preceding log. The state
+ * machine version can be derived, so it is not included. A node that does not support these parameters
+ * reports no root hash, so that it never reports one that differs from its peers'.
  */
 export interface Marker {
   /** The format version and the chunking parameters of this checkpoint. */
@@ -24,7 +25,8 @@ export function encodeMarker({ format }: Marker): Uint8Array {
 /**
  * Decodes the payload of the log entry at which all replicas capture their state.
  *
- * @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown format.
+ * @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown
+ * format.
  */
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);

@@ -5,13 +5,16 @@ import { type Index, toIndex } from '../../vocabulary/cursor.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
 
 /**
- * The payload of an outcome entry, which records the result of the checkpoint taken at a checkpoint marker entry.
+ * The payload of an outcome entry, which records the result of the checkpoint taken at a checkpoint marker
+ * entry.
  *
- * - `agreed`: a majority of the configuration at the marker entry (of both halves, if the configuration is joint) reported this root hash.
+ * - `agreed`: a majority of the configuration at the marker entry (of both halves, if the configuration is
+ *   joint) reported this root hash.
  * - `disputed`: no root hash can reach a majority any more.
  * - `abandoned`: agreement timed out.
  *
- * At most one checkpoint awaits its outcome at a time. Any outcome allows the leader to write the next marker entry.
+ * At most one checkpoint awaits its outcome at a time. Any outcome allows the leader to write the next marker
+ * entry.
  */
 export type CheckpointOutcome =
   | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: ChunkName }

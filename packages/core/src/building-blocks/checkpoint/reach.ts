@@ -5,10 +5,16 @@ import type { CheckpointFormat } from './format.ts';
 import type { InnerChunk } from './inner-chunk.ts';
 import { openRoot } from './verify.ts';
 
-/** One step of {@link reach}: the names of reachable chunks (once per reference), or a request for the bytes of some chunks. */
+/**
+ * One step of {@link reach}: the names of reachable chunks (once per reference), or a request for the bytes
+ * of some chunks.
+ */
 export type ReachStep = { readonly names: readonly ChunkName[] } | { readonly get: readonly ChunkName[] };
 
-/** A traversal in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. */
+/**
+ * A traversal in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a
+ * missing chunk.
+ */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
 type KnownAt = NonNullable<Parameters<typeof reach>[3]>;
@@ -16,13 +22,14 @@ type KnownAt = NonNullable<Parameters<typeof reach>[3]>;
 const MAX_BATCH_CHUNKS = 64;
 
 /**
- * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only the chunks that may have
- * children, which are a few percent of all chunks. A missing chunk is listed but not descended into. A chunk for which `known` returns true
- * is skipped with its subtree.
+ * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads
+ * only the chunks that may have children, which are a few percent of all chunks. A missing chunk is listed
+ * but not descended into. A chunk for which `known` returns true is skipped with its subtree.
  *
- * @param knownAt answers as `known` does, for the name whose 32 bytes start at `offset`. It is optional, and saves decoding the names of known
- * chunks, which are most children after scattered changes. If `isChildless` is true, the traversal would only list the chunk, so the
- * caller may handle it at once and return true. A step of the traversal may then have an empty list of `names`.
+ * @param knownAt answers as `known` does, for the name whose 32 bytes start at `offset`. It is optional, and
+ * saves decoding the names of known chunks, which are most children after scattered changes. If `isChildless`
+ * is true, the traversal would only list the chunk, so the caller may handle it at once and return true. A
+ * step of the traversal may then have an empty list of `names`.
  * @throws DamagedChunk if a chunk fails verification.
  */
 export function* reach(

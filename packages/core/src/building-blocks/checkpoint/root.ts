@@ -28,12 +28,15 @@ export interface CheckpointHeader {
   readonly machine: {
     /** The {@link StateMachine.signature} of the machine. */
     readonly signature: string;
-    /** The state machine version that is active at the checkpoint marker entry (`anchor`). It determines how the items are encoded. */
+    /**
+     * The state machine version that is active at the checkpoint marker entry (`anchor`). It determines how
+     * the items are encoded.
+     */
     readonly version: number;
   };
   /**
-   * The frame of the configuration entry (or the genesis entry) that is active at the checkpoint marker entry (`anchor`). Only the
-   * group's runtime interprets the frame.
+   * The frame of the configuration entry (or the genesis entry) that is active at the checkpoint marker entry
+   * (`anchor`). Only the group's runtime interprets the frame.
    */
   readonly configuration: Uint8Array;
 }
@@ -102,7 +105,10 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   }
 }
 
-/** Returns the format version of a root, even of one that this release cannot decode, or 0 if the bytes are not a root. */
+/**
+ * Returns the format version of a root, even of one that this release cannot decode, or 0 if the bytes are
+ * not a root.
+ */
 export function rootVersionOf(bytes: Uint8Array): number {
   return bytes[0] === ChunkKind.root ? (bytes[1] ?? 0) : 0;
 }

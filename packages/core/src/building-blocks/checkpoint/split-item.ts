@@ -14,8 +14,9 @@ import type { ChunkMemory } from './chunk-memory.ts';
 import { NAME_BYTES, nameNewChunk, nameToBytes } from './chunk-name.ts';
 import { type CheckpointFormat, SEGMENT_BOUNDS } from './format.ts';
 
-// An item too large for a leaf is encoded and split into fixed-size segments. The segments' names are collected in lists, and the lists'
-// names in further lists. Each list holds as many names as fit. The shape of this tree therefore depends only on the item's length.
+// An item too large for a leaf is encoded and split into fixed-size segments. The segments' names are
+// collected in lists, and the lists' names in further lists. Each list holds as many names as fit. The shape
+// of this tree therefore depends only on the item's length.
 
 /** A newly built chunk. */
 export interface CutChunk {
@@ -46,8 +47,8 @@ export function splitLength({ key, value }: InlineEntry): number {
 }
 
 /**
- * For a segment list that covers `length` bytes of an item, returns how many bytes each child covers. The last child covers the
- * remainder.
+ * For a segment list that covers `length` bytes of an item, returns how many bytes each child covers. The
+ * last child covers the remainder.
  */
 export function childLength(length: number, format: CheckpointFormat): number {
   const names = Math.floor((format.maxBytes - 1) / NAME_BYTES);
@@ -56,7 +57,10 @@ export function childLength(length: number, format: CheckpointFormat): number {
   return covered;
 }
 
-/** For a segment list that covers `length` bytes of an item, returns the number of bytes that each of its children covers. */
+/**
+ * For a segment list that covers `length` bytes of an item, returns the number of bytes that each of its
+ * children covers.
+ */
 export function childLengths(length: number, format: CheckpointFormat): number[] {
   const each = childLength(length, format);
   const lengths: number[] = [];
@@ -65,8 +69,8 @@ export function childLengths(length: number, format: CheckpointFormat): number[]
 }
 
 /**
- * Returns the size of the top chunk of a split item of `length` bytes. The top chunk is either the item's only segment or a segment
- * list.
+ * Returns the size of the top chunk of a split item of `length` bytes. The top chunk is either the item's
+ * only segment or a segment list.
  */
 export function splitTopBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEADER_BYTES + length;
@@ -124,7 +128,10 @@ function* cutRange(
   return name;
 }
 
-/** Fills a segment with its header and a slice of the item's encoding: a 4-byte key length, the key, then the value. */
+/**
+ * Fills a segment with its header and a slice of the item's encoding: a 4-byte key length, the key, then the
+ * value.
+ */
 function encodeSegment({ key, value }: InlineEntry, from: number, segment: Uint8Array): Uint8Array {
   const head = new ByteWriter(4).u32(key.length).finish();
   const length = segment.length - SEGMENT_HEADER_BYTES;

@@ -20,14 +20,19 @@ export interface Tree {
   /** The name of the top node, or null if there are no items. */
   readonly top: ChunkName | null;
   readonly items: number;
-  /** The size of all chunks of the tree, in bytes. A chunk that occurs in several places counts once for each. */
+  /**
+   * The size of all chunks of the tree, in bytes. A chunk that occurs in several places counts once for each.
+   */
   readonly bytes: number;
 }
 
 /** A node that is still being filled. */
 interface OpenNode {
   readonly writer: ByteWriter;
-  /** True for a leaf whose first key is before the frontier, and for an inner node whose first entry has a key. */
+  /**
+   * True for a leaf whose first key is before the frontier, and for an inner node whose first entry has a
+   * key.
+   */
   readonly isKeyed: boolean;
   readonly sizes: NodeSizes;
   /** The number of children, or of items in a leaf. */
@@ -47,8 +52,9 @@ interface OpenNode {
 }
 
 /**
- * Builds a Merkle tree bottom-up from items in canonical order. It emits each chunk as soon as it is complete, children before parents,
- * and holds only the open node of each level. The output depends only on the items and the format.
+ * Builds a Merkle tree bottom-up from items in canonical order. It emits each chunk as soon as it is
+ * complete, children before parents, and holds only the open node of each level. The output depends only on
+ * the items and the format.
  */
 export class TreeBuilder {
   readonly #format: CheckpointFormat;
@@ -86,15 +92,20 @@ export class TreeBuilder {
     return this.#itemCount;
   }
 
-  /** After `finish`, the top node, whose subtrees a later builder can reuse with `graft`. Null if there are no items. */
+  /**
+   * After `finish`, the top node, whose subtrees a later builder can reuse with `graft`. Null if there are no
+   * items.
+   */
   get top(): Subtree | null {
     return this.#top;
   }
 
   /**
-   * Adds an item. If the item is split, yields after each of its chunks, so that a large item can be processed in steps.
+   * Adds an item. If the item is split, yields after each of its chunks, so that a large item can be
+   * processed in steps.
    *
-   * @throws InvariantError if its key is not greater than the previous key, which is a bug in the item source.
+   * @throws InvariantError if its key is not greater than the previous key, which is a bug in the item
+   * source.
    */
   *add(item: SnapshotItem): Generator<number, void> {
     if (this.addShort(item)) return;
@@ -114,7 +125,8 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds an item that fits in a leaf, as most items do. This fast path needs no generator. Returns false, and adds nothing, if the item does not fit.
+   * Adds an item that fits in a leaf, as most items do. This fast path needs no generator. Returns false, and
+   * adds nothing, if the item does not fit.
    *
    * @throws InvariantError as {@link add} does.
    */
@@ -129,10 +141,11 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. The formats of both trees must split
-   * those items into the same chunks. The subtree's items must be the next items to add, and the `subtree.lookahead` items after the subtree
-   * must be the same as in the earlier tree too. Returns false, and adds nothing, unless the next item would start a new tree node at the
-   * subtree's level.
+   * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. The
+   * formats of both trees must split those items into the same chunks. The subtree's items must be the next
+   * items to add, and the `subtree.lookahead` items after the subtree must be the same as in the earlier tree
+   * too. Returns false, and adds nothing, unless the next item would start a new tree node at the subtree's
+   * level.
    */
   graft(subtree: Subtree): boolean {
     for (let level = 0; level <= subtree.level; level++)
@@ -175,7 +188,9 @@ export class TreeBuilder {
     return this.#closeIfFull(0, bytes) ?? this.#openNode(0, isBeforeFrontier(key, this.#frontier));
   }
 
-  /** Closes the open node of a level if an entry of `bytes` would not fit. Returns the node if it stays open. */
+  /**
+   * Closes the open node of a level if an entry of `bytes` would not fit. Returns the node if it stays open.
+   */
   #closeIfFull(level: number, bytes: number): OpenNode | undefined {
     const open = this.#openNodes[level];
     if (open === undefined || open.writer.length + bytes <= this.#format.maxBytes) return open;
@@ -233,7 +248,9 @@ export class TreeBuilder {
     this.#addToParent({ name, items, bytes: below + size, last, level, crc, lookahead, outline }, end);
   }
 
-  /** `isSealed` is stored, so it must not come from the lookahead, which is only an upper bound after a graft. */
+  /**
+   * `isSealed` is stored, so it must not come from the lookahead, which is only an upper bound after a graft.
+   */
   #describeLastKey({ child, lastKey, crc }: OpenNode, isAtBoundary: boolean): LastKey | undefined {
     if (lastKey === null) {
       const last = child?.last;

@@ -29,12 +29,15 @@ export class StoredSpan implements SnapshotSpan {
   }
 }
 
-/** The position of each span's first item in a snapshot. Spans hold no data, so this map does not keep the snapshot's items in memory. */
+/**
+ * The position of each span's first item in a snapshot. Spans hold no data, so this map does not keep the
+ * snapshot's items in memory.
+ */
 export type SpanPositions = ReadonlyMap<SnapshotSpan, number>;
 
 /**
- * Consecutive items that two snapshots have in common. In the earlier snapshot they are at positions `from` to `to`, exclusive. In the
- * later snapshot their positions are shifted by `shift`.
+ * Consecutive items that two snapshots have in common. In the earlier snapshot they are at positions `from`
+ * to `to`, exclusive. In the later snapshot their positions are shifted by `shift`.
  */
 export interface UnchangedRun {
   readonly from: number;
@@ -52,8 +55,9 @@ export function clipRun(run: UnchangedRun, from: number, to: number): UnchangedR
 }
 
 /**
- * Returns a source that takes the items of `runs` from the stored tree, and only the others from `source`. A paged snapshot would read the
- * same chunks, but copy each item. The items must be requested in ascending order.
+ * Returns a source that takes the items of `runs` from the stored tree, and only the others from `source`. A
+ * paged snapshot would read the same chunks, but copy each item. The items must be requested in ascending
+ * order.
  */
 export function borrowUnchangedItems(
   source: ItemSource,
@@ -79,12 +83,18 @@ export function borrowUnchangedItems(
   };
 }
 
-/** Compares the spans of a snapshot, given in order, with those of an earlier snapshot, or with the stored tree that they name. */
+/**
+ * Compares the spans of a snapshot, given in order, with those of an earlier snapshot, or with the stored
+ * tree that they name.
+ */
 export class SpanComparison {
   readonly positions = new Map<SnapshotSpan, number>();
   /** The runs of unchanged items, in order. Each run is as long as possible. */
   runs: UnchangedRun[] = [];
-  /** The stored tree that the spans name, or null. If there is one, `runs` refers to that tree, and `positions` is empty. */
+  /**
+   * The stored tree that the spans name, or null. If there is one, `runs` refers to that tree, and
+   * `positions` is empty.
+   */
   stored: StoredBase | null = null;
   readonly #earlierPositions: SpanPositions;
   #itemCount = 0;
@@ -140,7 +150,9 @@ export class SpanComparison {
 /** Rebuilding the nodes between two runs is about as much work as adding this many items. */
 const GAP_WORK_ITEMS = 8;
 
-/** Estimates the work of chunking a section, in items. An unchanged run counts the same whatever its length. */
+/**
+ * Estimates the work of chunking a section, in items. An unchanged run counts the same whatever its length.
+ */
 export class SectionWork {
   readonly total: number;
   readonly #runs: readonly UnchangedRun[];

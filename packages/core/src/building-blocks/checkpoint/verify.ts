@@ -26,9 +26,9 @@ export function openRoot(name: ChunkName, bytes: Uint8Array, hasher: Hasher): Ch
 }
 
 /**
- * Verifies a whole checkpoint: every chunk, the order and number of items, and the byte totals. It also checks that the chunk boundaries are
- * where this release would put them, which the hashes alone cannot prove. Meant for tools and tests: it costs as much as reading and rebuilding the
- * checkpoint.
+ * Verifies a whole checkpoint: every chunk, the order and number of items, and the byte totals. It also
+ * checks that the chunk boundaries are where this release would put them, which the hashes alone cannot
+ * prove. Meant for tools and tests: it costs as much as reading and rebuilding the checkpoint.
  *
  * @throws DamagedChunk if a check fails.
  */

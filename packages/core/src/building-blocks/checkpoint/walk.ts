@@ -11,8 +11,8 @@ import { decodeSplitItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
 /**
- * One step of a walk: a request for the bytes of some chunks, or items in canonical order. If the step has a `cursor`, the cursor reads
- * the same items without copying them, and `items` creates them only on demand.
+ * One step of a walk: a request for the bytes of some chunks, or items in canonical order. If the step has a
+ * `cursor`, the cursor reads the same items without copying them, and `items` creates them only on demand.
  */
 export type WalkStep =
   | { readonly get: readonly ChunkName[] }
@@ -23,21 +23,23 @@ export type WalkStep =
     };
 
 /**
- * A walk in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. After `items`,
- * resume it without a value.
+ * A walk in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a
+ * missing chunk. After `items`, resume it without a value.
  */
 export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
-/** The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk. */
+/**
+ * The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk.
+ */
 const MAX_BATCH_CHUNKS = 64;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const MAX_YIELD_BYTES = 256 * 1024;
 
 /**
- * Walks a tree and yields its items, as views into the chunks' bytes. Each chunk is verified against its parent, including item order and
- * count, so the items yielded so far are valid even if the walk ends early. The walk does no I/O: the caller fetches the chunks and decides
- * when to pause.
+ * Walks a tree and yields its items, as views into the chunks' bytes. Each chunk is verified against its
+ * parent, including item order and count, so the items yielded so far are valid even if the walk ends early.
+ * The walk does no I/O: the caller fetches the chunks and decides when to pause.
  *
  * @throws DamagedChunk naming the chunk that is missing or invalid.
  */
@@ -88,8 +90,8 @@ class TreeWalker {
   }
 
   /**
-   * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and yielding them singly would
-   * mean a separate wait for each item.
+   * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and
+   * yielding them singly would mean a separate wait for each item.
    */
   *#walkLeaf(leaf: ExpectedChunk, chunk: Leaf, below: readonly ExpectedChunk[]): Walk {
     if (below.length === 0) {
@@ -133,7 +135,10 @@ class TreeWalker {
     throw new DamagedChunk(leaf.name, 'its items are not sorted by key');
   }
 
-  /** Reassembles split items from their top chunks. Each segment has a known offset, so segments can be read in any order. */
+  /**
+   * Reassembles split items from their top chunks. Each segment has a known offset, so segments can be read
+   * in any order.
+   */
   *#readSplitItems(tops: readonly SplitItemChunk[]): Walk<SnapshotItem[]> {
     const items: Uint8Array[] = [];
     // The chunks still to read, each with its item and offset. A list is replaced by its children.

@@ -2,9 +2,9 @@
 const MIN_INSERTIONS = 1_024;
 
 /**
- * A map for many short-lived entries, such as the calls in flight. V8 links each outgrown table of a `Map` to its successor. Once one table
- * is in the old generation, all later values survive until a full garbage collection. So this map is copied regularly, which starts a new
- * chain. Do not call `set` while iterating.
+ * A map for many short-lived entries, such as the calls in flight. V8 links each outgrown table of a `Map` to
+ * its successor. Once one table is in the old generation, all later values survive until a full garbage
+ * collection. So this map is copied regularly, which starts a new chain. Do not call `set` while iterating.
  */
 export class InFlightMap<Key, Value> {
   #map = new Map<Key, Value>();

@@ -1,4 +1,7 @@
-/** The client session table, which deduplicates commands for exactly-once writes, and its encoding in checkpoints. */
+/**
+ * The client session table, which deduplicates commands for exactly-once writes, and its encoding in
+ * checkpoints.
+ */
 
 export {
   type ClientSessionId,

@@ -12,7 +12,10 @@ export interface SessionState {
   readonly openedAt: number;
   /** The next sequence number to apply. */
   readonly next: number;
-  /** The time of the session's latest entry, on the clock by which sessions expire (session time). `usedAt` is that entry's log index. */
+  /**
+   * The time of the session's latest entry, on the clock by which sessions expire (session time). `usedAt` is
+   * that entry's log index.
+   */
   readonly used: number;
   readonly usedAt: number;
   /** The cached replies, oldest first, for consecutive sequence numbers that end at `next - 1`. */
@@ -29,7 +32,10 @@ export class OpenSession implements SessionState {
   used: number;
   usedAt: number;
   bytes = 0;
-  /** The copy-on-write generation: how many snapshots of the session table had been taken when this session last changed. */
+  /**
+   * The copy-on-write generation: how many snapshots of the session table had been taken when this session
+   * last changed.
+   */
   era = 0;
   /** The neighbours in the LRU list. */
   before: OpenSession | null = null;

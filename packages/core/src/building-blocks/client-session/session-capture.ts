@@ -10,8 +10,8 @@ import { encodeHead, encodeSession } from './session-items.ts';
 export interface SessionCaptureOptions {
   readonly head: SessionTableHead;
   /**
-   * The snapshot's copy-on-write generation. A session of this generation or an earlier one has not changed since the snapshot was
-   * taken.
+   * The snapshot's copy-on-write generation. A session of this generation or an earlier one has not changed
+   * since the snapshot was taken.
    */
   readonly era: number;
   /** The table's live sessions, which keep changing. */
@@ -22,8 +22,9 @@ export interface SessionCaptureOptions {
 }
 
 /**
- * A copy-on-write snapshot of the client session table, read as checkpoint items. Creating it takes constant time: a session is copied when
- * it first changes afterwards, and keys are sorted one shard at a time as items are requested.
+ * A copy-on-write snapshot of the client session table, read as checkpoint items. Creating it takes constant
+ * time: a session is copied when it first changes afterwards, and keys are sorted one shard at a time as
+ * items are requested.
  */
 export class SessionCapture implements ItemSource {
   /** The copy-on-write generation of the table that this snapshot captures. */
@@ -32,7 +33,9 @@ export class SessionCapture implements ItemSource {
   readonly #deps: SessionCaptureOptions;
   /** The item index of each shard's first session, followed by the total length. */
   readonly #shardStarts: readonly number[];
-  /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
+  /**
+   * For each session that has changed since the snapshot was taken, its state at the time of the snapshot.
+   */
   readonly #savedStates: (Map<SessionKey, SessionState> | undefined)[] = [];
   /** The most recently read shard, with its sorted keys. */
   #sortedShard: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;

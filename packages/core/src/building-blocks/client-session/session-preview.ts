@@ -3,7 +3,9 @@ import type { SessionKey } from '../../formats/session-key.ts';
 import type { OpenSession } from './open-session.ts';
 import { MAX_SESSIONS, SESSION_IDLE_MS } from './session-limits.ts';
 
-/** The part of a session table that a preview reads. The table must not change while the preview is in use. */
+/**
+ * The part of a session table that a preview reads. The table must not change while the preview is in use.
+ */
 export interface PreviewedTable {
   readonly sessions: ReadonlyMap<SessionKey, OpenSession>;
   readonly leastRecentlyUsed: OpenSession | null;
@@ -14,7 +16,10 @@ export interface PreviewedTable {
 
 type PreviewedSession = Pick<OpenSession, 'key' | 'next' | 'openedAt'>;
 
-/** Predicts which entries of one batch a `SessionTable` will apply, without changing the table. The entries share one timestamp. */
+/**
+ * Predicts which entries of one batch a `SessionTable` will apply, without changing the table. The entries
+ * share one timestamp.
+ */
 export class SessionPreview {
   readonly #sessions: PreviewedTable['sessions'];
   /** The open sessions that the batch has used, least recently used first. */
@@ -34,8 +39,8 @@ export class SessionPreview {
   }
 
   /**
-   * Records the entry at `index`, which is a command or a fill (a no-op that uses up a sequence number). Returns true if the table's
-   * verdict will be `next`, which means that the entry will be applied.
+   * Records the entry at `index`, which is a command or a fill (a no-op that uses up a sequence number).
+   * Returns true if the table's verdict will be `next`, which means that the entry will be applied.
    */
   take({ session: key, sequence, opening }: SessionPlace, index: number): boolean {
     let session = this.#find(key);

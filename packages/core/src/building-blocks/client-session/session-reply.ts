@@ -6,7 +6,9 @@ import type { Index, Term } from '../../vocabulary/cursor.ts';
 
 /** The cached reply to one sequence number: the command's position in the log, and its encoded results. */
 export interface SessionReply {
-  /** The index of the command's entry, or of the last entry of an atomic run, whose entries are contiguous. */
+  /**
+   * The index of the command's entry, or of the last entry of an atomic run, whose entries are contiguous.
+   */
   readonly last: Index;
   readonly term: Term;
   /** The output of {@link encodeResults}. Empty if the sequence number was used up by a no-op (a fill). */
@@ -27,8 +29,9 @@ const UNWRITTEN_TAG = 4;
 export const UNWRITTEN_RESULTS = new Uint8Array([UNWRITTEN_TAG]);
 
 /**
- * Encodes the results of a command or an atomic run (one `executeMany`). The returned bytes share no memory with the results. The bytes are
- * equal on every replica, because the results are equal and the codec is deterministic.
+ * Encodes the results of a command or an atomic run (one `executeMany`). The returned bytes share no memory
+ * with the results. The bytes are equal on every replica, because the results are equal and the codec is
+ * deterministic.
  *
  * @throws whatever the codec throws.
  */

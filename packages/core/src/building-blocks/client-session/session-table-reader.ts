@@ -14,7 +14,8 @@ export class SessionTableReader {
   /**
    * Reads the next items of the snapshot, which must arrive in order.
    *
-   * @throws DecodeError if the items do not come from a snapshot of a session table. The reader is unusable afterwards.
+   * @throws DecodeError if the items do not come from a snapshot of a session table. The reader is unusable
+   * afterwards.
    */
   add(items: readonly SnapshotItem[]): void {
     for (const item of items) {
@@ -32,8 +33,8 @@ export class SessionTableReader {
   }
 
   /**
-   * Returns the table, once the last item has been added. The table evicts sessions in the same order as the table from which the
-   * snapshot was taken.
+   * Returns the table, once the last item has been added. The table evicts sessions in the same order as the
+   * table from which the snapshot was taken.
    */
   finish(): SessionTable {
     if (this.#head === null) throw new DecodeError('the session table has no header', 0);

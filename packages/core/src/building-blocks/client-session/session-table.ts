@@ -50,17 +50,21 @@ function shardOf(key: SessionKey): number {
 }
 
 /**
- * The client sessions of a group. They make a command take effect once, however many entries contain it (Raft thesis §6.3). The table is
- * replicated state: it depends only on the log, so it is equal on all replicas.
+ * The client sessions of a group. They make a command take effect once, however many entries contain it (Raft
+ * thesis §6.3). The table is replicated state: it depends only on the log, so it is equal on all replicas.
  *
- * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. The
- * first command carries the log index that its client had applied. That index is below the index at which the session opened. `floor` is the
- * highest opening index of any expired or evicted session. A first command whose index is below `floor` may be such a duplicate, and opens no
+ * A late duplicate of a session's first command must not reopen the session after it has expired, or the
+ * command would apply twice. The first command carries the log index that its client had applied. That index
+ * is below the index at which the session opened. `floor` is the highest opening index of any expired or
+ * evicted session. A first command whose index is below `floor` may be such a duplicate, and opens no
  * session.
  */
 export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();
-  /** The sessions, sharded by the first byte of their random keys, so that a snapshot of the table need not sort all of them at once. */
+  /**
+   * The sessions, sharded by the first byte of their random keys, so that a snapshot of the table need not
+   * sort all of them at once.
+   */
   readonly #shards: (Set<OpenSession> | undefined)[] = [];
   readonly #lru = new SessionLru();
   #time: number;
@@ -103,8 +107,9 @@ export class SessionTable {
   }
 
   /**
-   * Takes a snapshot of the table as checkpoint items, in constant time. Equal tables give equal items, whatever their history. The
-   * runtime calls this at a checkpoint marker entry, and must release the snapshot.
+   * Takes a snapshot of the table as checkpoint items, in constant time. Equal tables give equal items,
+   * whatever their history. The runtime calls this at a checkpoint marker entry, and must release the
+   * snapshot.
    */
   capture(): SessionCapture {
     const capture = new SessionCapture({
@@ -121,15 +126,18 @@ export class SessionTable {
     return capture;
   }
 
-  /** Returns the verdict that {@link take} would give for an entry that does not open a session. Changes nothing. */
+  /**
+   * Returns the verdict that {@link take} would give for an entry that does not open a session. Changes
+   * nothing.
+   */
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
     return session === undefined ? UNKNOWN_VERDICT : classifySequence(session, sequence);
   }
 
   /**
-   * Returns a preview, which predicts this table's verdicts for further entries that all have the timestamp `stamp`. The preview is
-   * valid until the table changes.
+   * Returns a preview, which predicts this table's verdicts for further entries that all have the timestamp
+   * `stamp`. The preview is valid until the table changes.
    */
   preview(stamp: number): SessionPreview {
     const time = this.#time + Math.min(stamp - this.#lastStamp, SESSION_STEP_MS);
@@ -142,8 +150,9 @@ export class SessionTable {
   }
 
   /**
-   * Decides what to do with the entry at `index`, whose group time is `stamp`. Call it once for each entry that has a session sequence
-   * number. After the verdict `next`, apply the entry and call {@link answer} before any other method.
+   * Decides what to do with the entry at `index`, whose group time is `stamp`. Call it once for each entry
+   * that has a session sequence number. After the verdict `next`, apply the entry and call {@link answer}
+   * before any other method.
    */
   take(place: SessionPlace, index: number, stamp: number): SessionVerdict {
     this.#advanceTime(stamp);
@@ -167,7 +176,9 @@ export class SessionTable {
     if (this.#bytes > MAX_REPLY_BYTES) this.#freeReplies(MAX_REPLY_BYTES - FREED_REPLY_BYTES);
   }
 
-  /** Closes a session. The client guarantees that no duplicate of the session's commands is still in flight. */
+  /**
+   * Closes a session. The client guarantees that no duplicate of the session's commands is still in flight.
+   */
   close(key: SessionKey, stamp: number): void {
     this.#advanceTime(stamp);
     const session = this.#sessions.get(key);

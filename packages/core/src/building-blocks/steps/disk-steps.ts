@@ -1,7 +1,10 @@
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../../ports/disk.ts';
 import { call, type Steps } from './steps.ts';
 
-/** Runs `Disk.open` as a step (a `Steps` coroutine), and returns the file. If the disk fails, this step and the other disk steps throw DiskError. */
+/**
+ * Runs `Disk.open` as a step (a `Steps` coroutine), and returns the file. If the disk fails, this step and
+ * the other disk steps throw DiskError.
+ */
 export function open(disk: Disk, path: string, mode: OpenMode): Steps<DiskFile> {
   return call((done) => disk.open(path, mode, done));
 }

@@ -8,7 +8,10 @@ import { run, type Steps } from './steps.ts';
 
 /** The name of the lock, and of the lock file if the disk uses one. */
 const LOCK_FILE = 'lock';
-/** The file that records the directory's owner. The file's presence shows that the directory is fully initialized. */
+/**
+ * The file that records the directory's owner. The file's presence shows that the directory is fully
+ * initialized.
+ */
 export const IDENTITY_FILE = 'identity';
 /** The name of the identity file while the directory is being initialized. */
 export const UNFINISHED_IDENTITY_FILE = 'identity.new';
@@ -32,13 +35,16 @@ export interface DirectoryOwner<Identity> {
 /** A directory that one store holds exclusively until it releases the lock. */
 export interface LockedDirectory<Identity> {
   readonly lock: DiskLock;
-  /** Null if the directory needs initializing, because it is empty or a crash interrupted its initialization. */
+  /**
+   * Null if the directory needs initializing, because it is empty or a crash interrupted its initialization.
+   */
   readonly identity: Identity | null;
   readonly names: readonly string[];
 }
 
 /**
- * Checks the directory's owner and locks it. Nothing in the directory changes until both the check and the locking have succeeded.
+ * Checks the directory's owner and locks it. Nothing in the directory changes until both the check and the
+ * locking have succeeded.
  *
  * @throws SmaltiError `STORAGE_LOCKED`, an error of `owner`, or DiskError.
  */
@@ -78,10 +84,11 @@ export interface DiskFaults {
 }
 
 /**
- * Runs the steps that open a store, and returns a promise. If `done` is given, calls `done` instead, because promises do not settle inside a
- * simulation's loop.
+ * Runs the steps that open a store, and returns a promise. If `done` is given, calls `done` instead, because
+ * promises do not settle inside a simulation's loop.
  *
- * Errors of the steps are passed on, except that a DiskError becomes `STORAGE_FULL`, `STORAGE_ACCESS` or `STORAGE_FAILED`.
+ * Errors of the steps are passed on, except that a DiskError becomes `STORAGE_FULL`, `STORAGE_ACCESS` or
+ * `STORAGE_FAILED`.
  */
 export function openStore<Store>(
   steps: Steps<Store>,

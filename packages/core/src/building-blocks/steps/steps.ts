@@ -9,8 +9,9 @@ export type Steps<T> = Generator<Wait, T, unknown>;
 export type Wait = (resume: (error: Error | null, value: unknown) => void) => void;
 
 /**
- * Passes a callback, `done`, to `submit`, and waits until that callback is called. `Steps` are generators, not promises, because the
- * simulator's disk completes operations inside its own synchronous loop, where promises would never settle.
+ * Passes a callback, `done`, to `submit`, and waits until that callback is called. `Steps` are generators,
+ * not promises, because the simulator's disk completes operations inside its own synchronous loop, where
+ * promises would never settle.
  */
 export function* call<T>(submit: (done: (error: Error | null, value: T) => void) => void): Steps<T> {
   return (yield (resume) => submit(resume)) as T;
@@ -21,7 +22,10 @@ export function* nextTurn(scheduler: Scheduler): Steps<void> {
   yield (resume) => scheduler.nextTurn(() => resume(null, undefined));
 }
 
-/** Ends a time slice of background work that took `workedMs`, and waits until the scheduler's pacer allows the next one. */
+/**
+ * Ends a time slice of background work that took `workedMs`, and waits until the scheduler's pacer allows the
+ * next one.
+ */
 export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs: number): Steps<void> {
   scheduler.pacer?.worked(workedMs);
   const waitMs = scheduler.pacer?.waitMs() ?? 0;
@@ -31,18 +35,20 @@ export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs:
 
 /** The limits of one time slice. The scheduler's pacer may extend a slice to a multiple of these limits. */
 export interface TimeSliceLimits {
-  /** The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too. */
+  /**
+   * The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too.
+   */
   readonly ms: number;
   /**
-   * The maximum units of work, as the caller counts them. This limit ends the slice even in a simulation, where the virtual clock stands
-   * still during the work.
+   * The maximum units of work, as the caller counts them. This limit ends the slice even in a simulation,
+   * where the virtual clock stands still during the work.
    */
   readonly most: number;
 }
 
 /**
- * A time slice, which tracks when long work should yield to the event loop. The scheduler's pacer may extend a slice while the event loop's
- * turns are long.
+ * A time slice, which tracks when long work should yield to the event loop. The scheduler's pacer may extend
+ * a slice while the event loop's turns are long.
  */
 export class TimeSlice {
   readonly #clock: Pick<Clock, 'now'>;
@@ -100,8 +106,8 @@ export class TimeSlice {
 }
 
 /**
- * Runs steps to completion and calls `done` once, synchronously if they never wait. An error other than a DiskError or SmaltiError is a
- * bug, and is thrown to the code that resumed the steps.
+ * Runs steps to completion and calls `done` once, synchronously if they never wait. An error other than a
+ * DiskError or SmaltiError is a bug, and is thrown to the code that resumed the steps.
  */
 export function run<T>(
   steps: Steps<T>,

@@ -1,7 +1,8 @@
 import { textCodec } from '../../codec/codec.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 
-// Small files are stored as text, so that an operator can read them. They end with a CRC-32 of the preceding text.
+// Small files are stored as text, so that an operator can read them. They end with a CRC-32 of the preceding
+// text.
 
 /** Encodes the lines, followed by their checksum. */
 export function encodeText(lines: readonly string[], hasher: Hasher): Uint8Array {
@@ -9,7 +10,10 @@ export function encodeText(lines: readonly string[], hasher: Hasher): Uint8Array
   return textCodec.encode(`${text}crc ${formatChecksum(text, hasher)}\n`);
 }
 
-/** Decodes the output of `encodeText`. Returns the lines, or null if the bytes are malformed or their checksum does not match. */
+/**
+ * Decodes the output of `encodeText`. Returns the lines, or null if the bytes are malformed or their checksum
+ * does not match.
+ */
 export function decodeText(bytes: Uint8Array, hasher: Hasher): readonly string[] | null {
   let text: string;
   try {

@@ -9,19 +9,25 @@ export function bringsConfiguration({ kind }: Entry): boolean {
 }
 
 /**
- * Copies a cursor, so that all cursors of a log have the same object shape. A second shape would make V8 deoptimize all code that reads
- * them.
+ * Copies a cursor, so that all cursors of a log have the same object shape. A second shape would make V8
+ * deoptimize all code that reads them.
  */
 function copyCursor({ index, term }: Cursor): Cursor {
   return { index, term };
 }
 
-/** Tracks a log's bounds, terms and configurations without holding its entries. The arrays it exposes are never mutated. */
+/**
+ * Tracks a log's bounds, terms and configurations without holding its entries. The arrays it exposes are
+ * never mutated.
+ */
 export class LogIndex<Brought extends { readonly index: Index }> implements LogExtent<Brought> {
   base: Cursor = copyCursor(ORIGIN);
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
-  /** Returns the value under which this index records a configuration entry or genesis entry. Returns null for other entries. */
+  /**
+   * Returns the value under which this index records a configuration entry or genesis entry. Returns null for
+   * other entries.
+   */
   readonly #toConfigurationValue: (entry: Entry) => Brought | null;
   /** The cursor of the last entry, if there is one. */
   #lastCursor: Cursor = copyCursor(ORIGIN);
@@ -51,7 +57,10 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.runAt(index)?.term;
   }
 
-  /** Returns the run of consecutive entries with the same term that contains the index, or undefined if the log has no such entry. */
+  /**
+   * Returns the run of consecutive entries with the same term that contains the index, or undefined if the
+   * log has no such entry.
+   */
   runAt(index: Index): TermStart | undefined {
     if (index <= this.base.index || index > this.last.index) return undefined;
     let low = 0;
@@ -125,8 +134,8 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
   }
 
   /**
-   * Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it and returns true. Otherwise it
-   * empties the log and returns false.
+   * Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it and
+   * returns true. Otherwise it empties the log and returns false.
    */
   rebase(cursor: Cursor, inForce: Brought | null): boolean {
     const isHere = cursor.index >= this.base.index && this.termAt(cursor.index) === cursor.term;

@@ -4,14 +4,15 @@ import type { GroupId } from '../../vocabulary/ids.ts';
 import type { LogState } from './log-state.ts';
 
 /**
- * Calls `done` with `value` once all changes so far are durable, in call order and never synchronously. If `error` is set, it is passed
- * to `done`. A failure to persist the changes takes precedence over `error`.
+ * Calls `done` with `value` once all changes so far are durable, in call order and never synchronously. If
+ * `error` is set, it is passed to `done`. A failure to persist the changes takes precedence over `error`.
  */
 export type SaveLog = <T>(value: T, error: SmaltiError | null, done: StoreCallback<T>) => void;
 
 /**
- * Creates a group's log on top of in-memory state, for stores that keep the whole log in memory. Writes are visible at once, and `save`
- * makes them durable. This log cannot roll back a write that is rejected for lack of space.
+ * Creates a group's log on top of in-memory state, for stores that keep the whole log in memory. Writes are
+ * visible at once, and `save` makes them durable. This log cannot roll back a write that is rejected for lack
+ * of space.
  */
 export function logOver(group: GroupId, state: LogState, save: SaveLog): GroupLog {
   let closed: SmaltiError | null = null;

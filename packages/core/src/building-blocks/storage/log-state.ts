@@ -4,8 +4,8 @@ import type { Cursor, Index, Term } from '../../vocabulary/cursor.ts';
 import { bringsConfiguration, LogIndex } from './log-index.ts';
 
 /**
- * One group's log and hard state in memory, updated synchronously. It suits stores that hold the whole log in memory, and the part of any
- * log that must be visible immediately. The arrays it exposes are never mutated.
+ * One group's log and hard state in memory, updated synchronously. It suits stores that hold the whole log in
+ * memory, and the part of any log that must be visible immediately. The arrays it exposes are never mutated.
  */
 export class LogState extends LogIndex<Entry> {
   /** The current hard state, which includes the term and the vote. */
@@ -23,7 +23,10 @@ export class LogState extends LogIndex<Entry> {
     return index === 0 ? (0 as Term) : super.termAt(index);
   }
 
-  /** Returns the entries of an inclusive range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
+  /**
+   * Returns the entries of an inclusive range, clamped to the log: as many as fit in `maxBytes`, but at least
+   * one if any exists.
+   */
   read(first: Index, last: Index, maxBytes: number): readonly Entry[] {
     const found: Entry[] = [];
     let bytes = 0;
@@ -64,7 +67,10 @@ export class LogState extends LogIndex<Entry> {
     this.#drop(0, count);
   }
 
-  /** Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it. Otherwise it empties the log. */
+  /**
+   * Makes `cursor` the base. If the log has an entry with that index and term, keeps the entries after it.
+   * Otherwise it empties the log.
+   */
   reset(cursor: Cursor, hardState: HardState, configuration: Entry | null): void {
     if (!this.rebase(cursor, configuration)) this.#drop(0, Number.POSITIVE_INFINITY);
     this.hardState = hardState;

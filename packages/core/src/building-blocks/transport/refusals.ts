@@ -4,9 +4,15 @@ import { SmaltiError } from '../../errors/smalti-error.ts';
 
 /** How a refusal is reported. */
 export interface RefusalOptions {
-  /** True if the refusal is harmless: the node dialled itself, or the bond exists on another link. It causes no event or warning. */
+  /**
+   * True if the refusal is harmless: the node dialled itself, or the bond exists on another link. It causes
+   * no event or warning.
+   */
   readonly quiet?: boolean;
-  /** The text to send to the peer instead of the detail, if the detail reveals something that an unauthenticated peer should not see. */
+  /**
+   * The text to send to the peer instead of the detail, if the detail reveals something that an
+   * unauthenticated peer should not see.
+   */
   readonly told?: string;
 }
 

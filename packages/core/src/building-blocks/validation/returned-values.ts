@@ -1,4 +1,7 @@
-/* Checks of the values that state machines, codecs and plugins return. Types do not catch every mistake: an async method satisfies `void`. */
+/*
+ * Checks of the values that state machines, codecs and plugins return. Types do not catch every mistake: an
+ * async method satisfies `void`.
+ */
 import { forwardingTo, isBorrower } from '../../codec/buffer-pool.ts';
 import { type Codec, needsCopies, withoutCopies } from '../../codec/codec.ts';
 import { PluginMismatch } from '../../contracts/descriptor.ts';
@@ -10,7 +13,10 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
   );
 }
 
-/** Returns true for a `Uint8Array` of any realm. Under Jest, a `Buffer` is not an instance of the global `Uint8Array`. */
+/**
+ * Returns true for a `Uint8Array` of any realm. Under Jest, a `Buffer` is not an instance of the global
+ * `Uint8Array`.
+ */
 export function isBytes(value: unknown): value is Uint8Array {
   return (
     value instanceof Uint8Array ||
@@ -34,7 +40,8 @@ export function synchronous<T>(result: T, method: string): T {
 }
 
 /**
- * Returns the error for a result of the wrong shape. The message shows the result's type, because its content may be private.
+ * Returns the error for a result of the wrong shape. The message shows the result's type, because its content
+ * may be private.
  *
  * @param expected such as `a Uint8Array`.
  */
@@ -54,9 +61,9 @@ export function describeType(value: unknown): string {
 }
 
 /**
- * Returns a codec that calls `codec`, and throws `PluginMismatch` if a method is missing, returns a promise, or encodes to anything but bytes.
- * It copies the bytes in both directions: a reused buffer would change a command that is not logged yet, and a decoded value that is
- * changed later would change the log.
+ * Returns a codec that calls `codec`, and throws `PluginMismatch` if a method is missing, returns a promise,
+ * or encodes to anything but bytes. It copies the bytes in both directions: a reused buffer would change a
+ * command that is not logged yet, and a decoded value that is changed later would change the log.
  *
  * @param field names the codec, such as `commands`.
  * @param owner names its state machine or plugin.
@@ -80,7 +87,10 @@ export function checkedCodec<T>(codec: Codec<T>, field: string, owner: string): 
   });
 }
 
-/** Copies bytes into an array of the same class. The `slice` of a `Buffer` would not copy. An empty array keeps its identity, for `jsonCodec`. */
+/**
+ * Copies bytes into an array of the same class. The `slice` of a `Buffer` would not copy. An empty array
+ * keeps its identity, for `jsonCodec`.
+ */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? bytes : Uint8Array.prototype.slice.call(bytes);
 }

@@ -52,7 +52,10 @@ export const KEPT_LOGS = optional(
   }),
 );
 
-/** Returns the shape of consecutive entries that start between `first` and `latestStart`, and end at `last` or earlier. */
+/**
+ * Returns the shape of consecutive entries that start between `first` and `latestStart`, and end at `last` or
+ * earlier.
+ */
 export function entryRangeShape(first: number, latestStart: number, last: number): Shape {
   return (value) => {
     const mismatch = ENTRIES(value);

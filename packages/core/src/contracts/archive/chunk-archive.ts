@@ -2,12 +2,13 @@ import type { ClusterId } from '../../vocabulary/ids.ts';
 import type { ChunkName } from '../storage/snapshot-store.ts';
 
 /**
- * A checkpoint archive as a sync strategy sees it: a source of chunks, by name. It never decides which checkpoint a node
- * installs.
+ * A checkpoint archive as a sync strategy sees it: a source of chunks, by name. It never decides which
+ * checkpoint a node installs.
  */
 export interface ChunkArchive {
   /**
-   * Loads the names of the archived chunks that may also belong to this checkpoint. The checkpoint itself need not be archived.
+   * Loads the names of the archived chunks that may also belong to this checkpoint. The checkpoint itself
+   * need not be archived.
    * @param progress is called after each response.
    */
   open(
@@ -22,7 +23,9 @@ export interface ChunkArchive {
 export interface ArchivedChunks {
   /** Returns true if the archive holds this chunk. */
   has(name: ChunkName): boolean;
-  /** Groups archived chunks into reads of at most `maxBytes`, in storage order. A larger chunk is read alone. */
+  /**
+   * Groups archived chunks into reads of at most `maxBytes`, in storage order. A larger chunk is read alone.
+   */
   plan(names: Iterable<ChunkName>, maxBytes: number): readonly ChunkRead[];
 }
 
@@ -32,6 +35,9 @@ export interface ChunkRead {
   readonly names: readonly ChunkName[];
   /** The size of the response, including the gaps between the chunks. */
   readonly bytes: number;
-  /** Resolves with the chunks in the order of `names`, with null for a chunk that is corrupt or has been deleted. */
+  /**
+   * Resolves with the chunks in the order of `names`, with null for a chunk that is corrupt or has been
+   * deleted.
+   */
   run(signal: AbortSignal): Promise<readonly (Uint8Array | null)[]>;
 }

@@ -8,8 +8,8 @@ export interface CommittedLog {
   /** The last entry that this node knows to be committed. */
   readonly commit: Index;
   /**
-   * Reads the committed entries from `first` on that fit in `maxBytes`, but at least one. The result is empty if `first` is compacted or
-   * not committed.
+   * Reads the committed entries from `first` on that fit in `maxBytes`, but at least one. The result is empty
+   * if `first` is compacted or not committed.
    *
    * @throws SmaltiError `STORAGE_*`.
    */

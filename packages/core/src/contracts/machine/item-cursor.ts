@@ -3,9 +3,9 @@ import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { SnapshotItem } from './state-machine.ts';
 
 /**
- * Reads sorted snapshot items in place, without an object for each. The fields describe the current item: its key is in `keyBytes` from
- * `keyFrom` up to, but excluding, `keyTo`, and its value likewise. The arrays are views of larger buffers, so code that uses their
- * `buffer` must add their `byteOffset`.
+ * Reads sorted snapshot items in place, without an object for each. The fields describe the current item: its
+ * key is in `keyBytes` from `keyFrom` up to, but excluding, `keyTo`, and its value likewise. The arrays are
+ * views of larger buffers, so code that uses their `buffer` must add their `byteOffset`.
  */
 export interface ItemCursor {
   /** The array that contains the current item's key. */
@@ -25,7 +25,8 @@ export interface ItemCursor {
 }
 
 /**
- * Returns a cursor over a list of items. With it, a snapshot can implement `append` by calling its own `appendFrom`.
+ * Returns a cursor over a list of items. With it, a snapshot can implement `append` by calling its own
+ * `appendFrom`.
  * @throws DecodeError unless each key is greater than the one before.
  */
 export function itemCursor(items: readonly SnapshotItem[]): ItemCursor {

@@ -29,8 +29,8 @@ export function versionsOf(
 const FORMAT_VERSION = 1;
 
 /**
- * Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than the active state machine
- * version.
+ * Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than
+ * the active state machine version.
  */
 export function encodeMachineVersion(version: number): Uint8Array {
   return new ByteWriter(8).u8(FORMAT_VERSION).varint(version).finish();

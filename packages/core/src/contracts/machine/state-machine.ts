@@ -10,8 +10,8 @@ export interface ApplyContext {
   /** The entry being applied. */
   readonly at: Cursor;
   /**
-   * The group time in milliseconds, from the entry's stamp. It never decreases, and it is the only clock that a state machine may use.
-   * Entries with equal times are ordered by index.
+   * The group time in milliseconds, from the entry's stamp. It never decreases, and it is the only clock that
+   * a state machine may use. Entries with equal times are ordered by index.
    */
   readonly time: number;
   /** The group's id. */
@@ -19,29 +19,32 @@ export interface ApplyContext {
   /** The network's id. */
   readonly network: NetworkId;
   /**
-   * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state machine must behave as that
-   * version does, even if its code supports a newer one.
+   * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state
+   * machine must behave as that version does, even if its code supports a newer one.
    */
   readonly version: number;
 }
 
 /**
- * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
+ * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and
+ * makes all calls, one at a time.
  *
- * Every method but `close` must be synchronous, and so must all methods of the codecs and the snapshots. A method that returns a promise, or a
- * result of the wrong shape, causes [an error that names the method](docs/reference/plugins.md#mistakes-in-a-state-machine). `apply` and
- * `query` must also be deterministic. They may use only the state, their argument and the context: no clock, randomness, environment or
- * unspecified iteration order.
+ * Every method but `close` must be synchronous, and so must all methods of the codecs and the snapshots. A
+ * method that returns a promise, or a result of the wrong shape, causes
+ * [an error that names the method](docs/reference/plugins.md#mistakes-in-a-state-machine). `apply` and
+ * `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
+ * randomness, environment or unspecified iteration order.
  *
  * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
- * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
- *    results and items as the old code. The new behaviour applies only at `n + 1`.
- * 2. Restart the nodes with the new code, one at a time, in any order. Version `n` stays in effect until all are upgraded.
- * 3. Once every member has reported that it supports `n + 1`, the leader commits an entry that activates it. The switch
- *    happens at the same log index on every replica, and is permanent.
+ * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce
+ *    exactly the same results and items as the old code. The new behaviour applies only at `n + 1`.
+ * 2. Restart the nodes with the new code, one at a time, in any order. Version `n` stays in effect until all
+ *    are upgraded.
+ * 3. Once every member has reported that it supports `n + 1`, the leader commits an entry that activates it.
+ *    The switch happens at the same log index on every replica, and is permanent.
  *
- * Commands before that entry keep their old meaning, and the codecs must still decode them. Raise `oldestVersion` to drop an old version
- * once no log, checkpoint or backup needs it.
+ * Commands before that entry keep their old meaning, and the codecs must still decode them. Raise
+ * `oldestVersion` to drop an old version once no log, checkpoint or backup needs it.
  *
  * @example
  * ```ts
@@ -69,111 +72,124 @@ export interface StateMachine<Command, Query, Result> {
   /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
-   * Identifies the state machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
-   * different signatures never connect as peers. Do not include options or limits.
+   * Identifies the state machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of
+   * the GroupId, so nodes with different signatures never connect as peers. Do not include options or limits.
    */
   readonly signature: string;
   /**
-   * The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1.
+   * The newest version of command semantics and item encoding that this code supports: an integer of at
+   * least 1. Default: 1.
    *
-   * Send a new kind of command only when `status().machineVersion.inForce` shows that its version is active, because old code stops its
-   * node on a command that it cannot decode. A node can return to the old code until the new version is activated. After the activation, a
-   * node with old code applies nothing until it is upgraded.
+   * Send a new kind of command only when `status().machineVersion.inForce` shows that its version is active,
+   * because old code stops its node on a command that it cannot decode. A node can return to the old code
+   * until the new version is activated. After the activation, a node with old code applies nothing until it
+   * is upgraded.
    */
   readonly version?: number;
   /**
    * The oldest supported version. The code must support every version from this one to `version`. Default: 1.
    *
-   * A running group stops needing a version once every node has a checkpoint that was taken after a newer version was activated. Older
-   * backups still need the old version.
+   * A running group stops needing a version once every node has a checkpoint that was taken after a newer
+   * version was activated. Older backups still need the old version.
    */
   readonly oldestVersion?: number;
   /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
   readonly commands: Codec<Command>;
   /**
-   * Encodes the results of `apply` and `query`. If it throws on a result of `apply`, the command still counts as applied, and its caller
-   * gets the error `ENCODING`.
+   * Encodes the results of `apply` and `query`. If it throws on a result of `apply`, the command still counts
+   * as applied, and its caller gets the error `ENCODING`.
    *
-   * The results of one `executeMany` are encoded after its last command, so its commands must not reuse a result object.
+   * The results of one `executeMany` are encoded after its last command, so its commands must not reuse a
+   * result object.
    */
   readonly results: Codec<Result>;
   /**
-   * Set this to true to hand the results of `apply` and `query` to callers without copying them, which raises throughput. A result must
-   * then share no mutable object with the state, and must survive a round trip through the codec unchanged. By default callers get a copy
-   * made by the codec, except for primitives and frozen objects of primitives.
+   * Set this to true to hand the results of `apply` and `query` to callers without copying them, which raises
+   * throughput. A result must then share no mutable object with the state, and must survive a round trip
+   * through the codec unchanged. By default callers get a copy made by the codec, except for primitives and
+   * frozen objects of primitives.
    */
   readonly freshResults?: boolean;
   /** Encodes queries, so that clients can send them to a node. */
   readonly queries: Codec<Query>;
 
   /**
-   * Applies one committed command. The runtime calls it exactly once per command, in log order, on every replica. After a restart it
-   * replays the log on top of the initial state or an installed snapshot. The command is already durable on a quorum, so the machine's
-   * state need not be durable. Calls are never cancelled.
+   * Applies one committed command. The runtime calls it exactly once per command, in log order, on every
+   * replica. After a restart it replays the log on top of the initial state or an installed snapshot. The
+   * command is already durable on a quorum, so the machine's state need not be durable. Calls are never
+   * cancelled.
    *
-   * @throws RejectCommand to reject the command, which is an ordinary result. Throw it before changing any state. Any other error stops
-   *   applying on this node, because its state could diverge. Reads and commands then fail with `MACHINE_FAILED`, and the node transfers
-   *   leadership.
+   * @throws RejectCommand to reject the command, which is an ordinary result. Throw it before changing any
+   *   state. Any other error stops applying on this node, because its state could diverge. Reads and commands
+   *   then fail with `MACHINE_FAILED`, and the node transfers leadership.
    */
   apply(command: Command, context: ApplyContext): Result;
 
   /**
-   * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for each, which may be a
-   * `RejectCommand`. If this method exists, the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`. Every replica
-   * gets the same commands in one call, because the stored results could differ if replicas grouped the commands differently. To commit the
-   * commands of several callers at once, use `beginBatch` and `endBatch`.
+   * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for
+   * each, which may be a `RejectCommand`. If this method exists, the runtime calls it instead of `apply`.
+   * `contexts[i]` belongs to `commands[i]`. Every replica gets the same commands in one call, because the
+   * stored results could differ if replicas grouped the commands differently. To commit the commands of
+   * several callers at once, use `beginBatch` and `endBatch`.
    */
   applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
 
   /**
-   * Called before entries that are applied together, for example to begin a database transaction. Until `endBatch`, the runtime calls only
-   * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Replicas divide the entries into batches differently, so
-   * results and the state must not depend on where a batch begins or ends. An error stops applying on this node.
+   * Called before entries that are applied together, for example to begin a database transaction. Until
+   * `endBatch`, the runtime calls only the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and
+   * `setCalendarLead`. Replicas divide the entries into batches differently, so results and the state must
+   * not depend on where a batch begins or ends. An error stops applying on this node.
    *
-   * One batch can hold the commands of several callers. The runtime also uses batches when it replays the log. A read that the machine
-   * starts in `apply` runs after the command.
+   * One batch can hold the commands of several callers. The runtime also uses batches when it replays the
+   * log. A read that the machine starts in `apply` runs after the command.
    */
   beginBatch?(): void;
 
   /**
-   * Ends the batch that `beginBatch` began. The runtime calls it before a query, a snapshot or an install, before the runtime yields to
-   * the event loop, and after an error in the batch. An error stops applying on this node.
+   * Ends the batch that `beginBatch` began. The runtime calls it before a query, a snapshot or an install,
+   * before the runtime yields to the event loop, and after an error in the batch. An error stops applying on
+   * this node.
    */
   endBatch?(): void;
 
   /**
-   * Answers a query without changing the state. The runtime calls it between commands, on the node that received the query. An error goes
-   * to the caller of the query and has no other effect.
+   * Answers a query without changing the state. The runtime calls it between commands, on the node that
+   * received the query. An error goes to the caller of the query and has no other effect.
    */
   query(query: Query): Result;
 
   /**
-   * Returns the group time in milliseconds at which the state machine next needs a tick, or null. The leader calls it often, between commands, so
-   * keep it cheap.
+   * Returns the group time in milliseconds at which the state machine next needs a tick, or null. The leader
+   * calls it often, between commands, so keep it cheap.
    *
-   * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before the next linearizable read.
-   * The leader commits another tick if the next deadline has passed too. The rate is limited to 40 ticks per second, not counting the ticks
-   * that reads require. An error stops applying on this node, as in `apply`.
+   * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before
+   * the next linearizable read. The leader commits another tick if the next deadline has passed too. The rate
+   * is limited to 40 ticks per second, not counting the ticks that reads require. An error stops applying on
+   * this node, as in `apply`.
    *
-   * @param version the active state machine version. Use it if a newer version needs ticks that an older one does not.
+   * @param version the active state machine version. Use it if a newer version needs ticks that an older one
+   * does not.
    */
   nextDeadline?(version?: number): number | null;
 
   /**
-   * Called when group time advances to `context.time` without a command: once per tick entry, in log order, on every replica. It must be
-   * deterministic, like `apply`. Commands also advance time, without a call to `tick`. Omit this method if the machine checks the time only
-   * in `apply`.
+   * Called when group time advances to `context.time` without a command: once per tick entry, in log order,
+   * on every replica. It must be deterministic, like `apply`. Commands also advance time, without a call to
+   * `tick`. Omit this method if the machine checks the time only in `apply`.
    *
    * @throws only on a bug. An error stops applying on this node, as in `apply`.
    */
   tick?(context: ApplyContext): void;
 
   /**
-   * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms` further than real time, because a clock
-   * was wrong or the group was down. A state machine with leases extends them by `ms`, so that no wall clock can end a lease early. `ms` is
-   * an upper bound on the jump, and can even exceed the total time since the last command. The method must be deterministic, like `apply`.
+   * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms`
+   * further than real time, because a clock was wrong or the group was down. A state machine with leases
+   * extends them by `ms`, so that no wall clock can end a lease early. `ms` is an upper bound on the jump,
+   * and can even exceed the total time since the last command. The method must be deterministic, like
+   * `apply`.
    *
-   * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state machine, raise `version`.
+   * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state
+   * machine, raise `version`.
    */
   timeJumped?(ms: number, context: ApplyContext): void;
 
@@ -192,21 +208,23 @@ export interface StateMachine<Command, Query, Result> {
   calendarLead?(version: number): number | null;
 
   /**
-   * Stores how far group time is ahead of calendar time, in milliseconds. It is called before the `tick` of an entry in which the leader has
-   * logged a new calendar offset. The offset is replicated state, so snapshots must include it.
+   * Stores how far group time is ahead of calendar time, in milliseconds. It is called before the `tick` of
+   * an entry in which the leader has logged a new calendar offset. The offset is replicated state, so
+   * snapshots must include it.
    */
   setCalendarLead?(ms: number, context: ApplyContext): void;
 
   /**
-   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has released all snapshots, and awaits
-   * the result. Only the codecs may still be called afterwards. If `join` fails, the caller of `join` must close the state machine.
+   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has
+   * released all snapshots, and awaits the result. Only the codecs may still be called afterwards. If `join`
+   * fails, the caller of `join` must close the state machine.
    */
   close?(): unknown;
 }
 
 /**
- * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the
- * same index must produce byte-identical items.
+ * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded
+ * canonically: replicas at the same index must produce byte-identical items.
  *
  * All methods must be synchronous. The reference lists
  * [the effects of a wrong result](docs/reference/plugins.md#mistakes-in-a-state-machine).
@@ -216,55 +234,66 @@ export interface Snapshot {
   readonly length: number;
   /** Items `from`, inclusive, to `to`, exclusive, in canonical order. */
   items(from: number, to: number): readonly SnapshotItem[];
-  /** Appends items, whose keys must be greater than all existing keys. The runtime uses this to build a snapshot for installation. */
+  /**
+   * Appends items, whose keys must be greater than all existing keys. The runtime uses this to build a
+   * snapshot for installation.
+   */
   append(items: readonly SnapshotItem[]): void;
   /**
-   * Like `append`, and faster for millions of small items, because they are read in place. The cursor's items are sorted. The method must read
-   * all of them, and copy the bytes that it keeps. The runtime may use both methods in one load.
+   * Like `append`, and faster for millions of small items, because they are read in place. The cursor's items
+   * are sorted. The method must read all of them, and copy the bytes that it keeps. The runtime may use both
+   * methods in one load.
    */
   appendFrom?(items: ItemCursor): void;
   /**
-   * Does about a millisecond of the work that appending has deferred, such as sorting an index, and returns true once none is left.
-   * After the last item, the runtime calls this in time slices until it returns true. `installSnapshot` must do any work that is left.
+   * Does about a millisecond of the work that appending has deferred, such as sorting an index, and returns
+   * true once none is left. After the last item, the runtime calls this in time slices until it returns true.
+   * `installSnapshot` must do any work that is left.
    */
   finishAppending?(): boolean;
   /** Frees the snapshot's resources. The runtime calls it once. */
   release(): void;
   /**
-   * Divides all items into consecutive spans, in order. Spans make checkpoints incremental: if the previous checkpoint's snapshot
-   * returned the same span object, that span's items are not read again. Return the same object only for the same keys and values. A new
-   * object is always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
+   * Divides all items into consecutive spans, in order. Spans make checkpoints incremental: if the previous
+   * checkpoint's snapshot returned the same span object, that span's items are not read again. Return the
+   * same object only for the same keys and values. A new object is always correct. The runtime calls this
+   * only on the result of `createSnapshot`, and iterates in time slices.
    */
   spans?(): Iterable<SnapshotSpan>;
   /**
-   * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the same items, and the state
-   * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones.
+   * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the
+   * same items, and the state machine must release it. The machine can now drop the changes up to this
+   * snapshot from memory, but must keep later ones.
    *
-   * The runtime may release a snapshot without calling `stored`. It never calls `stored` once it has installed another state, or has
-   * called `stored` on a later snapshot. An error in `stored` stops applying on this node.
+   * The runtime may release a snapshot without calling `stored`. It never calls `stored` once it has
+   * installed another state, or has called `stored` on a later snapshot. An error in `stored` stops applying
+   * on this node.
    *
-   * `openSnapshot` can decline a checkpoint by returning null. The runtime then loads the items into an empty snapshot, installs that
-   * snapshot, and calls its `stored` at once.
+   * `openSnapshot` can decline a checkpoint by returning null. The runtime then loads the items into an empty
+   * snapshot, installs that snapshot, and calls its `stored` at once.
    *
-   * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not survive a restart, so a machine with
-   *   its own database should keep the checkpoint root hash that it recorded earlier, and not record `view.root`.
+   * @param isPrivate true if the checkpoint was written only to free memory. Such a checkpoint does not
+   *   survive a restart, so a machine with its own database should keep the checkpoint root hash that it
+   *   recorded earlier, and not record `view.root`.
    */
   stored?(view: CheckpointView, isPrivate?: boolean): void;
   /**
-   * True if the state consists only of a checkpoint view and the later changes in memory, as it does if a `PagedStore` holds all of it.
-   * The periodic checkpoint that reads the whole state is then replaced by a check of the stored chunks. An incremental checkpoint reads
-   * the items of the view's spans from the view, without a call of `items`.
+   * True if the state consists only of a checkpoint view and the later changes in memory, as it does if a
+   * `PagedStore` holds all of it. The periodic checkpoint that reads the whole state is then replaced by a
+   * check of the stored chunks. An incremental checkpoint reads the items of the view's spans from the view,
+   * without a call of `items`.
    *
-   * For a machine with its own database, the periodic checkpoint still reads the whole state, while writes continue. That checkpoint keeps
-   * one more snapshot open, together with the snapshot's changes in memory. If the database is SQLite, its write-ahead log grows
-   * meanwhile.
+   * For a machine with its own database, the periodic checkpoint still reads the whole state, while writes
+   * continue. That checkpoint keeps one more snapshot open, together with the snapshot's changes in memory.
+   * If the database is SQLite, its write-ahead log grows meanwhile.
    */
   readonly isPaged?: boolean;
 }
 
 /**
- * Represents consecutive items of a snapshot. Spans are compared by object identity. With a copy-on-write tree, keep one span per leaf
- * in a `WeakMap`. The runtime keeps spans after the snapshot is released, so a span must not refer to the items.
+ * Represents consecutive items of a snapshot. Spans are compared by object identity. With a copy-on-write
+ * tree, keep one span per leaf in a `WeakMap`. The runtime keeps spans after the snapshot is released, so a
+ * span must not refer to the items.
  */
 export interface SnapshotSpan {
   /** The number of items. */
@@ -281,51 +310,58 @@ export interface SnapshotItem {
 /** A state machine whose state can be captured and replaced. Checkpoints and log compaction require one. */
 export interface SnapshotStateMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /**
-   * Captures the current state in O(1). The snapshot's items must be encoded for `version`, the active state machine version. The runtime
-   * calls it right after applying the log up to a checkpoint's position. Several snapshots may be alive at once, and the runtime releases
-   * each.
+   * Captures the current state in O(1). The snapshot's items must be encoded for `version`, the active state
+   * machine version. The runtime calls it right after applying the log up to a checkpoint's position. Several
+   * snapshots may be alive at once, and the runtime releases each.
    *
-   * **Later commands must not change the snapshot.** The runtime cannot detect such a change: the checkpoint would include those commands,
-   * and a restart would apply them twice.
+   * **Later commands must not change the snapshot.** The runtime cannot detect such a change: the checkpoint
+   * would include those commands, and a restart would apply them twice.
    *
-   * If the node uses [paging](docs/reference/words.md#paging) and the machine does not set `needsPaging`, the runtime also takes a snapshot
-   * of the initial state. If that snapshot needs more than 16 MiB, the runtime reads it on demand until the group closes. `installSnapshot`
-   * must therefore leave that initial snapshot unchanged too.
+   * If the node uses [paging](docs/reference/words.md#paging) and the machine does not set `needsPaging`, the
+   * runtime also takes a snapshot of the initial state. If that snapshot needs more than 16 MiB, the runtime
+   * reads it on demand until the group closes. `installSnapshot` must therefore leave that initial snapshot
+   * unchanged too.
    */
   createSnapshot(version: number): Snapshot;
   /**
-   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. `version` is the state machine version that was
-   * active when the original snapshot was taken. The runtime passes only versions that this state machine supports.
+   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. `version` is the
+   * state machine version that was active when the original snapshot was taken. The runtime passes only
+   * versions that this state machine supports.
    */
   emptySnapshot(version: number): Snapshot;
   /**
-   * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a snapshot that is verified and
-   * on disk, and releases the snapshot afterwards. An error stops applying on this node, as in `apply`. Applying also stops if a new
-   * snapshot of the installed state has more or fewer items than the snapshot that was installed.
+   * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a
+   * snapshot that is verified and on disk, and releases the snapshot afterwards. An error stops applying on
+   * this node, as in `apply`. Applying also stops if a new snapshot of the installed state has more or fewer
+   * items than the snapshot that was installed.
    */
   installSnapshot(snapshot: Snapshot): void;
   /**
-   * With paging, the runtime calls this in place of `emptySnapshot` and `append`, at every start and install. It returns a snapshot that
-   * reads its items from `view`, and must not change the state. The state machine must release the view when nothing reads it any more.
-   * No command is applied between this call and `installSnapshot`.
+   * With paging, the runtime calls this in place of `emptySnapshot` and `append`, at every start and install.
+   * It returns a snapshot that reads its items from `view`, and must not change the state. The state machine
+   * must release the view when nothing reads it any more. No command is applied between this call and
+   * `installSnapshot`.
    *
-   * If the method returns null, the runtime loads the items with `emptySnapshot` and `append`. The runtime then still owns the view, so do
-   * not release it.
+   * If the method returns null, the runtime loads the items with `emptySnapshot` and `append`. The runtime
+   * then still owns the view, so do not release it.
    */
   openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
   /**
-   * With paging, this is the memory in bytes that the overlay uses. The overlay holds the changes that are not yet in a stored checkpoint.
-   * The runtime reads this value before each entry, and writes a checkpoint when the value exceeds the node's option `paging.overlayBytes`.
-   * The value is also read during a command, to protect the heap, so it must be cheap.
+   * With paging, this is the memory in bytes that the overlay uses. The overlay holds the changes that are
+   * not yet in a stored checkpoint. The runtime reads this value before each entry, and writes a checkpoint
+   * when the value exceeds the node's option `paging.overlayBytes`. The value is also read during a command,
+   * to protect the heap, so it must be cheap.
    */
   readonly overlayBytes?: number;
   /**
-   * Set this to true if the machine keeps its state across restarts, as in a database of its own. Without paging, replaying the log onto that
-   * state would apply commands twice. A node without paging refuses to start with such a machine. If the machine's snapshot throws when its
-   * items are read, or returns invalid items, the runtime rebuilds the state from a checkpoint.
+   * Set this to true if the machine keeps its state across restarts, as in a database of its own. Without
+   * paging, replaying the log onto that state would apply commands twice. A node without paging refuses to
+   * start with such a machine. If the machine's snapshot throws when its items are read, or returns invalid
+   * items, the runtime rebuilds the state from a checkpoint.
    *
-   * The initial state of such a machine is empty, because the runtime cannot tell initial items from items that an earlier process has
-   * left. Write any initial items with a command. A machine without `needsPaging` keeps the items that it was created with.
+   * The initial state of such a machine is empty, because the runtime cannot tell initial items from items
+   * that an earlier process has left. Write any initial items with a command. A machine without `needsPaging`
+   * keeps the items that it was created with.
    */
   readonly needsPaging?: boolean;
 }

@@ -1,42 +1,51 @@
 import type { Lane, Refusal } from './transport.ts';
 
 /**
- * A connection between two nodes, which a transport provides to a {@link Switchboard}. It carries whole frames on two lanes. Each lane
- * delivers in order and at most once until the link ends. A link need not authenticate its peer.
+ * A connection between two nodes, which a transport provides to a {@link Switchboard}. It carries whole
+ * frames on two lanes. Each lane delivers in order and at most once until the link ends. A link need not
+ * authenticate its peer.
  */
 export interface Link {
   /** The dialled address, or the remote address of an incoming connection. Used in messages. */
   readonly address: string;
-  /** Returns the channel binding: bytes known only to the two ends, such as a TLS exporter value, or empty. Called after `opened`. */
+  /**
+   * Returns the channel binding: bytes known only to the two ends, such as a TLS exporter value, or empty.
+   * Called after `opened`.
+   */
   binding(): Uint8Array;
   /**
-   * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject a frame, throw, or emit an
-   * event synchronously: the switchboard enforces the limits through `queued`. Does nothing after the link has ended.
+   * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject
+   * a frame, throw, or emit an event synchronously: the switchboard enforces the limits through `queued`.
+   * Does nothing after the link has ended.
    *
-   * If this method throws while it sends a group's message, the node stops with `PLUGIN_MISMATCH`. If it throws during a handshake or a
-   * keepalive, the node only logs `PLUGIN_MISMATCH` and ends the link.
+   * If this method throws while it sends a group's message, the node stops with `PLUGIN_MISMATCH`. If it
+   * throws during a handshake or a keepalive, the node only logs `PLUGIN_MISMATCH` and ends the link.
    *
    * If the method was passed to `declareBorrower`, a `body` in the bulk lane may be a pooled array.
    *
-   * @param topic marks a frame that supersedes earlier frames with the same topic and lane, which may be dropped if they are still queued.
-   *   The frame may be sent after frames that were queued later.
+   * @param topic marks a frame that supersedes earlier frames with the same topic and lane, which may be
+   *   dropped if they are still queued. The frame may be sent after frames that were queued later.
    */
   send(lane: Lane, head: Uint8Array, body: Uint8Array, topic?: string): void;
   /** Returns the bytes queued in the lane that have not left this process. */
   queued(lane: Lane): number;
   /**
-   * Returns a counter that grows whenever bytes arrive on the control lane, even part of a frame. If each lane has its own connection, bulk
-   * traffic must not count: a transfer would hide a dead control lane for as long as it lasts.
+   * Returns a counter that grows whenever bytes arrive on the control lane, even part of a frame. If each
+   * lane has its own connection, bulk traffic must not count: a transfer would hide a dead control lane for
+   * as long as it lasts.
    */
   received(): number;
   /**
-   * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be lifted. Only the two ends know
-   * `secret`, and both use the same `channel` number for the bond.
+   * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be
+   * lifted. Only the two ends know `secret`, and both use the same `channel` number for the bond.
    */
   proven(channel: number, secret: Uint8Array): void;
   /** Called when the bond on that channel has ended. Its secret must no longer be accepted. */
   forgotten(channel: number): void;
-  /** Ends the link once queued frames are sent, or after a short timeout. `LinkEvents.closed` follows asynchronously. */
+  /**
+   * Ends the link once queued frames are sent, or after a short timeout. `LinkEvents.closed` follows
+   * asynchronously.
+   */
   close(code: Refusal['code'], detail: string): void;
 }
 
@@ -47,8 +56,9 @@ export interface LinkEvents {
   /** A whole frame has arrived, with head and body in one array. The receiver owns the bytes. */
   frame(lane: Lane, bytes: Uint8Array): void;
   /**
-   * Bytes have arrived, which may be only part of a frame. Call this before `frame` for the frames that they complete. If a link never
-   * calls it, a frame that takes long to arrive counts as silence, and its request times out.
+   * Bytes have arrived, which may be only part of a frame. Call this before `frame` for the frames that they
+   * complete. If a link never calls it, a frame that takes long to arrive counts as silence, and its request
+   * times out.
    */
   arriving?(lane: Lane): void;
   /** The lane's queue has fallen below half of its limit, or to zero. Spurious calls are allowed. */
@@ -57,5 +67,8 @@ export interface LinkEvents {
   closed(code: Refusal['code'], detail: string): void;
 }
 
-/** Starts a connection and returns immediately. It reports success or failure through `events`, and never throws. */
+/**
+ * Starts a connection and returns immediately. It reports success or failure through `events`, and never
+ * throws.
+ */
 export type Connect = (address: string, events: LinkEvents) => Link;

@@ -21,9 +21,10 @@ import { StoreMethod, watchFaults } from './store-calls.ts';
 const checkedStores = new WeakSet<LogStore>();
 
 /**
- * Returns a log store that calls `store` and checks all its results. A missing method, a throw, a rejection, a result of the wrong shape
- * or a `done` that is never called gives a fatal error that names the method. Calls and callbacks are passed on without delay. A store
- * that this function has returned is returned as it is.
+ * Returns a log store that calls `store` and checks all its results. A missing method, a throw, a rejection,
+ * a result of the wrong shape or a `done` that is never called gives a fatal error that names the method.
+ * Calls and callbacks are passed on without delay. A store that this function has returned is returned as it
+ * is.
  *
  * @throws PluginMismatch if the descriptor or a property is invalid.
  */
@@ -136,8 +137,9 @@ function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): Group
 }
 
 /**
- * Returns a function that wraps the callbacks of a log's writes, so that a success is delivered only after all earlier writes have ended.
- * The engine takes a completed write as proof that all earlier ones are on disk.
+ * Returns a function that wraps the callbacks of a log's writes, so that a success is delivered only after
+ * all earlier writes have ended. The engine takes a completed write as proof that all earlier ones are on
+ * disk.
  */
 function createCallbackOrderer(guard: PluginGuard): (done: StoreCallback) => StoreCallback {
   const pending: { readonly done: StoreCallback; state: 'writing' | 'written' | 'failed' }[] = [];

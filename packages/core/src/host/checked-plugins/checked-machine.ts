@@ -39,7 +39,10 @@ const CODEC_PROPERTIES = ['commands', 'queries', 'results'] as const;
 
 /** Receives the errors that have no caller to whom they could be thrown. */
 export interface MachineListener {
-  /** Called when `beginBatch` or `endBatch` has failed. The state can no longer be trusted, and every later call throws that error. */
+  /**
+   * Called when `beginBatch` or `endBatch` has failed. The state can no longer be trusted, and every later
+   * call throws that error.
+   */
   failed(error: SmaltiError): void;
   /** Called when the `release` of a snapshot has failed. */
   releaseFailed(error: Error): void;
@@ -50,7 +53,8 @@ export interface MachineListener {
  *
  * - A promise or a result of the wrong shape throws `PluginMismatch`, which names the method.
  * - A call that applies an entry begins a batch. Any other call ends the batch first.
- * - After a view has failed to read a chunk, a call that uses the state throws `OFFLINE`, whatever the machine has made of the failure.
+ * - After a view has failed to read a chunk, a call that uses the state throws `OFFLINE`, whatever the
+ *   machine has made of the failure.
  * - After `close`, no call reaches the machine or its snapshots.
  */
 export class CheckedMachine<Command, Query, Result> implements StateMachine<Command, Query, Result> {
@@ -81,7 +85,10 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   listener: MachineListener | null = null;
   /** The views that the machine reads, or null without paging. */
   views: CheckpointViews | null = null;
-  /** True while the machine is changing its state. A read that the machine itself starts meanwhile would see half of the change. */
+  /**
+   * True while the machine is changing its state. A read that the machine itself starts meanwhile would see
+   * half of the change.
+   */
   isChanging = false;
   readonly #methodLabels: Readonly<Record<Method, string>>;
   readonly #hasBatches: boolean;
@@ -190,7 +197,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   }
 
   /**
-   * Releases the remaining snapshots, and closes the state machine once. Returns undefined if the machine has no `close`.
+   * Releases the remaining snapshots, and closes the state machine once. Returns undefined if the machine has
+   * no `close`.
    * @throws SmaltiError `MACHINE_FAILED`.
    */
   close(): Promise<void> | undefined {
@@ -353,7 +361,10 @@ function refusePromises(results: unknown[], method: string): unknown[] {
   return results;
 }
 
-/** An async method would take effect at a different time on each replica, and the body of a generator would never run. */
+/**
+ * An async method would take effect at a different time on each replica, and the body of a generator would
+ * never run.
+ */
 function refuseAsync(machine: StateMachine<unknown, unknown, unknown>): void {
   const methods: [string, unknown][] = METHODS.map((each) => [each, Reflect.get(machine, each)]);
   for (const codec of CODEC_PROPERTIES)

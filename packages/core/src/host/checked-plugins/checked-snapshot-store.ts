@@ -33,8 +33,9 @@ const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
 const NO_CHUNK = '0'.repeat(64) as ChunkName;
 
 /**
- * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store. It logs a
- * warning if a call takes long, because only checkpoints wait for it, and the node would seem healthy.
+ * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for
+ * a log store. It logs a warning if a call takes long, because only checkpoints wait for it, and the node
+ * would seem healthy.
  *
  * @throws PluginMismatch if the descriptor, a property, or the result of `manifests` or `has` is invalid.
  */
@@ -126,7 +127,8 @@ export function storeCheckpointVersion(store: Pick<SnapshotStore, 'checkpointVer
 }
 
 /**
- * A store that cannot parse a checkpoint's chunks would refuse its commit, or collect chunks that the checkpoint needs.
+ * A store that cannot parse a checkpoint's chunks would refuse its commit, or collect chunks that the
+ * checkpoint needs.
  * @throws SmaltiError `STORAGE_VERSION` if the store does not declare this format version.
  */
 export function checkStoreSupports(store: SnapshotStore, version: number): void {

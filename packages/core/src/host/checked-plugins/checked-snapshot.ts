@@ -20,7 +20,10 @@ export interface SnapshotOrigin {
   readonly checkRead?: () => void;
 }
 
-/** Calls a state machine's snapshot. Each method but `release` throws `PluginMismatch` if the result breaks the contract. */
+/**
+ * Calls a state machine's snapshot. Each method but `release` throws `PluginMismatch` if the result breaks
+ * the contract.
+ */
 export class CheckedSnapshot implements Snapshot {
   /** The state machine's own object. */
   readonly inner: Snapshot;

@@ -37,15 +37,19 @@ const BOND_SHAPE = fields({ peer: PEER_SHAPE, group: STRING, protocol: COUNT, pu
 const LANE_SHAPE = shape("'control' or 'bulk'", (lane) => lane === 'control' || lane === 'bulk');
 const REASON_SHAPE = fields({ code: STRING, detail: STRING });
 const REFUSAL_SHAPE = fields({ code: STRING, detail: STRING, address: STRING });
-/** The runtime tests the result of `send` for truthiness, so a missing result would mean a queue that is always full. */
+/**
+ * The runtime tests the result of `send` for truthiness, so a missing result would mean a queue that is
+ * always full.
+ */
 const SEND_RESULT_SHAPE = shape('a boolean', (result) => result !== undefined);
 
 /**
- * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls and events are passed on
- * without delay.
+ * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls
+ * and events are passed on without delay.
  *
- * @param onViolation receives an error that names the first missing method, throw, rejection or value of the wrong shape. It is called at
- *   the end of that event loop turn. `attach` throws such an error instead, and `close` rejects with it.
+ * @param onViolation receives an error that names the first missing method, throw, rejection or value of the
+ *   wrong shape. It is called at the end of that event loop turn. `attach` throws such an error instead, and
+ *   `close` rejects with it.
  * @throws PluginMismatch if the descriptor or a property is invalid.
  */
 export function checkedTransport(
@@ -120,7 +124,10 @@ function checkedGroup(group: TransportGroup, bondOf: WrapBond, guard: PluginGuar
   };
 }
 
-/** An event with an invalid argument is dropped, and so are all later events, because the runtime relies on their order. */
+/**
+ * An event with an invalid argument is dropped, and so are all later events, because the runtime relies on
+ * their order.
+ */
 function checkedEvents(events: BondEvents, bondOf: WrapBond, guard: PluginGuard): BondEvents {
   return {
     bonded(given) {

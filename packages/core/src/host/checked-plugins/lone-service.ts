@@ -1,4 +1,5 @@
-// `testService` and the compliance suite use these functions to run the handlers of a service without a group.
+// `testService` and the compliance suite use these functions to run the handlers of a service without a
+// group.
 import type { ApplyContext } from '../../contracts/machine/state-machine.ts';
 import { silentLogger } from '../../ports/logger.ts';
 import { ORIGIN } from '../../vocabulary/cursor.ts';
@@ -21,7 +22,10 @@ export function loneHost(
   };
 }
 
-/** Runs one encoded call, and returns the command to apply. A call that exceeds the time limit takes more than one round. */
+/**
+ * Runs one encoded call, and returns the command to apply. A call that exceeds the time limit takes more than
+ * one round.
+ */
 export function prepareAlone(service: RoundHooks, command: Uint8Array, context: ApplyContext): Uint8Array {
   const call = { command, context, mayRun: true };
   for (;;) {

@@ -1,18 +1,31 @@
-// These hooks connect a machine from `defineMachine` to nodes and clients, which do not import `@smalti/machine`. The symbols are
-// registered, because a definition may come from another copy of that package.
+// These hooks connect a machine from `defineMachine` to nodes and clients, which do not import
+// `@smalti/machine`. The symbols are registered, because a definition may come from another copy of that
+// package.
 import { brand } from '../../errors/brand.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
 import type { Logger } from '../../ports/logger.ts';
 
-/** The codecs of commands and queries have an {@link InputCheck} under this key, so a wrapper that passes them on keeps it. */
+/**
+ * The codecs of commands and queries have an {@link InputCheck} under this key, so a wrapper that passes them
+ * on keeps it.
+ */
 export const INPUT_CHECK = Symbol.for('smalti.machine.inputCheck');
 /** A replica has its {@link MachineDiagnostics} under this key. */
 export const DIAGNOSTICS = Symbol.for('smalti.machine.diagnostics');
-/** The encoded input of a call has under this key the encoded input before the caller's schema, which is empty if the two are equal. */
+/**
+ * The encoded input of a call has under this key the encoded input before the caller's schema, which is empty
+ * if the two are equal.
+ */
 export const GIVEN_INPUT = Symbol.for('smalti.machine.givenInput');
-/** A query may have a function under this key, which is called before each read of a map, and throws to end the query. */
+/**
+ * A query may have a function under this key, which is called before each read of a map, and throws to end
+ * the query.
+ */
 export const BEFORE_READ = Symbol.for('smalti.machine.beforeRead');
-/** The runtime's views have a method under this key for a write that needs no `seek`. It throws if the command has filled the heap. */
+/**
+ * The runtime's views have a method under this key for a write that needs no `seek`. It throws if the command
+ * has filled the heap.
+ */
 export const CHECK_HEAP = Symbol.for('smalti.machine.checkHeap');
 
 /** A call of a defined machine. */
@@ -21,14 +34,18 @@ export interface DefinedCall {
   readonly input: Uint8Array;
 }
 
-/** A schema either yields the input for the handler, or cannot vouch for a call. `rejection` is null if it only changes the input. */
+/**
+ * A schema either yields the input for the handler, or cannot vouch for a call. `rejection` is null if it
+ * only changes the input.
+ */
 export type InputVerdict = { readonly input: Uint8Array } | { readonly rejection: SmaltiError | null };
 
 /**
  * Checks a client's call with this node's schema.
  *
  * @param given the client's {@link GIVEN_INPUT}, or null if the client did not send it.
- * @throws SmaltiError `BAD_OPTION` or `ENCODING` if the input is invalid. If the schema threw, its exception is the `cause`.
+ * @throws SmaltiError `BAD_OPTION` or `ENCODING` if the input is invalid. If the schema threw, its exception
+ * is the `cause`.
  */
 export type InputCheck = (call: DefinedCall, given: Uint8Array | null) => InputVerdict;
 
@@ -57,7 +74,10 @@ export function givenInputOf(call: unknown): Uint8Array | undefined {
   return (call as { readonly input?: { readonly [GIVEN_INPUT]?: Uint8Array } } | null)?.input?.[GIVEN_INPUT];
 }
 
-/** Takes the place of a query in a read. `run` is called when the read is due, and may ask the machine any number of queries. */
+/**
+ * Takes the place of a query in a read. `run` is called when the read is due, and may ask the machine any
+ * number of queries.
+ */
 export class GuardedQuery {
   static {
     brand(GuardedQuery, 'GuardedQuery');

@@ -5,7 +5,9 @@ import type { SmaltiError } from '../../errors/smalti-error.ts';
 import { messageOf } from '../../errors/smalti-error.ts';
 import type { Clock, Scheduler } from '../../ports/clock.ts';
 
-/** The ports that the checks of a plugin use. They use them only for a plugin that departs from its contract. */
+/**
+ * The ports that the checks of a plugin use. They use them only for a plugin that departs from its contract.
+ */
 export interface GuardPorts {
   readonly clock: Pick<Clock, 'setTimer'>;
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>;
@@ -14,8 +16,9 @@ export interface GuardPorts {
 /**
  * Makes the synchronous calls to one plugin, and keeps its first violation of the contract.
  *
- * The runtime calls plugins from timers and I/O callbacks, where a throw would end the process. So once there is a listener, a violation
- * goes to it at the end of the event loop turn, and the caller gets a harmless fallback value. Until then, a violation is thrown.
+ * The runtime calls plugins from timers and I/O callbacks, where a throw would end the process. So once there
+ * is a listener, a violation goes to it at the end of the event loop turn, and the caller gets a harmless
+ * fallback value. Until then, a violation is thrown.
  */
 export class PluginGuard {
   readonly ports: GuardPorts;
@@ -77,7 +80,10 @@ export class PluginGuard {
     };
   }
 
-  /** Returns a function that calls a method without a result. The method may be asynchronous, but must not reject. */
+  /**
+   * Returns a function that calls a method without a result. The method may be asynchronous, but must not
+   * reject.
+   */
   wrapCommand<Args extends unknown[]>(target: object, owner: string, key: string): (...args: Args) => void {
     const name = this.nameOf(owner + key);
     return (...args) => {

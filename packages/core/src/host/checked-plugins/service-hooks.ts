@@ -1,4 +1,5 @@
-// These hooks connect a replica from `defineService` to Raft and to the servers, which do not import its code.
+// These hooks connect a replica from `defineService` to Raft and to the servers, which do not import its
+// code.
 
 import {
   CONTRACTS,
@@ -15,26 +16,34 @@ import type { Random } from '../../ports/random.ts';
 import type { Cursor } from '../../vocabulary/cursor.ts';
 import type { DefinedCall } from './machine-hooks.ts';
 
-/** A replica has its {@link ServiceHooks} under this key. Its descriptor and its command codec have `true` there, which reveals a wrapper. */
+/**
+ * A replica has its {@link ServiceHooks} under this key. Its descriptor and its command codec have `true`
+ * there, which reveals a wrapper.
+ */
 export const SERVICE = Symbol.for('smalti.machine.service');
 /**
- * A service declares this contract version, and a node runs no service with another one, because the two can come from different releases.
- * Raise it in each release that changes the interfaces in this file. It is neither stored nor sent. Release 0.6.0 has version 2.
+ * A service declares this contract version, and a node runs no service with another one, because the two can
+ * come from different releases. Raise it in each release that changes the interfaces in this file. It is
+ * neither stored nor sent. Release 0.6.0 has version 2.
  */
 export const SERVICE_CONTRACT_VERSION = 3;
 /** A client that knows only the type of a service sends this text in place of a signature. */
 export const ANY_SERVICE = 'a service from defineService';
 
 /**
- * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. A termination runs no `catch` and no
- * `finally` block. With `onPromise`, it also reports each promise that `work` creates, and makes `process.exit` throw during `work`.
+ * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. A termination
+ * runs no `catch` and no `finally` block. With `onPromise`, it also reports each promise that `work` creates,
+ * and makes `process.exit` throw during `work`.
  */
 export interface Watchdog {
   (ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void): boolean;
-  /** Returns true if a debugger may stop the work. A watchdog with this method also accepts an infinite `ms`. */
+  /**
+   * Returns true if a debugger may stop the work. A watchdog with this method also accepts an infinite `ms`.
+   */
   isInspectorOpen?(): boolean;
   /**
-   * Keeps the rejection of a reported promise from ending the process, and calls `onUnhandled` unless other code handles it.
+   * Keeps the rejection of a reported promise from ending the process, and calls `onUnhandled` unless other
+   * code handles it.
    * @throws if the promise is of a subclass that cannot be continued.
    */
   catchRejection?(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): void;
@@ -59,7 +68,9 @@ export interface CallOrigin {
   /** True if the caller's writes are refused first when memory runs short. */
   readonly isLimited: boolean;
   readonly via: 'client' | 'http';
-  /** For a command that a client has resent: the log index that the client had seen before its first attempt. */
+  /**
+   * For a command that a client has resent: the log index that the client had seen before its first attempt.
+   */
   readonly sentAtIndex?: number;
 }
 
@@ -75,15 +86,23 @@ export interface RoundCall {
   readonly session?: SessionKey | undefined;
 }
 
-/** A leader's client sessions wait here for the turns of their next commands. A command is *quick* unless similar ones have been costly. */
+/**
+ * A leader's client sessions wait here for the turns of their next commands. A command is *quick* unless
+ * similar ones have been costly.
+ */
 export interface CommandTurns {
   /** Returns true while long commands must wait for a pause. */
   isPaused(): boolean;
-  /** Returns null for a quick command, and otherwise how long the command must wait for a pause, in milliseconds. */
+  /**
+   * Returns null for a quick command, and otherwise how long the command must wait for a pause, in
+   * milliseconds.
+   */
   waitMs(session: SessionKey, command: Uint8Array): number | null;
   /** Queues a session until it leaves. `command` is null if its next envelope runs no handler. */
   add(session: SessionKey, command: Uint8Array | null): { leave(): void };
-  /** Lists the sessions whose commands are quick. Call it before {@link due}, because it sorts out the others. */
+  /**
+   * Lists the sessions whose commands are quick. Call it before {@link due}, because it sorts out the others.
+   */
   quick(): Iterable<SessionKey>;
   /** Lists the other sessions whose commands may run now, in the order of their turns. */
   due(): Iterable<SessionKey>;
@@ -91,7 +110,10 @@ export interface CommandTurns {
   nextMs(): number;
 }
 
-/** Describes who waits for a query. A query that is still queued fails at the deadline, or when the signal aborts. */
+/**
+ * Describes who waits for a query. A query that is still queued fails at the deadline, or when the signal
+ * aborts.
+ */
 export interface Asker {
   /** Queries without a caller take turns by this handle or connection. */
   readonly source: object;
@@ -104,7 +126,10 @@ export interface Asker {
 export interface TrackedQuery {
   readonly query: DefinedCall;
   readonly close: () => void;
-  /** Must be called after each result. If it returns an error, even the widest read set does not fit, and the caller must close the query. */
+  /**
+   * Must be called after each result. If it returns an error, even the widest read set does not fit, and the
+   * caller must close the query.
+   */
   checkBudget(): SmaltiError | null;
 }
 
@@ -114,7 +139,10 @@ export interface ReadSetShare {
   budgets(): readonly { readonly used: number; readonly limit: number }[];
   /** Records memory, or its release if `bytes` is negative. */
   add(bytes: number): void;
-  /** Returns false if the subject may not keep the recorded memory. It may end the connections of other subjects to make room. */
+  /**
+   * Returns false if the subject may not keep the recorded memory. It may end the connections of other
+   * subjects to make room.
+   */
   claim(): boolean;
   /** Runs `work`, and charges its time to the subject. */
   timed(work: () => void): void;
@@ -122,17 +150,23 @@ export interface ReadSetShare {
 
 /** A paged state offers these controls to code that runs handlers. */
 export interface PagedReads {
-  /** The total duration of the reads of chunks within `speculate`, in milliseconds, including one that was terminated. */
+  /**
+   * The total duration of the reads of chunks within `speculate`, in milliseconds, including one that was
+   * terminated.
+   */
   readonly readMs: number;
   /**
-   * Runs work whose failure changes no replica. A stack overflow in one of its reads does not count as damage. Call it outside the
-   * watchdog, because it must run to its end.
+   * Runs work whose failure changes no replica. A stack overflow in one of its reads does not count as
+   * damage. Call it outside the watchdog, because it must run to its end.
    */
   speculate(work: () => void): void;
   clearCache(): void;
 }
 
-/** One attempt of an action sends its calls through this handle, which keeps their order. Its queries are linearizable. */
+/**
+ * One attempt of an action sends its calls through this handle, which keeps their order. Its queries are
+ * linearizable.
+ */
 export interface ActionHandle {
   execute(command: DefinedCall): Promise<{ readonly result: unknown }>;
   query(query: DefinedCall): Promise<{ readonly result: unknown }>;
@@ -219,7 +253,10 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
 export interface HostHooks {
   /** Must be called before any other method. A later call replaces the host. */
   attach(host: ServiceHost): void;
-  /** Replaces the host's `freeBytes` with a more recent measure, and sets the budget for the read sets of live queries. */
+  /**
+   * Replaces the host's `freeBytes` with a more recent measure, and sets the budget for the read sets of live
+   * queries.
+   */
   limitMemory(freeBytes: ServiceHost['freeBytes'], readSetBytes?: number): void;
   /**
    * Reads the local state. By default, it lists no failed task.
@@ -254,15 +291,22 @@ export interface SenderHooks {
 export interface RoundHooks extends Pick<SenderHooks, 'logsWrites'> {
   /** Returns the {@link CallOrigin.sentAtIndex} of an encoded command, or 0 if it has none. */
   sentAtIndex(command: Uint8Array): number;
-  /** Logs the name of an encoded command that reaches no further leader, because it may have ended the previous ones. */
+  /**
+   * Logs the name of an encoded command that reaches no further leader, because it may have ended the
+   * previous ones.
+   */
   reportAbandoned(command: Uint8Array): void;
-  /** Returns how long no handler may start, in milliseconds, so that the node recovers from several long runs in a row. */
+  /**
+   * Returns how long no handler may start, in milliseconds, so that the node recovers from several long runs
+   * in a row.
+   */
   pauseMs(): number;
   /** Returns the queue of the current host. */
   turns(): CommandTurns;
   /**
-   * Runs the first calls on a copy of the state, and returns the encoded commands to log for them. The others wait for a later round, and
-   * the first of those has `mayRun`. No call starts once the commands have `maxBytes`.
+   * Runs the first calls on a copy of the state, and returns the encoded commands to log for them. The others
+   * wait for a later round, and the first of those has `mayRun`. No call starts once the commands have
+   * `maxBytes`.
    */
   prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[];
 }
@@ -270,11 +314,15 @@ export interface RoundHooks extends Pick<SenderHooks, 'logsWrites'> {
 /** Handles and servers run queries and live queries through these hooks. */
 export interface QueryHooks {
   /**
-   * Opens a live query. `onStale` is called at most once after each run, while the state is changing, so it may only schedule work.
-   * If `ask` reports an error whose `details.reason` is `not-run`, the query is only deferred, and `onStale` follows.
+   * Opens a live query. `onStale` is called at most once after each run, while the state is changing, so it
+   * may only schedule work. If `ask` reports an error whose `details.reason` is `not-run`, the query is only
+   * deferred, and `onStale` follows.
    */
   track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery;
-  /** Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of the result and the running time. */
+  /**
+   * Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of
+   * the result and the running time.
+   */
   ask(
     query: unknown,
     done: (
@@ -287,9 +335,14 @@ export interface QueryHooks {
 
 /** The leader runs scheduled tasks, and operators manage them, through these hooks. */
 export interface TaskHooks {
-  /** Runs the scheduled tasks until the signal aborts. The node must have applied an entry of its own term. */
+  /**
+   * Runs the scheduled tasks until the signal aborts. The node must have applied an entry of its own term.
+   */
   lead(host: TaskRunnerHost): void;
-  /** Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while one is in flight. */
+  /**
+   * Leader only: returns the group time at which the next task is due, infinity if there is none, or 0 while
+   * one is in flight.
+   */
   nextTaskAt(): number;
   /** Leader only: lists the tasks of actions from their claims to their recorded results. */
   runningActions(): readonly { readonly key: string }[];
@@ -313,10 +366,14 @@ export interface TaskHooks {
   };
 }
 
-/** The admin API reads rows and calls handlers through these hooks. The reads are local, and throw like the host's `checkReads`. */
+/**
+ * The admin API reads rows and calls handlers through these hooks. The reads are local, and throw like the
+ * host's `checkReads`.
+ */
 export interface AdminHooks {
   /**
-   * Returns a member's call with a null caller. An unknown name passes, because the leader may have newer code.
+   * Returns a member's call with a null caller. An unknown name passes, because the leader may have newer
+   * code.
    * @throws SmaltiError `DENIED` for a built-in call or an action.
    */
   adminCall(kind: 'command' | 'query', name: string, input: Uint8Array): DefinedCall;
@@ -343,8 +400,9 @@ export function isMarkedAsService(part: object | undefined): boolean {
 }
 
 /**
- * Checks the descriptor of a state machine, which may be a service. `checkDescriptor` must keep refusing the contract version of a service:
- * older Raft packages, which would run no handler, call that function in this package.
+ * Checks the descriptor of a state machine, which may be a service. `checkDescriptor` must keep refusing the
+ * contract version of a service: older Raft packages, which would run no handler, call that function in this
+ * package.
  *
  * @param serviceVersion the caller's {@link SERVICE_CONTRACT_VERSION}. The packages of release 0.6.0 omit it.
  * @throws PluginMismatch

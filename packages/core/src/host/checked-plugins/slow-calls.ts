@@ -37,7 +37,9 @@ export class SlowCalls {
     };
   }
 
-  /** Starts the wait anew for all pending calls, because they may be queued behind the one that has advanced. */
+  /**
+   * Starts the wait anew for all pending calls, because they may be queued behind the one that has advanced.
+   */
   recordProgress(): void {
     const dueAt = this.#ports.clock.now() + SLOW_CALL_MS;
     for (const call of this.#pending) call.dueAt = dueAt;

@@ -8,20 +8,27 @@ import type { Timer } from '../../ports/clock.ts';
 import { bindMethod, type PluginGuard, toPluginError } from './plugin-guard.ts';
 
 /**
- * How many seconds `done` may take after the promise of an asynchronous method has resolved. The short limit applies if the method seems
- * to have finished its work, and the long one if it may only have queued it.
+ * How many seconds `done` may take after the promise of an asynchronous method has resolved. The short limit
+ * applies if the method seems to have finished its work, and the long one if it may only have queued it.
  */
 const MAX_DONE_SECONDS = { finished: 8, queued: 300 } as const;
 
-/** The methods of each store that have called `done` after their promise had resolved. For them, any delay means a slow disk. */
+/**
+ * The methods of each store that have called `done` after their promise had resolved. For them, any delay
+ * means a slow disk.
+ */
 const lateMethods = new WeakMap<PluginGuard, Set<string>>();
 
-/** Matches the source text of a function up to the end of its parameters, unless it has a rest parameter or a default value. */
+/**
+ * Matches the source text of a function up to the end of its parameters, unless it has a rest parameter or a
+ * default value.
+ */
 const FIXED_PARAMETERS_PATTERN = /^[^(]*\([^()=.]*\)/;
 
 /**
- * Calls one callback-style method of a store, and calls the caller's `done` once and never synchronously, whatever the method does. After
- * a violation, all calls of the store except `close` fail with it, so that a later write cannot vouch for one that was lost.
+ * Calls one callback-style method of a store, and calls the caller's `done` once and never synchronously,
+ * whatever the method does. After a violation, all calls of the store except `close` fail with it, so that a
+ * later write cannot vouch for one that was lost.
  */
 export class StoreMethod {
   readonly #guard: PluginGuard;
@@ -42,8 +49,8 @@ export class StoreMethod {
   /**
    * @param args are the arguments before `done`.
    * @param checked returns the value for the caller, or throws if the store's value is invalid.
-   * @param extra is an optional argument after `done`. Only a method that declares it gets it, because others, such as those of
-   * `util.callbackify`, may take their last argument for `done`.
+   * @param extra is an optional argument after `done`. Only a method that declares it gets it, because
+   * others, such as those of `util.callbackify`, may take their last argument for `done`.
    * @throws InvariantError from `write`, which reports a bug of the caller.
    */
   call<T>(
@@ -175,7 +182,9 @@ export function watchFaults(
   guard.listen(listener);
 }
 
-/** Keeps a code such as `STORAGE_FULL` of any error, because the runtime tells errors apart by their codes. */
+/**
+ * Keeps a code such as `STORAGE_FULL` of any error, because the runtime tells errors apart by their codes.
+ */
 function reportedError(method: string, cause: unknown): SmaltiError {
   if (cause instanceof SmaltiError) return cause;
   const code = storageCodeOf(cause) ?? 'STORAGE_FAILED';
@@ -192,7 +201,10 @@ function storageCodeOf(error: unknown): ErrorCode | null {
   return typeof code === 'string' && code.startsWith('STORAGE_') ? (code as ErrorCode) : null;
 }
 
-/** Returns true if a function certainly has no access to the argument at `position`. TypeScript lets a method omit its last parameters. */
+/**
+ * Returns true if a function certainly has no access to the argument at `position`. TypeScript lets a method
+ * omit its last parameters.
+ */
 function lacksParameter(method: (...args: never[]) => unknown, position: number): boolean {
   if (method.length > position) return false;
   const source = Function.prototype.toString.call(method);

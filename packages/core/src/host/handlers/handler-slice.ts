@@ -33,7 +33,10 @@ const warnedLoggers = new WeakSet<object>();
  * measures the slice and the call that is running in it.
  */
 export class HandlerSlice<Call> {
-  /** True if the current call has been found out of time. It stays true even if the handler catches the exception of its read. */
+  /**
+   * True if the current call has been found out of time. It stays true even if the handler catches the
+   * exception of its read.
+   */
   hasOverrun = false;
   current: { readonly call: Call; readonly index: number } | null = null;
   readonly #ports: SlicePorts;

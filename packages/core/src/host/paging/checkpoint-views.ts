@@ -38,15 +38,24 @@ export interface StoredCheckpoint {
   readonly root: CheckpointRoot;
 }
 
-/** Opens the views of one store's checkpoints. It owns their cache, and records when one of them fails to read a chunk. */
+/**
+ * Opens the views of one store's checkpoints. It owns their cache, and records when one of them fails to read
+ * a chunk.
+ */
 export class CheckpointViews {
   /** Called during the read that finds damage, which may be within a call of the state machine. */
   onDamage: () => void = () => {};
-  /** Called before each `seek` of a view, and by its {@link CHECK_HEAP}. An error reaches the state machine, and does not count as damage. */
+  /**
+   * Called before each `seek` of a view, and by its {@link CHECK_HEAP}. An error reaches the state machine,
+   * and does not count as damage.
+   */
   checkHeap: () => void = () => {};
   /** The format of the checkpoint that was adopted last, or null. */
   format: CheckpointFormat | null = null;
-  /** The chunks whose read has failed. The store may still claim to have them, so a repair reads them again, and prunes this set. */
+  /**
+   * The chunks whose read has failed. The store may still claim to have them, so a repair reads them again,
+   * and prunes this set.
+   */
   readonly suspects = new Set<ChunkName>();
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
@@ -75,7 +84,10 @@ export class CheckpointViews {
     };
   }
 
-  /** The last failed read since {@link repair}, or null. While it is set, the state that the views belong to cannot be trusted. */
+  /**
+   * The last failed read since {@link repair}, or null. While it is set, the state that the views belong to
+   * cannot be trusted.
+   */
   get damage(): DamagedChunk | null {
     return this.#damage;
   }
@@ -102,7 +114,10 @@ export class CheckpointViews {
     this.onDamage();
   }
 
-  /** Runs reads on which no result depends. A damaged chunk ends them, but is not recorded, so the intact data stays readable. */
+  /**
+   * Runs reads on which no result depends. A damaged chunk ends them, but is not recorded, so the intact data
+   * stays readable.
+   */
   probe(read: () => void): void {
     this.#isProbing = true;
     try {
@@ -146,8 +161,8 @@ export class CheckpointViews {
   }
 
   /**
-   * Opens a view of a checkpoint, or of the initial state if it is null. The view reads nothing yet, and leases the checkpoint until it is
-   * released.
+   * Opens a view of a checkpoint, or of the initial state if it is null. The view reads nothing yet, and
+   * leases the checkpoint until it is released.
    *
    * @param isRepair true if `changesSince` must return null, as it does while there is damage.
    */
@@ -168,7 +183,10 @@ export class CheckpointViews {
     return view;
   }
 
-  /** Records that the state machine has moved to a view. An open view alone proves nothing, because its install may still fail. */
+  /**
+   * Records that the state machine has moved to a view. An open view alone proves nothing, because its
+   * install may still fail.
+   */
   adopt(view: CheckpointView): void {
     const tree = this.#trees.get(view);
     if (tree === undefined) return;
@@ -177,14 +195,18 @@ export class CheckpointViews {
   }
 
   /**
-   * Returns the frontier that converts about `stepBytes` more of the adopted checkpoint to format 2, or `'all'` if no more than that is
-   * left. Returns null if no checkpoint was adopted, or if a read fails. The result is computed once for each adopted view.
+   * Returns the frontier that converts about `stepBytes` more of the adopted checkpoint to format 2, or
+   * `'all'` if no more than that is left. Returns null if no checkpoint was adopted, or if a read fails. The
+   * result is computed once for each adopted view.
    */
   nextFrontier(stepBytes: number): Uint8Array | 'all' | null {
     return this.#conversion.nextFrontier(stepBytes);
   }
 
-  /** Reads a checkpoint's root. Returns null if that chunk is missing or damaged, which is not recorded as damage. */
+  /**
+   * Reads a checkpoint's root. Returns null if that chunk is missing or damaged, which is not recorded as
+   * damage.
+   */
   find(name: ChunkName): StoredCheckpoint | null {
     const bytes = this.#source.read(name);
     try {
@@ -196,8 +218,9 @@ export class CheckpointViews {
   }
 
   /**
-   * Forgets the damage, and runs `install`, which must replace the state with `view`. If there was damage, the other views are then
-   * released. They may still need the lost chunk, and each read of it would start another repair.
+   * Forgets the damage, and runs `install`, which must replace the state with `view`. If there was damage,
+   * the other views are then released. They may still need the lost chunk, and each read of it would start
+   * another repair.
    */
   repair(view: CheckpointView, install: () => void): void {
     const stale = this.#damage === null ? [] : [...this.#openViews].filter((each) => each !== view);
@@ -326,7 +349,10 @@ class StoredView implements CheckpointView, StoredBase {
     return lease;
   }
 
-  /** Any failure, such as that of an allocation, is one of this node alone, and must not reach a command as an ordinary error. */
+  /**
+   * Any failure, such as that of an allocation, is one of this node alone, and must not reach a command as an
+   * ordinary error.
+   */
   #guardRead<T>(read: (tree: StoredTree) => T): T {
     const tree = this.#requireTree();
     try {

@@ -1,6 +1,9 @@
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 
-/** A value that would take more than this share of the cache is not kept, because it would evict too many others. */
+/**
+ * A value that would take more than this share of the cache is not kept, because it would evict too many
+ * others.
+ */
 const MAX_VALUE_SHARE = 1 / 4;
 
 interface Slot<T> {

@@ -15,8 +15,9 @@ const COPY_BATCH_ITEMS = 16;
 export type InitialItems = Pick<Snapshot, 'length' | 'items' | 'release'>;
 
 /**
- * Takes over the first snapshot of a state machine. A small one is copied and released, because an open snapshot may hold a transaction.
- * A large one stays open and is read on demand, because it may exceed the memory.
+ * Takes over the first snapshot of a state machine. A small one is copied and released, because an open
+ * snapshot may hold a transaction. A large one stays open and is read on demand, because it may exceed the
+ * memory.
  */
 export function keepInitialItems(snapshot: Snapshot): InitialItems {
   let isKept = false;
@@ -50,7 +51,10 @@ function copyIfSmall(snapshot: Snapshot): SnapshotItem[] | null {
 
 /** A view of the items with which a state machine was created. */
 export class InitialView implements CheckpointView {
-  /** Null would stand for the empty state. No checkpoint has this root, so `changesSince` of a later view returns null for it. */
+  /**
+   * Null would stand for the empty state. No checkpoint has this root, so `changesSince` of a later view
+   * returns null for it.
+   */
   readonly root = '0'.repeat(64) as ChunkName;
   readonly length: number;
   readonly [CHECK_HEAP]: () => void;
@@ -97,7 +101,10 @@ export class InitialView implements CheckpointView {
     this.#items = null;
   }
 
-  /** A failed read concerns this node alone. It counts as damage, so that a command which catches the error has no effect. */
+  /**
+   * A failed read concerns this node alone. It counts as damage, so that a command which catches the error
+   * has no effect.
+   */
   #read(from: number, to: number): readonly SnapshotItem[] {
     if (this.#items === null) throw new Error('the view of the initial state was released');
     try {

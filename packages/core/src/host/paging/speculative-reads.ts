@@ -1,11 +1,17 @@
 import type { Clock } from '../../ports/clock.ts';
 
-/** A read of a chunk starts only if this many arguments fit on the stack, which is 128 KiB. V8 needs 40 KiB to compile a function. */
+/**
+ * A read of a chunk starts only if this many arguments fit on the stack, which is 128 KiB. V8 needs 40 KiB to
+ * compile a function.
+ */
 const STACK_RESERVE_SLOTS = 16_384;
 
 function ignoreArguments(): void {}
 
-/** Times the reads of chunks by the handlers of a service, and keeps a recursive handler from overflowing the stack inside the store. */
+/**
+ * Times the reads of chunks by the handlers of a service, and keeps a recursive handler from overflowing the
+ * stack inside the store.
+ */
 export class SpeculativeReads {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #stackReserve: readonly number[] = new Array(STACK_RESERVE_SLOTS).fill(0);
@@ -17,7 +23,10 @@ export class SpeculativeReads {
     this.#clock = clock;
   }
 
-  /** @throws RangeError if the stack is nearly full. A store would catch the overflow, and report its chunk as unreadable. */
+  /**
+   * @throws RangeError if the stack is nearly full. A store would catch the overflow, and report its chunk as
+   * unreadable.
+   */
   read(getNow: () => Uint8Array | null): Uint8Array | null {
     Reflect.apply(ignoreArguments, undefined, this.#stackReserve);
     this.#startedAt = this.#clock.now();
@@ -34,7 +43,10 @@ export class SpeculativeReads {
   }
 }
 
-/** Returns true for the error of an exhausted call stack, but not for other range errors, such as that of a failed allocation. */
+/**
+ * Returns true for the error of an exhausted call stack, but not for other range errors, such as that of a
+ * failed allocation.
+ */
 export function isStackOverflow(error: unknown): boolean {
   return error instanceof RangeError && error.message.includes('call stack');
 }

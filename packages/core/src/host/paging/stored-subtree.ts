@@ -12,8 +12,9 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { InnerNode, StoredTree } from './stored-tree.ts';
 
 /**
- * A subtree of a stored checkpoint, for a cutter to reuse. Its CRC and its lookahead may cost reads, so they are derived on demand. The
- * top of a tree has no entry and so no `last`, but its lookahead is infinite, so it is never grafted.
+ * A subtree of a stored checkpoint, for a cutter to reuse. Its CRC and its lookahead may cost reads, so they
+ * are derived on demand. The top of a tree has no entry and so no `last`, but its lookahead is infinite, so
+ * it is never grafted.
  */
 export class StoredSubtree implements Subtree {
   readonly items: number;
@@ -75,7 +76,10 @@ class StoredOutline extends Outline {
     this.#firstRank = start;
   }
 
-  /** An unkeyed node went on after each child but the last, which proves that a node of at most that size class goes on there too. */
+  /**
+   * An unkeyed node went on after each child but the last, which proves that a node of at most that size
+   * class goes on there too.
+   */
   override children(): readonly Subtree[] {
     const { children, starts, isKeyed } = (this.#tree.node(this.#ref) as InnerNode).inner;
     const { minBytes, targetBytes } = sizesOf(this.#tree.format, /* mark: proof-sizes */ false);

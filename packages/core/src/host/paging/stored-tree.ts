@@ -24,7 +24,10 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { ChunkCache } from './chunk-cache.ts';
 
-/** The estimated memory of a cached value, of a decoded reference to a child, of one entry of a node and of a remembered key, besides their bytes. */
+/**
+ * The estimated memory of a cached value, of a decoded reference to a child, of one entry of a node and of a
+ * remembered key, besides their bytes.
+ */
 const VALUE_COST = 512;
 const CHILD_COST = 192;
 const ENTRY_COST = 16;
@@ -41,7 +44,10 @@ interface NodePlace {
 interface DecodedNode {
   readonly name: ChunkName;
   readonly level: number;
-  /** The keys that are not in this chunk, once they have been read: the last key of each child, or the key of each split item. */
+  /**
+   * The keys that are not in this chunk, once they have been read: the last key of each child, or the key of
+   * each split item.
+   */
   readonly keys: (Uint8Array | undefined)[];
 }
 
@@ -67,14 +73,20 @@ export interface ChunkSource {
   damaged(error: DamagedChunk): void;
 }
 
-/** Reads a Merkle tree on demand. Every chunk is verified against its parent, and every method that reads can throw {@link DamagedChunk}. */
+/**
+ * Reads a Merkle tree on demand. Every chunk is verified against its parent, and every method that reads can
+ * throw {@link DamagedChunk}.
+ */
 export class StoredTree {
   readonly format: CheckpointFormat;
   readonly length: number;
   /** Null if there are no items. */
   readonly top: NodeRef | null;
   readonly #source: ChunkSource;
-  /** The leaf that a scan read last. Scans do not fill the cache, but they often ask for a leaf's items in several calls. */
+  /**
+   * The leaf that a scan read last. Scans do not fill the cache, but they often ask for a leaf's items in
+   * several calls.
+   */
   #lastScannedLeaf: LeafNode | null = null;
   #lastScannedPlace: NodePlace | null = null;
 
@@ -85,7 +97,10 @@ export class StoredTree {
     this.#source = source;
   }
 
-  /** Searches by the last key of each child. A key that the parent does not hold costs reads below that child. The value is a copy. */
+  /**
+   * Searches by the last key of each child. A key that the parent does not hold costs reads below that child.
+   * The value is a copy.
+   */
   seek(key: Uint8Array): KeyPosition {
     if (this.top === null) return { rank: 0, value: undefined };
     let node = this.node(this.top, true);
@@ -126,7 +141,10 @@ export class StoredTree {
     return { ref, start };
   }
 
-  /** Returns the first key of the first leaf that starts more than `bytes` after the leaf of `key`, or null if there is no such leaf. */
+  /**
+   * Returns the first key of the first leaf that starts more than `bytes` after the leaf of `key`, or null if
+   * there is no such leaf.
+   */
   findKeyAfter(key: Uint8Array, bytes: number): Uint8Array | null {
     const { rank } = this.seek(key);
     if (rank === this.length) return null;
@@ -194,7 +212,10 @@ export class StoredTree {
     return this.#lastScannedPlace;
   }
 
-  /** Returns the leaf at a position in the tree, or else the last leaf, with the totals of the subtrees before it. */
+  /**
+   * Returns the leaf at a position in the tree, or else the last leaf, with the totals of the subtrees before
+   * it.
+   */
   #measureToLeaf(unit: 'items' | 'bytes', position: number): { leaf: NodeRef; items: number; bytes: number } {
     const before = { items: 0, bytes: 0 };
     let ref = this.top as NodeRef;
@@ -220,7 +241,10 @@ export class StoredTree {
     return child;
   }
 
-  /** Returns the index of the first child or entry whose key is at least `key`, or the last index if there is none. */
+  /**
+   * Returns the index of the first child or entry whose key is at least `key`, or the last index if there is
+   * none.
+   */
   #ceilingIndex(node: TreeNode, count: number, key: Uint8Array): number {
     let low = 0;
     for (let high = count - 1; low < high; ) {

@@ -62,7 +62,10 @@ class TreeCursor {
   }
 }
 
-/** Yields copies of the items that differ between two trees, in key order. Subtrees with equal hashes are not read. */
+/**
+ * Yields copies of the items that differ between two trees, in key order. Subtrees with equal hashes are not
+ * read.
+ */
 export function* changesBetween(from: StoredTree, to: StoredTree): Generator<ItemChange, void> {
   const [before, after] = [new TreeCursor(from), new TreeCursor(to)];
   while (!before.isEmpty || !after.isEmpty) {

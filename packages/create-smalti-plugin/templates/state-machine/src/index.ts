@@ -16,8 +16,8 @@ export interface CountWord {
 const json = jsonCodec<Partial<CountWord> | null>();
 
 /**
- * Commands are untrusted input. Decoding throws on anything malformed, so that `apply` receives only well-formed
- * commands.
+ * Commands are untrusted input. Decoding throws on anything malformed, so that `apply` receives only
+ * well-formed commands.
  */
 const countWordCodec: Codec<CountWord> = {
   encode: ({ word, times }) => json.encode({ word, times }),
@@ -30,14 +30,15 @@ const countWordCodec: Codec<CountWord> = {
 };
 
 /**
- * Counts words. Every node applies the same commands in the same order and must reach the same state, so the state machine must be
- * deterministic: it may not use clocks, randomness or any other outside input.
+ * Counts words. Every node applies the same commands in the same order and must reach the same state, so the
+ * state machine must be deterministic: it may not use clocks, randomness or any other outside input.
  */
 export function wordCounter(): StateMachine<CountWord, string, number> {
   const counts = new Map<string, number>();
   return {
     descriptor: { name: 'word-counter', version: '0.1.0', contract: 'state-machine', contractVersion: 1 },
-    // The signature identifies the meaning of commands. Nodes with different signatures form different groups.
+    // The signature identifies the meaning of commands. Nodes with different signatures form different
+    // groups.
     signature: 'example.com/word-counter/1',
     commands: countWordCodec,
     queries: textCodec,

@@ -17,9 +17,9 @@ import {
 import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 
 /**
- * A `pull` requests the committed entries from `first` to at most `last`. The reply is either a `run` of frames as
- * stored in the log, or `nothing` with the range that the peer can serve instead. That range is empty if `last` is
- * `first - 1`.
+ * A `pull` requests the committed entries from `first` to at most `last`. The reply is either a `run` of
+ * frames as stored in the log, or `nothing` with the range that the peer can serve instead. That range is
+ * empty if `last` is `first - 1`.
  */
 export type MirrorMessage =
   | Readonly<{ kind: 'pull' | 'nothing'; nonce: number; first: number; last: number }>
@@ -28,8 +28,8 @@ export type MirrorMessage =
 const KINDS = ['pull', 'run', 'nothing'] as const;
 
 /**
- * The codec for wire version 1. Its input comes from peers, so it accepts only what `encode` writes and throws on
- * anything else.
+ * The codec for wire version 1. Its input comes from peers, so it accepts only what `encode` writes and
+ * throws on anything else.
  */
 export const mirrorCodec: Codec<MirrorMessage> = {
   encode(message) {
@@ -57,8 +57,8 @@ const RUN_BYTES = 256 * 1024;
 const OVERHEAD_BYTES = 32;
 
 /**
- * Runs on every node. It holds at most one reply per peer, which bounds its memory. It needs the whole log, so it has
- * no `safeToPrunePrefix`: unless some strategy allows pruning, nothing is pruned.
+ * Runs on every node. It holds at most one reply per peer, which bounds its memory. It needs the whole log,
+ * so it has no `safeToPrunePrefix`: unless some strategy allows pruning, nothing is pruned.
  */
 class MirrorProvider implements SyncProvider<AnyStateMachine, MirrorMessage> {
   /** The unsent reply for each peer, or null while the log is being read. */
@@ -107,14 +107,16 @@ type SessionContext = AsyncSessionContext<AnyStateMachine, MirrorMessage>;
 /** A peer misbehaved or did not reply. The session tries another peer. */
 class PeerFailed extends Error {}
 
-/** Runs one sync session on the lagging node. Returns the position reached, or throws the reason for failure. */
+/**
+ * Runs one sync session on the lagging node. Returns the position reached, or throws the reason for failure.
+ */
 async function catchUp(cx: SessionContext): Promise<Cursor> {
   /** The peers that have failed since the last progress, with the reasons. */
   const failed = new Map<PeerId, string>();
   const sources = new Map<PeerId, number>();
   let bytesDone = 0;
-  // Stop at `position`, because the leader sends later entries itself. `ceiling` keeps rising under load, so the session would never
-  // reach it.
+  // Stop at `position`, because the leader sends later entries itself. `ceiling` keeps rising under load, so
+  // the session would never reach it.
   while (cx.verified.index < cx.position.index) {
     const peer = choose(cx, failed);
     try {
@@ -122,7 +124,8 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
         failed.clear();
         sources.set(peer, (sources.get(peer) ?? 0) + entries.length);
         for (const { frame } of entries) bytesDone += frame.length;
-        // Report progress to operators. A growing `bytesDone` also resets the no-progress timeout, as appended entries do.
+        // Report progress to operators. A growing `bytesDone` also resets the no-progress timeout, as
+        // appended entries do.
         const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
         cx.report({ phase: 'copying', bytesDone, peers: [peer], sources, ...unknown });
       });
@@ -155,8 +158,8 @@ async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: read
   let first = cx.verified.index + 1;
   let asked: number | null = await ask(peer, first, cx);
   while (asked !== null) {
-    // `verify` also accepts a run of entries that this node already has. Check where the run starts, or a peer that repeats old runs
-    // would stall the session forever.
+    // `verify` also accepts a run of entries that this node already has. Check where the run starts, or a
+    // peer that repeats old runs would stall the session forever.
     const entries = cx.verify(await answerOf(peer, asked, cx));
     const end = entries.at(-1);
     if (entries[0]?.index !== first || end === undefined)
@@ -172,14 +175,14 @@ async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: read
 }
 
 /**
- * Sends a request and returns its nonce. The reply repeats the nonce, so no stale reply matches, even from an older
- * session.
+ * Sends a request and returns its nonce. The reply repeats the nonce, so no stale reply matches, even from an
+ * older session.
  */
 async function ask(peer: PeerId, first: number, cx: SessionContext): Promise<number> {
   const nonce = Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
   const until = cx.clock.now() + cx.timing.electionMs;
-  // Request nothing above `ceiling`, the highest index that may be fetched, because a run of entries that exceeds it is refused as a
-  // whole.
+  // Request nothing above `ceiling`, the highest index that may be fetched, because a run of entries that
+  // exceeds it is refused as a whole.
   while (!cx.sendTo(peer, { kind: 'pull', nonce, first, last: cx.ceiling })) {
     if (cx.clock.now() >= until) throw new PeerFailed('timed out sending to it');
     await cx.sleep(cx.timing.heartbeatMs);

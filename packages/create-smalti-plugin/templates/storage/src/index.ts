@@ -19,7 +19,10 @@ import {
 } from '@smalti/core';
 import { type LogChange, type LogMedium, outlineOf, type StoreOver, storeOver } from '@smalti/core/storage';
 
-/** The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their frames. */
+/**
+ * The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their
+ * frames.
+ */
 interface Saved {
   readonly identity: StoreIdentity | null;
   readonly record: string;
@@ -34,12 +37,18 @@ interface SavedLog {
 const EMPTY: SavedLog = { base: ORIGIN, configuration: '', hardState: NO_HARD_STATE, entries: [] };
 const savedCodec = jsonCodec<Saved>();
 
-/** The options that this store uses, out of those that a node passes to `plugins.logStore`. A database would use `directory` or `file`. */
+/**
+ * The options that this store uses, out of those that a node passes to `plugins.logStore`. A database would
+ * use `directory` or `file`.
+ */
 export interface StoreOptions extends Omit<StoreOver, 'plugin'> {
   readonly disk: Disk;
 }
 
-/** Opens a node's log store. `storeOver` adds batching, the order of callbacks and the check of the owner to the medium. */
+/**
+ * Opens a node's log store. `storeOver` adds batching, the order of callbacks and the check of the owner to
+ * the medium.
+ */
 export async function openStore({ disk, ...given }: StoreOptions): Promise<LogStore> {
   // Lock first: a second process must not even read the data.
   const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch(({ message }: Error) => {
@@ -48,7 +57,10 @@ export async function openStore({ disk, ...given }: StoreOptions): Promise<LogSt
   return await storeOver(fileMedium(disk, lock), { ...given, plugin: { name: 'tiny', version: '0.1.0' } });
 }
 
-/** Keeps all logs in one file. Every commit replaces the file, so a crash leaves either the old or the new version. */
+/**
+ * Keeps all logs in one file. Every commit replaces the file, so a crash leaves either the old or the new
+ * version.
+ */
 function fileMedium(disk: Disk, lock: DiskLock): LogMedium {
   let saved: Saved = { identity: null, record: '', logs: {} };
   return {
@@ -116,7 +128,10 @@ async function readSaved(disk: Disk): Promise<Saved | null> {
   return savedCodec.decode(bytes);
 }
 
-/** Writes a new file and renames it over the old one. The rename is durable only after the directory is synced. */
+/**
+ * Writes a new file and renames it over the old one. The rename is durable only after the directory is
+ * synced.
+ */
 async function replaceSaved(disk: Disk, saved: Saved): Promise<void> {
   await writeNew(disk, savedCodec.encode(saved));
   await ask<void>((done) => disk.rename('new', 'store', done));

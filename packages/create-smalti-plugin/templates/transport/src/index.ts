@@ -9,11 +9,17 @@ export interface TcpOptions extends Omit<StreamLinksOptions, 'dial'> {
   readonly listen: string;
   /** The `host:port` at which peers reach this node, if that differs from `listen`. */
   readonly advertise?: string;
-  /** This node's address in the list of peers. It stands in for `advertise` if the node listens on all interfaces. */
+  /**
+   * This node's address in the list of peers. It stands in for `advertise` if the node listens on all
+   * interfaces.
+   */
   readonly namedAt?: string;
 }
 
-/** Creates a transport over plain TCP. `StreamLinks` adds framing, lanes, backpressure, authentication and redialling to the sockets. */
+/**
+ * Creates a transport over plain TCP. `StreamLinks` adds framing, lanes, backpressure, authentication and
+ * redialling to the sockets.
+ */
 export async function tcpTransport({ listen, advertise, namedAt, ...ports }: TcpOptions): Promise<Transport> {
   const links = new StreamLinks({
     ...ports,

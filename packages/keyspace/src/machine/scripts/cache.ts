@@ -4,24 +4,28 @@ import type { Draft } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
 
 /*
- * The script cache is one hash in the system database, so it is replicated, and FLUSHALL leaves it alone. The cache's limits are part of
- * machine version 4. A script that SCRIPT LOAD added is never evicted, because a client cannot recover from NOSCRIPT inside MULTI.
+ * The script cache is one hash in the system database, so it is replicated, and FLUSHALL leaves it alone. The
+ * cache's limits are part of machine version 4. A script that SCRIPT LOAD added is never evicted, because a
+ * client cannot recover from NOSCRIPT inside MULTI.
  */
 
 const CACHE_KEY = '#scripts';
 /** This field holds the total bytes that all scripts count against the cache's size limit. */
 const BYTES_FIELD = 'bytes';
 /**
- * A script's field is named by this prefix followed by the script's SHA-1 hash. The field holds the script's eviction position and its
- * source.
+ * A script's field is named by this prefix followed by the script's SHA-1 hash. The field holds the script's
+ * eviction position and its source.
  */
 const SOURCE_PREFIX = 's';
 /**
- * Each script that may be evicted has another field, named by this prefix, its eviction position and its SHA-1 hash. These fields sort
- * oldest first, and before all other fields.
+ * Each script that may be evicted has another field, named by this prefix, its eviction position and its
+ * SHA-1 hash. These fields sort oldest first, and before all other fields.
  */
 const EVICTABLE_PREFIX = '!';
-/** A script's eviction position is the index of the log entry that added it. A script that is never evicted has this value instead. */
+/**
+ * A script's eviction position is the index of the log entry that added it. A script that is never evicted
+ * has this value instead.
+ */
 const PINNED_POSITION = '-'.repeat(16);
 
 export const MAX_CACHE_BYTES = 32 * 1024 * 1024;
@@ -53,8 +57,8 @@ export function scriptBytes(source: string): number {
 }
 
 /**
- * Adds a script, or pins a script that is already cached. Returns false if the script does not fit even after all evictable scripts are
- * evicted.
+ * Adds a script, or pins a script that is already cached. Returns false if the script does not fit even after
+ * all evictable scripts are evicted.
  */
 export function cacheScript(
   { system, index }: Database,

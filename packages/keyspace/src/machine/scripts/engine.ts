@@ -3,7 +3,10 @@ import type { KvResult } from '../../operation/result.ts';
 import type { KvMachine } from '../machine.ts';
 import type { KvStep } from '../types.ts';
 
-/** Thrown to stop a script. The whole command then has no effect, and `message` is the error that the client receives. */
+/**
+ * Thrown to stop a script. The whole command then has no effect, and `message` is the error that the client
+ * receives.
+ */
 export class ScriptAborted extends Error {
   static {
     brand(ScriptAborted, 'ScriptAborted');
@@ -46,7 +49,10 @@ export interface ScriptMessage {
   readonly payload: string;
 }
 
-/** The state on which a script runs. Its methods throw {@link ScriptAborted}, which the engine must not let the script catch. */
+/**
+ * The state on which a script runs. Its methods throw {@link ScriptAborted}, which the engine must not let
+ * the script catch.
+ */
 export interface ScriptHost {
   /** The leader's fork (its copy of the machine), for reads that do not go through `run`. */
   readonly machine: KvMachine;
@@ -62,7 +68,10 @@ export interface ScriptHost {
   publish(message: ScriptMessage): number;
   /** Throws if the time limit has passed. */
   checkTime(): void;
-  /** Returns the calendar time in microseconds. Unlike the machine's time it advances while scripts run, and no two calls return the same. */
+  /**
+   * Returns the calendar time in microseconds. Unlike the machine's time it advances while scripts run, and
+   * no two calls return the same.
+   */
   microseconds?(): number;
   /** Calls `release` when the fork is dropped, even if the script is stopped or abandoned before. */
   atClose?(release: () => void): void;
@@ -74,11 +83,17 @@ export interface ScriptEngine {
   compile(script: Script, host: ScriptHost): string | null;
   /** Runs a script for which `compile` has just returned null, and returns its reply. */
   run(script: Script, host: ScriptHost): string;
-  /** Returns a new engine for the scripts of one slow command. A script pauses soon after `isSliceOver` has returned true. */
+  /**
+   * Returns a new engine for the scripts of one slow command. A script pauses soon after `isSliceOver` has
+   * returned true.
+   */
   pausable?(isSliceOver: () => boolean): PausableEngine;
 }
 
-/** Runs scripts in time slices. It is dropped after one command, so a script that was stopped leaves nothing behind. */
+/**
+ * Runs scripts in time slices. It is dropped after one command, so a script that was stopped leaves nothing
+ * behind.
+ */
 export interface PausableEngine extends Pick<ScriptEngine, 'compile'> {
   /** Like {@link ScriptEngine.run}, but yields at each pause. */
   run(script: Script, host: ScriptHost): Generator<void, string>;

@@ -11,16 +11,16 @@ const NOT_RUN = error(
 const CACHE_FULL = error('ERR the script cache is full: remove unused scripts with SCRIPT FLUSH');
 
 /**
- * The error that is returned if a script's effects were computed for one log index and time, but logged at another. Such effects change
- * nothing.
+ * The error that is returned if a script's effects were computed for one log index and time, but logged at
+ * another. Such effects change nothing.
  */
 export const MISPLACED_EFFECTS = error(
   'ERR the effects of the script were computed for another log entry, and were discarded',
 );
 
 /**
- * Asks the leader to run or load a script. The leader normally logs an `effects` command in its place, so this command is applied only
- * if the leader could not run the script.
+ * Asks the leader to run or load a script. The leader normally logs an `effects` command in its place, so
+ * this command is applied only if the leader could not run the script.
  */
 const evaluate = defineCommand({
   op: 'eval',
@@ -66,12 +66,16 @@ function effectsRow(step: Field<{ readonly op: string }>) {
       grownBytes: position,
       /** The hash and source of a script to add to the cache, and whether to pin it. */
       cache: optional(tuple(text, text, boolean)),
-      /** If true, `reply` is the message of an error that ends the whole command. Otherwise it is a reply in RESP3. */
+      /**
+       * If true, `reply` is the message of an error that ends the whole command. Otherwise it is a reply in
+       * RESP3.
+       */
       aborted: boolean,
       reply: text,
       /**
-       * The kind, channel and payload of each message that a script published under machine version 4. The messages follow `reply` in
-       * the result, and the node that receives the result publishes them. From version 5, each message is a `publish` among the `steps`.
+       * The kind, channel and payload of each message that a script published under machine version 4. The
+       * messages follow `reply` in the result, and the node that receives the result publishes them. From
+       * version 5, each message is a `publish` among the `steps`.
        */
       messages: list(tuple(oneOf(['channel', 'shard']), text, text)),
     },

@@ -10,8 +10,8 @@ export const SLOW_SCRIPTS_SINCE = 5;
 export interface ScriptPreparerDeps {
   readonly machine: Pick<KvMachine, 'fork'>;
   /**
-   * Called for the first script while this node leads. If loading fails, the waiting scripts get that error, and a later script tries
-   * again.
+   * Called for the first script while this node leads. If loading fails, the waiting scripts get that error,
+   * and a later script tries again.
    */
   loadEngine(): Promise<ScriptEngine>;
   /** Returns the monotonic time, in milliseconds. */
@@ -26,7 +26,10 @@ export interface ScriptPreparerDeps {
   stopped?(sha: string, error: ScriptOverLimit): void;
 }
 
-/** The `preparer` of a key-value group: it runs scripts on the leader, so that the log holds each script's effects instead of the script. */
+/**
+ * The `preparer` of a key-value group: it runs scripts on the leader, so that the log holds each script's
+ * effects instead of the script.
+ */
 export class ScriptPreparer {
   readonly slowCommands?: { readonly since: number; readonly maxMs?: number | undefined };
   /** The last group time that a script has read, in microseconds. */

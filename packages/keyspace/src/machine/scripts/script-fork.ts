@@ -11,7 +11,10 @@ import { ScriptTimeSlice } from './time-slice.ts';
 
 /** The limits of a script that did not come through a gateway. */
 const DEFAULT_LIMITS: KvLimits = { work: 400_000, allowance: 2 ** 48, spent: 0, spare: 0 };
-/** A slow script that cannot pause is stopped after this many times `inlineMs`, which is about a quarter of the election timeout. */
+/**
+ * A slow script that cannot pause is stopped after this many times `inlineMs`, which is about a quarter of
+ * the election timeout.
+ */
 const MAX_SLICE_FACTOR = 3;
 const WAITED_TOO_LONG =
   'TRYAGAIN the script has no effect: it is slow, and has waited too long behind other slow scripts. Send fewer at a time';
@@ -69,8 +72,9 @@ export class ScriptFork {
   }
 
   /**
-   * Applies the command to the fork, and returns it with each script replaced by its effects. If a script exceeds a limit, the whole command
-   * is replaced by the error. Nothing is rolled back: the fork is dropped instead.
+   * Applies the command to the fork, and returns it with each script replaced by its effects. If a script
+   * exceeds a limit, the whole command is replaced by the error. Nothing is rolled back: the fork is dropped
+   * instead.
    */
   prepare(
     command: KvCommand,
@@ -168,7 +172,8 @@ export class ScriptFork {
         ? { ...command, steps: command.steps.filter((step) => !isScript(step)) }
         : null;
     return {
-      // The leader does each write twice: once on the fork, and again when it applies the log entry. Only a slow script pauses in between.
+      // The leader does each write twice: once on the fork, and again when it applies the log entry. Only a
+      // slow script pauses in between.
       work: isSlow ? this.#slowWorkBudget(command, others, given) : work / 2,
       readWork: work,
       allowance,
@@ -179,12 +184,16 @@ export class ScriptFork {
       maxBytes: maxCommandBytes,
       entryBytes: maxCommandBytes - (others === null ? 0 : sizeOf(others)),
       isLate: () => this.#deps.now() > deadline,
-      // An inline attempt that runs out of time is repeated as a slow one. Any other run keeps half of its time for the script.
+      // An inline attempt that runs out of time is repeated as a slow one. Any other run keeps half of its
+      // time for the script.
       hasSpareTime: () => (!isSlow && maxMs === inlineMs) || this.#deps.now() < deadline - maxMs / 2,
     };
   }
 
-  /** Returns the work that is left for the writes of a slow command's scripts, besides the `others` of a transaction. */
+  /**
+   * Returns the work that is left for the writes of a slow command's scripts, besides the `others` of a
+   * transaction.
+   */
   #slowWorkBudget(command: KvCommand, others: KvCommand | null, limits: KvLimits): number {
     // The gateway has charged the keys and arguments of the scripts, which replicas never see.
     const unseen = demandsOf(command).elements - (others === null ? 0 : demandsOf(others).elements);
@@ -197,7 +206,10 @@ function isScript(step: KvStep): step is ScriptRequest {
   return step.op === 'eval';
 }
 
-/** If a failed condition kept a script from running, the script stays in the command unchanged, because replicas will not reach it either. */
+/**
+ * If a failed condition kept a script from running, the script stays in the command unchanged, because
+ * replicas will not reach it either.
+ */
 function withEffects(command: KvCommand, replaced: ReadonlyMap<KvStep, ScriptEffects>): KvCommand {
   if (command.op !== 'transaction') return replaced.get(command) ?? command;
   return {

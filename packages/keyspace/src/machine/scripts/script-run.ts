@@ -25,7 +25,10 @@ const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
 const EFFECTS_OVERHEAD_BYTES = 128;
 /** The maximum size of the length prefix of a step or a string, in bytes. */
 const LENGTH_BYTES = 5;
-/** The work of decoding and applying one write of a slow script, besides its elements. In other scripts, the time limit bounds this work. */
+/**
+ * The work of decoding and applying one write of a slow script, besides its elements. In other scripts, the
+ * time limit bounds this work.
+ */
 const WRITE_WORK = 4;
 
 /** Gives a script access to the fork (the leader's copy of the machine) while the leader runs that script. */
@@ -40,7 +43,10 @@ export interface ScriptTarget {
   charge(budget: Budget, step: KvStep): Cost | KvError;
 }
 
-/** A command that is being applied to a fork. It yields each script that it reaches, and continues with that script's effects. */
+/**
+ * A command that is being applied to a fork. It yields each script that it reaches, and continues with that
+ * script's effects.
+ */
 export type PendingScripts<Result> = Generator<readonly [ScriptRequest, ScriptTarget], Result, ScriptEffects>;
 
 /** The limits that all scripts of one command share. */
@@ -48,7 +54,10 @@ export interface ScriptLimits extends KvLimits {
   readonly maxMs: number;
   /** The maximum size of the effects. */
   readonly maxBytes: number;
-  /** True for a slow command. Only its writes then add up to `work`, because the leader can pause between two reads. */
+  /**
+   * True for a slow command. Only its writes then add up to `work`, because the leader can pause between two
+   * reads.
+   */
   readonly isSlow: boolean;
   /** The maximum work of one read of a slow command. */
   readonly readWork: number;
@@ -173,7 +182,8 @@ export class ScriptRun implements ScriptHost {
     if (dependsOnState && left >= 0) left -= this.#stateWork(step, left, freeBytes);
     if (/* mark: script-work-left */ left < 0) throw tooMuchWorkError(isSummed);
     if (isSummed) limits.work = left;
-    // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
+    // Computing the encoded size also validates the step before it runs, so that the fork never holds a write
+    // that cannot be logged.
     const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
     const logged = this.#steps.length;
     const result = this.#target.run(step, this.#steps);
@@ -187,7 +197,8 @@ export class ScriptRun implements ScriptHost {
     if (this.#target.database.version >= /* mark: logged-messages-version */ LOGGED_MESSAGES_SINCE) {
       const [hasWritten, memory] = [this.#hasWritten, this.machine.memory];
       this.run({ op: 'publish', kind, channel, payload });
-      // A message costs work like a write, but the memory rules ignore it: only one index is stored for all messages.
+      // A message costs work like a write, but the memory rules ignore it: only one index is stored for all
+      // messages.
       this.#hasWritten = hasWritten;
       this.#memoryBefore += Math.max(0, this.machine.memory - memory);
     } else {

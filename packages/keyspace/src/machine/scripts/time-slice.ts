@@ -2,7 +2,10 @@ import { ScriptOverLimit } from './engine.ts';
 
 /** A slow script pauses after this many milliseconds. */
 const SLICE_MS = 20;
-/** A script that can pause does so within this many checks after its slice has ended, even if the process was suspended for long. */
+/**
+ * A script that can pause does so within this many checks after its slice has ended, even if the process was
+ * suspended for long.
+ */
 const CHECKS_UNTIL_PAUSE = 4;
 
 /** The current time slice of a slow command. */

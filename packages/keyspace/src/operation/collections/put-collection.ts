@@ -4,8 +4,8 @@ import type { Database } from '../database.ts';
 import { KEY_TOO_LONG, type KvResult } from '../result.ts';
 
 /**
- * Replaces the value at the key with a collection of these entries, which must be sorted by member. If there are no entries, the key is
- * removed. The result is the number of entries.
+ * Replaces the value at the key with a collection of these entries, which must be sorted by member. If there
+ * are no entries, the key is removed. The result is the number of entries.
  */
 export function putCollection(
   database: Database,

@@ -3,7 +3,10 @@ import { ANSWER_TOO_LARGE, type KvError, type KvResult, type KvScored } from '..
 import { itemBytes, type Listing, type Steps } from './listing.ts';
 import { toPage } from './stream.ts';
 
-/** Returns the values as a result. As soon as they exceed the size limit for one log entry's answer, it stops and returns `ANSWER_TOO_LARGE`. */
+/**
+ * Returns the values as a result. As soon as they exceed the size limit for one log entry's answer, it stops
+ * and returns `ANSWER_TOO_LARGE`.
+ */
 export function answerWith(database: Database, values: Steps<string | null>): KvResult {
   const found = collectWithinBudget(database, values);
   return found === null ? ANSWER_TOO_LARGE : { kind: 'values', values: found };

@@ -1,4 +1,7 @@
-/** A deterministic random number generator. Its 32-bit seed comes from the command, so every replica generates the same numbers. */
+/**
+ * A deterministic random number generator. Its 32-bit seed comes from the command, so every replica generates
+ * the same numbers.
+ */
 export class CommandRandom {
   readonly #seed: number;
   #counter = 0;
@@ -12,7 +15,10 @@ export class CommandRandom {
     return ((this.#next() >>> 11) * 2 ** 32 + this.#next()) % end;
   }
 
-  /** Returns `count` distinct integers below `end` in ascending order, or all of them if `count` is at least `end`. */
+  /**
+   * Returns `count` distinct integers below `end` in ascending order, or all of them if `count` is at least
+   * `end`.
+   */
   distinctBelow(count: number, end: number): readonly number[] {
     const chosen = new Set<number>();
     // Floyd's sampling algorithm: each step adds one number, with no retries.

@@ -35,7 +35,10 @@ export class Heap<Item> {
     return top;
   }
 
-  /** Replaces the top of a heap that is not empty. `item` may be the current top itself, after its sort position has changed. */
+  /**
+   * Replaces the top of a heap that is not empty. `item` may be the current top itself, after its sort
+   * position has changed.
+   */
   replaceTop(item: Item): void {
     const items = this.#items;
     let at = 0;

@@ -1,8 +1,8 @@
 import type { KvResult, KvScored } from '../result.ts';
 
 /**
- * A computation that can be interrupted. Each step costs about one tree lookup, and yields the next item of the result, or undefined if it
- * found none.
+ * A computation that can be interrupted. Each step costs about one tree lookup, and yields the next item of
+ * the result, or undefined if it found none.
  */
 export type Steps<Item> = Iterable<Item | undefined>;
 
@@ -22,8 +22,9 @@ interface ListingOf<Kind extends KvResult['kind'], Item> {
 }
 
 /**
- * The result of a query, before its items are computed. A listing opens its collections when it is created, and its steps read only
- * those collections. Once the collections are copy-on-write, the steps can run at any later time.
+ * The result of a query, before its items are computed. A listing opens its collections when it is created,
+ * and its steps read only those collections. Once the collections are copy-on-write, the steps can run at any
+ * later time.
  */
 export type Listing = ListingOf<'values', string | null> | ListingOf<'scored', KvScored | null>;
 

@@ -2,8 +2,9 @@ import type { KvResult } from '../result.ts';
 import { type Listing, type Steps, valueListing } from './listing.ts';
 
 /*
- * A nested result is a `values` result whose items are tokens: the nodes of a tree in preorder. It is therefore encoded, limited and streamed
- * like any list. The first character of a token is its tag, and null stands for a missing value.
+ * A nested result is a `values` result whose items are tokens: the nodes of a tree in preorder. It is
+ * therefore encoded, limited and streamed like any list. The first character of a token is its tag, and null
+ * stands for a missing value.
  */
 
 export type ReplyToken = string | null;
@@ -13,7 +14,10 @@ export const Tag = Object.freeze({
   array: '*',
   /** Starts a map. The token holds the number of names that follow, each with its value. */
   map: '%',
-  /** Starts a map from keys to values. The token holds the number of `key` tokens that follow, each with its value. */
+  /**
+   * Starts a map from keys to values. The token holds the number of `key` tokens that follow, each with its
+   * value.
+   */
   byKey: 'K',
   key: 'k',
   integer: ':',

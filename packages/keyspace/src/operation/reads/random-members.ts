@@ -7,8 +7,9 @@ import type { Steps } from './listing.ts';
 import { MAX_DIRECT_STEPS } from './stream.ts';
 
 /**
- * Chooses random members, as determined by `seed`: `count` distinct members, in byte order. If `count` is negative, chooses `-count`
- * members and allows repetitions. Returns null if the result would exceed the log entry's answer limit.
+ * Chooses random members, as determined by `seed`: `count` distinct members, in byte order. If `count` is
+ * negative, chooses `-count` members and allows repetitions. Returns null if the result would exceed the log
+ * entry's answer limit.
  */
 export function chooseRandomMembers(
   database: Database,
@@ -31,8 +32,8 @@ export interface Sample {
 }
 
 /**
- * Chooses entries as {@link chooseRandomMembers} does, in steps and with bounded memory. For the same seed, the two functions may choose different
- * entries.
+ * Chooses entries as {@link chooseRandomMembers} does, in steps and with bounded memory. For the same seed,
+ * the two functions may choose different entries.
  */
 export function sample(
   database: Database,

@@ -9,7 +9,10 @@ const MAX_DIRECT_BYTES = 256 * 1024;
 export const MAX_PAGE_STEPS = 1_024;
 const MAX_PAGE_BYTES = 64 * 1024;
 
-/** A query that costs nothing. It serves as a read barrier: once it is answered, the machine may be read directly. */
+/**
+ * A query that costs nothing. It serves as a read barrier: once it is answered, the machine may be read
+ * directly.
+ */
 export const READ_BARRIER = Object.freeze({ op: 'exists', keys: [] } as const);
 
 /** Consecutive items of a query's result. */
@@ -27,9 +30,9 @@ export interface StreamSource {
 type Item = string | KvScored | null;
 
 /**
- * A large result, computed page by page from the state as it was when the stream was opened. The caller decides when to compute the next
- * page, so it can wait for a socket or let other work run. Writes have to copy any data that a stream still reads, so release a stream
- * promptly.
+ * A large result, computed page by page from the state as it was when the stream was opened. The caller
+ * decides when to compute the next page, so it can wait for a socket or let other work run. Writes have to
+ * copy any data that a stream still reads, so release a stream promptly.
  */
 export class KvStream {
   readonly kind = 'stream';
@@ -47,7 +50,10 @@ export class KvStream {
     return this.#listing.memory ?? 0;
   }
 
-  /** Returns the number of items in all pages. If they have to be counted, the generator yields after each page's worth of work. */
+  /**
+   * Returns the number of items in all pages. If they have to be counted, the generator yields after each
+   * page's worth of work.
+   */
   *count(): Generator<undefined, number> {
     const listing = this.#listing;
     if (listing.length !== null) return listing.length;
@@ -59,7 +65,10 @@ export class KvStream {
     return count;
   }
 
-  /** Yields the result in order, from its beginning. Each page takes a bounded amount of work, so a page can be empty. */
+  /**
+   * Yields the result in order, from its beginning. Each page takes a bounded amount of work, so a page can
+   * be empty.
+   */
   *pages(): Generator<KvPage, undefined> {
     const { kind } = this.#listing;
     let items: Item[] = [];

@@ -30,7 +30,10 @@ export function calendarTime(database: Database): number {
   return database.time - (loggedCalendarOffset(database) ?? 0);
 }
 
-/** Returns the group time at which the calendar will show `date`. A date near the 64-bit limit is returned unchanged. */
+/**
+ * Returns the group time at which the calendar will show `date`. A date near the 64-bit limit is returned
+ * unchanged.
+ */
 export function groupTimeOf(database: Database, date: KvInteger): KvInteger {
   return addIntegers(date, loggedCalendarOffset(database) ?? 0) ?? date;
 }

@@ -2,7 +2,10 @@ import type { Database } from '../database.ts';
 
 const KEYS_PER_PAGE = 1_000;
 
-/** Yields the keys that start with `prefix` in order, or only those after the key `after`. The caller may write between two keys. */
+/**
+ * Yields the keys that start with `prefix` in order, or only those after the key `after`. The caller may
+ * write between two keys.
+ */
 export function* keysWithPrefix(
   system: Database,
   prefix: string,

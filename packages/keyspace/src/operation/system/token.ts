@@ -7,8 +7,8 @@ const LAST_TOKEN_KEY = 't';
 const LAST_TOKEN_FIELD = '';
 
 /**
- * The upper limit for tokens that are derived from group time. It will be reached in the year 2112. After that, each token is the
- * previous one plus one, so tokens remain exact integers.
+ * The upper limit for tokens that are derived from group time. It will be reached in the year 2112. After
+ * that, each token is the previous one plus one, so tokens remain exact integers.
  */
 const MAX_TIME_TOKEN = 2 ** 52;
 
@@ -31,9 +31,10 @@ export function decodeToken(text: string): number {
 }
 
 /**
- * Returns a fencing token greater than all earlier ones: the group time in microseconds, or the last token plus one if that is greater.
- * A token is not a log index, because a group restored from an older backup reuses indexes, and a resource that has seen greater tokens
- * would reject the new ones. Time keeps advancing across a restore.
+ * Returns a fencing token greater than all earlier ones: the group time in microseconds, or the last token
+ * plus one if that is greater. A token is not a log index, because a group restored from an older backup
+ * reuses indexes, and a resource that has seen greater tokens would reject the new ones. Time keeps advancing
+ * across a restore.
  *
  * @param count reserves this many consecutive tokens, of which the first is returned.
  */

@@ -9,15 +9,24 @@ export interface Change {
   /** The index of the log entry that made the change. */
   readonly index: number;
   /**
-   * The position of this change among all changes of its log entry, across all keys and starting at 0. `index` and `ordinal` together
-   * identify the change, and are the same on every node.
+   * The position of this change among all changes of its log entry, across all keys and starting at 0.
+   * `index` and `ordinal` together identify the change, and are the same on every node.
    */
   readonly ordinal: number;
-  /** The collection member that changed: `''` for a list, whose elements have no names. Null if the whole key changed. */
+  /**
+   * The collection member that changed: `''` for a list, whose elements have no names. Null if the whole key
+   * changed.
+   */
   readonly member: string | null;
-  /** The type of the collection whose member changed, or `string` if a string was stored. Null for other changes to the whole key. */
+  /**
+   * The type of the collection whose member changed, or `string` if a string was stored. Null for other
+   * changes to the whole key.
+   */
   readonly type: Type | 'string' | null;
-  /** The new value. Null if the member was removed, or if the whole key changed and does not hold a string now. */
+  /**
+   * The new value. Null if the member was removed, or if the whole key changed and does not hold a string
+   * now.
+   */
   readonly item: KvItem | null;
 }
 
@@ -32,8 +41,8 @@ export interface ChangeLimits {
 
 export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
 /**
- * The limits of the change feed while no watcher has asked for changes yet. They are small, because the feed keeps values in memory that
- * the state has already dropped.
+ * The limits of the change feed while no watcher has asked for changes yet. They are small, because the feed
+ * keeps values in memory that the state has already dropped.
  */
 export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 * 1024 };
 /** The memory of a change record, excluding its member and value. */
@@ -43,13 +52,13 @@ const RECORD_OVERHEAD_BYTES = 128;
 interface Subscriber {
   readonly wake: () => void;
   /**
-   * The collection type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always
-   * woken.
+   * The collection type that a queued waiter needs; only the first waiter for a type is woken. Null for a
+   * watcher, which is always woken.
    */
   readonly type: Type | null;
   /**
-   * The name of a separate wait queue within the waiters for `type`. The first waiter in that queue is woken regardless of what the key
-   * holds.
+   * The name of a separate wait queue within the waiters for `type`. The first waiter in that queue is woken
+   * regardless of what the key holds.
    */
   readonly queue?: string | undefined;
 }
@@ -68,14 +77,16 @@ interface KeyHistory {
   readonly changes: Fifo<Change>;
   /** The sequence number (`place`) of the last change that was evicted. */
   lost: number;
-  /** An identity token for the key's current value. Null if it has not been requested since the last change. */
+  /**
+   * An identity token for the key's current value. Null if it has not been requested since the last change.
+   */
   state: object | null;
 }
 
 /**
- * A feed of the recent changes to a database. It is local to this node and not part of the replicated state. A reader holds only a
- * cursor, and gets `lost` if it falls too far behind. Subscribers are woken once per turn of the event loop, regardless of how many
- * changes that turn made.
+ * A feed of the recent changes to a database. It is local to this node and not part of the replicated state.
+ * A reader holds only a cursor, and gets `lost` if it falls too far behind. Subscribers are woken once per
+ * turn of the event loop, regardless of how many changes that turn made.
  */
 export class Changes {
   /** The limits may be raised at any time. */
@@ -83,7 +94,10 @@ export class Changes {
   readonly #hasType: (key: string, type: Type) => boolean;
   /** All retained changes, in order. */
   readonly #retained = new Fifo<KeyChange>();
-  /** An index of `#retained` by key. It is updated only when it is read, because most changes are evicted before any reader asks. */
+  /**
+   * An index of `#retained` by key. It is updated only when it is read, because most changes are evicted
+   * before any reader asks.
+   */
   readonly #histories = new Map<string, KeyHistory>();
   /** The number of changes at the start of `#retained` that are in `#histories`. */
   #indexedCount = 0;
@@ -91,15 +105,22 @@ export class Changes {
   readonly #keysToWake = new Set<string>();
   #sequence = 0;
   #bytes = 0;
-  /** The sequence number at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
+  /**
+   * The sequence number at which the feed started or the state was last replaced. Earlier cursors are invalid
+   * for every key.
+   */
   #startSequence = 0;
-  /** The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in that entry is unknown. */
+  /**
+   * The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in
+   * that entry is unknown.
+   */
   #lastEvicted: Position;
   /** The position of the last change that was added. */
   readonly #lastPosition = { index: -1, ordinal: 0 };
   /**
-   * The index of the last log entry that was applied before the state was replaced by a snapshot. The field is reset to null when the
-   * next entry is applied, because that entry's index reveals the index of the new state.
+   * The index of the last log entry that was applied before the state was replaced by a snapshot. The field
+   * is reset to null when the next entry is applied, because that entry's index reveals the index of the new
+   * state.
    */
   #replacedAtIndex: number | null = null;
   #isWakeScheduled = false;
@@ -123,8 +144,8 @@ export class Changes {
   }
 
   /**
-   * Returns the feed cursor (`place`) just after the given change, or after the whole log entry if no ordinal is given. Returns null if
-   * a later change is no longer retained.
+   * Returns the feed cursor (`place`) just after the given change, or after the whole log entry if no ordinal
+   * is given. Returns null if a later change is no longer retained.
    */
   placeAfter(index: number, ordinal = Number.POSITIVE_INFINITY): number | null {
     this.#inferInstalledIndex();
@@ -134,9 +155,10 @@ export class Changes {
   }
 
   /**
-   * Returns the feed cursor from which a reader should resume. The reader has seen at least one of the changes that log entry `index`
-   * made to the key. If the entry changed the key only once, the cursor is after the entry. Otherwise the cursor is before the entry.
-   * Returns null if the changes needed to decide this are no longer retained.
+   * Returns the feed cursor from which a reader should resume. The reader has seen at least one of the
+   * changes that log entry `index` made to the key. If the entry changed the key only once, the cursor is
+   * after the entry. Otherwise the cursor is before the entry. Returns null if the changes needed to decide
+   * this are no longer retained.
    */
   placeToResume(key: string, index: number): number | null {
     const after = this.placeAfter(index);
@@ -149,8 +171,8 @@ export class Changes {
   }
 
   /**
-   * Returns the first change to the key after the cursor `place`, or the newest change if `newest` is set. Returns null if there is no
-   * such change, and `lost` if a change after the cursor has been evicted.
+   * Returns the first change to the key after the cursor `place`, or the newest change if `newest` is set.
+   * Returns null if there is no such change, and `lost` if a change after the cursor has been evicted.
    */
   next(key: string, place: number, newest = false): Change | 'lost' | null {
     const trail = this.#indexedHistory(key);
@@ -162,27 +184,38 @@ export class Changes {
     return change !== undefined && change.place > place ? change : null;
   }
 
-  /** Returns true if every change after `place` is retained, for all keys, so a reader that starts following now has missed nothing. */
+  /**
+   * Returns true if every change after `place` is retained, for all keys, so a reader that starts following
+   * now has missed nothing.
+   */
   keepsAllAfter(place: number): boolean {
     return place >= Math.max(this.#startSequence, this.#sequence - this.#retained.size);
   }
 
-  /** Returns an object whose identity stays the same until the followed key changes. Use it to cache data derived from the key. */
+  /**
+   * Returns an object whose identity stays the same until the followed key changes. Use it to cache data
+   * derived from the key.
+   */
   stateOf(key: string): object {
     const trail = this.#indexedHistory(key) ?? this.#ensureHistory(key);
     trail.state ??= {};
     return trail.state;
   }
 
-  /** Calls `wake` at the end of each event loop turn in which the key changed. Returns a function that unsubscribes. */
+  /**
+   * Calls `wake` at the end of each event loop turn in which the key changed. Returns a function that
+   * unsubscribes.
+   */
   follow(key: string, wake: () => void): () => void {
     return this.#subscribe([key], { wake, type: null });
   }
 
   /**
-   * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if such a collection exists, at
-   * the end of an event loop turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
-   * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if the collection is gone.
+   * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if
+   * such a collection exists, at the end of an event loop turn in which the key changed or another waiter
+   * left. A waiter that then finds nothing keeps its position.
+   * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if
+   * the collection is gone.
    * @returns a function that leaves the queue.
    * @deprecated Use {@link follow}, and order the waiters yourself.
    */
@@ -210,8 +243,9 @@ export class Changes {
   }
 
   /**
-   * Until a watcher exists, a write with this many changes restarts the feed instead of being recorded. Such a write would evict all
-   * other changes anyway, and collecting its changes could stall a node whose heap is nearly full.
+   * Until a watcher exists, a write with this many changes restarts the feed instead of being recorded. Such
+   * a write would evict all other changes anyway, and collecting its changes could stall a node whose heap is
+   * nearly full.
    */
   get maxPerWrite(): number {
     return this.limits === RECENT_CHANGE_LIMITS ? this.limits.records : Number.POSITIVE_INFINITY;
@@ -222,7 +256,10 @@ export class Changes {
     this.#uncommitted = { changes: [], evicted: 0, bytes: 0 };
   }
 
-  /** A short transaction can write a long value many times, so the buffer keeps no more values than the feed would. */
+  /**
+   * A short transaction can write a long value many times, so the buffer keeps no more values than the feed
+   * would.
+   */
   #bufferChange(held: UncommittedChanges, change: UncommittedChanges['changes'][number]): void {
     const { changes } = held;
     changes.push(change);
@@ -252,13 +289,17 @@ export class Changes {
     for (const trail of this.#histories.values()) trail.state = null;
     this.#startSequence = ++this.#sequence;
     this.#replacedAtIndex = this.#now();
-    // A repair can apply the last entry again. If an entry itself replaces the state, no reader gets any of its changes.
+    // A repair can apply the last entry again. If an entry itself replaces the state, no reader gets any of
+    // its changes.
     this.#lastPosition.index = -1;
     this.#lastEvicted = { index: Number.POSITIVE_INFINITY, ordinal: Number.POSITIVE_INFINITY };
     for (const key of this.#subscribers.keys()) this.#scheduleWake(key);
   }
 
-  /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
+  /**
+   * Infers the log index of a newly installed state. That index is one less than the index of the next entry
+   * that is applied.
+   */
   #inferInstalledIndex(): void {
     if (this.#replacedAtIndex === null) return;
     const now = this.#now();
@@ -294,7 +335,8 @@ export class Changes {
     const change = this.#retained.shift() as KeyChange;
     const { key, index, ordinal } = change;
     this.#bytes -= recordBytes(change);
-    // `#lastEvicted` never moves back: an entry that has replaced the state stays lost as a whole, because its ordinals differ between nodes.
+    // `#lastEvicted` never moves back: an entry that has replaced the state stays lost as a whole, because
+    // its ordinals differ between nodes.
     if (/* mark: lost-moves-forward */ isAfter(change, this.#lastEvicted))
       this.#lastEvicted = { index, ordinal };
     const hasTrail = this.#histories.size > 0 && this.#histories.has(key);
@@ -309,8 +351,8 @@ export class Changes {
   }
 
   /**
-   * Drops the key's change list if it is empty, unless a subscriber needs the list to detect evicted changes. New readers start after
-   * all evicted changes.
+   * Drops the key's change list if it is empty, unless a subscriber needs the list to detect evicted changes.
+   * New readers start after all evicted changes.
    */
   #dropIfUnused(key: string): void {
     if (this.#histories.get(key)?.changes.size === 0 && !this.#subscribers.has(key))
@@ -343,7 +385,8 @@ export class Changes {
     this.#keysToWake.add(key);
     if (this.#isWakeScheduled) return;
     this.#isWakeScheduled = true;
-    // Wake subscribers after the synchronous work of this event loop turn, such as applying a batch of entries.
+    // Wake subscribers after the synchronous work of this event loop turn, such as applying a batch of
+    // entries.
     void Promise.resolve().then(() => this.#wakeSubscribers());
   }
 

@@ -27,7 +27,9 @@ export class Fifo<T> {
     return first;
   }
 
-  /** Counts the leading items that satisfy `isSo`, by binary search. All such items must precede the others. */
+  /**
+   * Counts the leading items that satisfy `isSo`, by binary search. All such items must precede the others.
+   */
   countWhile(isSo: (item: T) => boolean): number {
     let [from, to] = [0, this.size];
     while (from < to) {

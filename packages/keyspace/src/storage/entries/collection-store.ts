@@ -100,7 +100,10 @@ export class CollectionStore {
     return new DeadlineLoader(this.#expiries);
   }
 
-  /** Like {@link set}, and faster for a key that sorts after all others. The store is complete only once the loader has finished. */
+  /**
+   * Like {@link set}, and faster for a key that sorts after all others. The store is complete only once the
+   * loader has finished.
+   */
   append(key: string, collection: Collection, fieldExpiries: DeadlineLoader): void {
     if (this.#records.append(key, collection)) {
       this.#adjustTotals(key, collection, 1);

@@ -3,8 +3,8 @@ import { type KvInteger, narrowInteger } from '../values/integer.ts';
 const scratch = new DataView(new ArrayBuffer(8));
 
 /**
- * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to these
- * characters breaks ties between equal numbers.
+ * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A
+ * suffix appended to these characters breaks ties between equal numbers.
  */
 export function sortableScore(score: number): string {
   // Adding 0 turns -0 into 0.
@@ -28,7 +28,10 @@ function packWords(high: number, low: number): string {
   );
 }
 
-/** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
+/**
+ * Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is
+ * lossless, even for -0.
+ */
 export function encodeScore(score: number): string {
   scratch.setFloat64(0, score, true);
   return packWords(scratch.getUint32(0), scratch.getUint32(4));
@@ -39,7 +42,10 @@ export function encodeUint64(value: number): string {
   return packWords(Math.floor(value / 2 ** 32), value >>> 0);
 }
 
-/** Decodes the eight big-endian characters at offset `from`. The result is not a safe integer if their value is not. */
+/**
+ * Decodes the eight big-endian characters at offset `from`. The result is not a safe integer if their value
+ * is not.
+ */
 export function decodeUint64(text: string, from: number): number {
   let value = 0;
   for (let at = from; at < from + 8; at++) value = value * 256 + text.charCodeAt(at);

@@ -10,7 +10,10 @@ import type { Draft, Entries, Entry, Pair, Type } from './types.ts';
 /** A collection is packed into one string while it stays within both of these limits. */
 const MAX_PACKED_ENTRIES = 64;
 const MAX_PACKED_BYTES = 1024;
-/** The approximate memory of the tree nodes that a write has to copy while a snapshot shares them, averaged over many writes. */
+/**
+ * The approximate memory of the tree nodes that a write has to copy while a snapshot shares them, averaged
+ * over many writes.
+ */
 export const COPIED_BYTES_PER_WRITE = 256;
 
 /** Returns false if the key has expired, or if all fields of the hash have expired. */
@@ -28,8 +31,8 @@ export function entriesOf({ entries, size }: Collection): PackedEntries | Tree {
 /** A collection opened for reading or writing at a given group time. Expired hash fields are hidden. */
 export class OpenCollection implements Draft {
   /**
-   * Collects the changed entries, with null for a removed entry. The whole field is null if changes are not tracked, and after `refill`
-   * has replaced all entries.
+   * Collects the changed entries, with null for a removed entry. The whole field is null if changes are not
+   * tracked, and after `refill` has replaced all entries.
    */
   changed: (readonly [string, KvItem | null])[] | null = null;
   /** `changed` stops growing at this length. */
@@ -138,7 +141,10 @@ export class OpenCollection implements Draft {
     return before === undefined || !isLive(before, this.#time);
   }
 
-  /** Like {@link set}, for loading a checkpoint: the member must sort after all others, and the change is not tracked. */
+  /**
+   * Like {@link set}, for loading a checkpoint: the member must sort after all others, and the change is not
+   * tracked.
+   */
   append(member: string, item: KvItem): void {
     this.#beginWrite();
     if (this.#entries instanceof Tree) {
@@ -226,8 +232,8 @@ export class OpenCollection implements Draft {
     if (this.size === 0) return null;
     const { size } = this.#entries;
     const bytes = this.#bytes;
-    // The choice between a packed string and a tree must depend only on the content, because replicas reach the same content by
-    // different paths.
+    // The choice between a packed string and a tree must depend only on the content, because replicas reach
+    // the same content by different paths.
     let entries = this.#entries instanceof PackedEntries ? this.#entries.text : this.#entries;
     if (typeof entries !== 'string' && isSmall(size, bytes))
       entries = PackedEntries.from(entries.walk()).text;
@@ -292,7 +298,10 @@ export class OpenCollection implements Draft {
     if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_OVERHEAD_BYTES);
   }
 
-  /** @param isLikelyLast tries the end of the `order` index before a search. Jobs have nearly the same order by id and by score. */
+  /**
+   * @param isLikelyLast tries the end of the `order` index before a search. Jobs have nearly the same order
+   * by id and by score.
+   */
   #indexEntry(member: string, item: KvItem, isLikelyLast = false): void {
     this.#adjustBytes(member, item, 1);
     const place = this.#dataType.orderOf(member, item);

@@ -8,16 +8,19 @@ const ONE_CHAR_LIMIT = 0x80;
 const EXPIRY_BYTES = 8;
 
 /**
- * The entries of a small collection, packed into one string. This takes far less memory than a string for each member and value, and a
- * linear search of the packed string is no slower than a tree lookup.
+ * The entries of a small collection, packed into one string. This takes far less memory than a string for
+ * each member and value, and a linear search of the packed string is no slower than a tree lookup.
  *
- * An entry is a length-prefixed member, a length-prefixed value and an optional expiry. The lowest bit of the second length is set if the
- * expiry is present.
+ * An entry is a length-prefixed member, a length-prefixed value and an optional expiry. The lowest bit of the
+ * second length is set if the expiry is present.
  */
 export class PackedEntries implements Entries {
   #text: string;
   #size: number;
-  /** The member of the last search, because a write usually follows a read of the same member. Null once the text has changed. */
+  /**
+   * The member of the last search, because a write usually follows a read of the same member. Null once the
+   * text has changed.
+   */
   #lastSearched: string | null = null;
   /** The offset that the last search returned, and whether the entry there has the sought member. */
   #lastSearchOffset = 0;
@@ -83,7 +86,10 @@ export class PackedEntries implements Entries {
     return before;
   }
 
-  /** Does what calling `set` for each pair does, but copies the text only once. Returns the change in the sum of {@link entryBytes}. */
+  /**
+   * Does what calling `set` for each pair does, but copies the text only once. Returns the change in the sum
+   * of {@link entryBytes}.
+   */
   setAll(pairs: readonly Pair[]): number {
     const sorted = sortByMember(pairs);
     const text = this.#text;
@@ -183,7 +189,10 @@ function valueEnd(text: string, value: number): number {
   return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY_BYTES;
 }
 
-/** Returns a stably sorted copy. For so few pairs, an insertion sort is several times faster than `Array.prototype.sort`. */
+/**
+ * Returns a stably sorted copy. For so few pairs, an insertion sort is several times faster than
+ * `Array.prototype.sort`.
+ */
 function sortByMember(pairs: readonly Pair[]): Pair[] {
   const sorted = pairs.slice();
   for (let i = 1; i < sorted.length; i++) {

@@ -1,6 +1,7 @@
 /*
- * A stream is one collection with the members listed below, each of which is a checkpoint item. Names are escaped and terminated, so that
- * the members of one group or consumer are consecutive and can be counted by their ranks.
+ * A stream is one collection with the members listed below, each of which is a checkpoint item. Names are
+ * escaped and terminated, so that the members of one group or consumer are consecutive and can be counted by
+ * their ranks.
  *
  *   c group consumer      when the consumer was last seen
  *   e id                  the entry's fields
@@ -27,7 +28,9 @@ export function packFields(fields: readonly string[]): string {
   return parts.join('');
 }
 
-/** Returns the names and values that start at `from`; null if the text is not a result of {@link packFields}. */
+/**
+ * Returns the names and values that start at `from`; null if the text is not a result of {@link packFields}.
+ */
 export function unpackFields(text: string, from = 0): string[] | null {
   const fields: string[] = [];
   for (let at = from; at < text.length; ) {

@@ -4,8 +4,9 @@ import type { KvItem } from '../values/item.ts';
 import type { Entries, Entry } from './types.ts';
 
 /**
- * The entries of a large collection. They are updated in place within one copy-on-write generation. A tree in a state snapshot belongs
- * to an earlier generation, and shares its nodes with the copy that receives later writes.
+ * The entries of a large collection. They are updated in place within one copy-on-write generation. A tree in
+ * a state snapshot belongs to an earlier generation, and shares its nodes with the copy that receives later
+ * writes.
  */
 export class Tree implements Entries {
   readonly #items: OrderedTree<string, KvItem>;
@@ -58,7 +59,10 @@ export class Tree implements Entries {
     return this.#items.rankOf(member);
   }
 
-  /** Starts a comparison with the members of another tree; null stands for an empty one. Neither may be written afterwards. */
+  /**
+   * Starts a comparison with the members of another tree; null stands for an empty one. Neither may be
+   * written afterwards.
+   */
   diffFrom(before: Tree | null): KeyDiff {
     return new KeyDiff(before === null ? null : before.#items, this.#items);
   }

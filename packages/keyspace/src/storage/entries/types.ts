@@ -9,7 +9,10 @@ export type MemberType = 'hash' | 'list' | 'set' | 'zset';
 
 export const TYPES: readonly MemberType[] = Object.freeze(['hash', 'list', 'set', 'zset']);
 
-/** Members and their stored values, in the byte order of the members. For latin1 strings, that is the order of `<`. */
+/**
+ * Members and their stored values, in the byte order of the members. For latin1 strings, that is the order of
+ * `<`.
+ */
 export interface Entries {
   readonly size: number;
   get(member: string): KvItem | undefined;
@@ -28,9 +31,15 @@ export type Pair = readonly [member: string, value: string];
 
 /** The content of a collection as operations see it, without expired entries. */
 export interface Content extends Entries {
-  /** For a sorted set, `sortableScore(score) + member` for each member, which sorts by score and then by member. */
+  /**
+   * For a sorted set, `sortableScore(score) + member` for each member, which sorts by score and then by
+   * member.
+   */
   readonly order: Entries;
-  /** All entries, including the expired fields of a hash that are not removed yet. Access by rank never costs more than O(log n). */
+  /**
+   * All entries, including the expired fields of a hash that are not removed yet. Access by rank never costs
+   * more than O(log n).
+   */
   readonly stored: Entries;
   /** The bytes of all stored members and their values, plus 2 bytes per entry. */
   readonly bytes: number;

@@ -8,7 +8,10 @@ const HEADER_BYTES = 16;
 /** Stands for a missing expiry. Group times are never negative. */
 const NO_EXPIRY = -1n;
 
-/** The Node.js modules that a digest needs. They are looked up on use, so that this package loads in any JavaScript host. */
+/**
+ * The Node.js modules that a digest needs. They are looked up on use, so that this package loads in any
+ * JavaScript host.
+ */
 interface Builtins {
   getBuiltinModule(name: 'node:crypto'): { createHash(algorithm: 'sha256'): Hash };
   getBuiltinModule(name: 'node:buffer'): { Buffer: { allocUnsafe(bytes: number): Chunk } };

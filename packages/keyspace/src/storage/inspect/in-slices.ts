@@ -18,8 +18,8 @@ function nextTurn(): Promise<void> {
 }
 
 /**
- * Visits each item and yields to the event loop between time slices. If the visitor returns `pause`, the clock is checked at once. If it
- * returns `enough`, the walk ends.
+ * Visits each item and yields to the event loop between time slices. If the visitor returns `pause`, the
+ * clock is checked at once. If it returns `enough`, the walk ends.
  */
 export async function inSlices<Item>(
   items: Iterator<Item>,

@@ -34,7 +34,8 @@ export class CollectionLoader {
 
   /**
    * @param version is the machine version of the checkpoint.
-   * @param keyExpiries receives the expiries of keys, and `fieldExpiries` the first expiry of each hash's fields.
+   * @param keyExpiries receives the expiries of keys, and `fieldExpiries` the first expiry of each hash's
+   * fields.
    */
   constructor(
     content: StateContent,
@@ -54,7 +55,8 @@ export class CollectionLoader {
   }
 
   /**
-   * Adds the cursor's current item. Returns false, and changes nothing, if its key does not sort after all others.
+   * Adds the cursor's current item. Returns false, and changes nothing, if its key does not sort after all
+   * others.
    * @throws DecodeError if the item is invalid at this position.
    */
   add(item: ItemCursor): boolean {

@@ -6,15 +6,15 @@ import type { Tree } from '../entries/tree.ts';
 interface LargeEntries {
   readonly tree: Tree;
   /**
-   * Everything besides the tree that affects the snapshot items. The section and the collection's key are part of each item key, and the
-   * collection's type decides how values are encoded.
+   * Everything besides the tree that affects the snapshot items. The section and the collection's key are
+   * part of each item key, and the collection's type decides how values are encoded.
    */
   readonly scope: string;
 }
 
 /**
- * The layout of the snapshot items of the collections in one leaf of the key tree. Consecutive head items and packed (small) collections
- * share one span.
+ * The layout of the snapshot items of the collections in one leaf of the key tree. Consecutive head items and
+ * packed (small) collections share one span.
  */
 interface LeafLayout {
   readonly section: number;
@@ -23,8 +23,8 @@ interface LeafLayout {
 }
 
 /**
- * Caching by leaf is safe. Every write to a collection replaces its record, and a leaf that a snapshot shares is copied before such a
- * write.
+ * Caching by leaf is safe. Every write to a collection replaces its record, and a leaf that a snapshot shares
+ * is copied before such a write.
  */
 const layoutCache = new WeakMap<CollectionLeaf, LeafLayout>();
 

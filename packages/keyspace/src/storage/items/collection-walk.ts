@@ -77,7 +77,10 @@ export class CollectionWalk {
     return DATA_TYPES[collection.type].encode(entryPrefix(head), member, item);
   }
 
-  /** At the end of a leaf, skips whole leaves as long as they total at most `count` items. Returns the number of items left to skip. */
+  /**
+   * At the end of a leaf, skips whole leaves as long as they total at most `count` items. Returns the number
+   * of items left to skip.
+   */
   #skipLeaves(count: number): number {
     if (this.#nextInLeaf !== this.#leaf?.size) return count;
     this.#nextInLeaf = 0;

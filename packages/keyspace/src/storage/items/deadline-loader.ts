@@ -6,7 +6,10 @@ const DEADLINES_PER_PAGE = 4096;
 /** Each pass of the radix sort orders the times by one digit of this base. */
 const RADIX = 2048;
 
-/** Deadlines in the order of their arrival. One array for all would be copied whenever it grows, which blocks the event loop. */
+/**
+ * Deadlines in the order of their arrival. One array for all would be copied whenever it grows, which blocks
+ * the event loop.
+ */
 interface Page {
   readonly keys: string[];
   readonly times: KvInteger[];
@@ -19,8 +22,9 @@ interface SortEntries {
 }
 
 /**
- * Fills a set of deadlines while a checkpoint is loaded. Deadlines arrive in the order of their keys, so inserting each at once would miss
- * the processor's cache at every level of the tree. The loader collects them, sorts them by time, and appends them.
+ * Fills a set of deadlines while a checkpoint is loaded. Deadlines arrive in the order of their keys, so
+ * inserting each at once would miss the processor's cache at every level of the tree. The loader collects
+ * them, sorts them by time, and appends them.
  */
 export class DeadlineLoader {
   readonly #deadlines: DeadlineSet;
@@ -41,7 +45,9 @@ export class DeadlineLoader {
     page.times.push(at);
   }
 
-  /** Does one step of the work. Returns true, and does nothing, if the set has all deadlines that were added. */
+  /**
+   * Does one step of the work. Returns true, and does nothing, if the set has all deadlines that were added.
+   */
   finish(): boolean {
     if (this.#fillSteps === null) {
       if (this.#pages.length === 0) return true;
@@ -53,7 +59,10 @@ export class DeadlineLoader {
   }
 }
 
-/** The sort only saves time: a deadline that it has misplaced, such as one beyond the safe integers, is inserted with a search. */
+/**
+ * The sort only saves time: a deadline that it has misplaced, such as one beyond the safe integers, is
+ * inserted with a search.
+ */
 function* fillDeadlines(deadlines: DeadlineSet, pages: readonly Page[]): Generator<void, void> {
   const { times, positions } = yield* sortByTime(pages);
   const pageOf = (i: number) => pages[Math.floor((positions[i] as number) / DEADLINES_PER_PAGE)] as Page;
@@ -72,7 +81,9 @@ function* fillDeadlines(deadlines: DeadlineSet, pages: readonly Page[]): Generat
   });
 }
 
-/** Sorts the deadlines, earliest first. The radix sort is stable, so equal times keep the order of their keys. */
+/**
+ * Sorts the deadlines, earliest first. The radix sort is stable, so equal times keep the order of their keys.
+ */
 function* sortByTime(pages: readonly Page[]): Generator<void, SortEntries> {
   const count = pages.reduce((sum, { keys }) => sum + keys.length, 0);
   let [entries, spare] = [allocateSortEntries(count), allocateSortEntries(count)];
@@ -96,7 +107,10 @@ function* sortByTime(pages: readonly Page[]): Generator<void, SortEntries> {
   return entries;
 }
 
-/** Copies the entries to `target`, ordered by the digit of their time since `earliest` that has the place value `unit`. */
+/**
+ * Copies the entries to `target`, ordered by the digit of their time since `earliest` that has the place
+ * value `unit`.
+ */
 function* sortByDigit(
   { times, positions }: SortEntries,
   target: SortEntries,

@@ -6,8 +6,9 @@ import { collectionSpans } from './collection-spans.ts';
 import { CollectionWalk } from './collection-walk.ts';
 
 /*
- * The first byte of an item's key names its section: 0 is group time, 1 and 2 are the strings and the collections of database 0, and 3
- * is the system database. From state machine version 4 on, 2n + 2 and 2n + 3 are the strings and the collections of database n.
+ * The first byte of an item's key names its section: 0 is group time, 1 and 2 are the strings and the
+ * collections of database 0, and 3 is the system database. From state machine version 4 on, 2n + 2 and 2n + 3
+ * are the strings and the collections of database n.
  */
 export const TIME_SECTION = 0;
 export const MAIN_STRINGS = 1;
@@ -15,8 +16,8 @@ export const MAIN_COLLECTIONS = 2;
 export const SYSTEM_SECTION = 3;
 
 /**
- * Consecutive snapshot items with the same first byte. Reading is fastest if each range starts at or after the end of the previously
- * read range.
+ * Consecutive snapshot items with the same first byte. Reading is fastest if each range starts at or after
+ * the end of the previously read range.
  */
 export interface Section {
   readonly length: number;
@@ -45,7 +46,8 @@ export function stringSection(section: number, strings: PackedMap): Section {
       reader.skip(from - reader.at);
       const first = found.length;
       reader.read(to - from, found);
-      // Every database stores its keys with the section byte of database 0. The items are copies, so that byte can be overwritten here.
+      // Every database stores its keys with the section byte of database 0. The items are copies, so that
+      // byte can be overwritten here.
       if (section !== MAIN_STRINGS) for (const { key } of found.slice(first)) key[0] = section;
     },
   };

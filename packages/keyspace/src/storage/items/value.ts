@@ -35,7 +35,9 @@ export function currentText({ valueBytes, valueFrom, valueTo }: ItemCursor, head
   return latin1Of(valueBytes, valueFrom + headBytes, valueTo);
 }
 
-/** Returns the section of the cursor's current item, which is the first byte of its key; 0 for an empty key. */
+/**
+ * Returns the section of the cursor's current item, which is the first byte of its key; 0 for an empty key.
+ */
 export function currentSection({ keyBytes, keyFrom, keyTo }: ItemCursor): number {
   return keyFrom < keyTo ? (keyBytes[keyFrom] as number) : 0;
 }
@@ -70,7 +72,8 @@ export function currentExpiry(item: ItemCursor): KvInteger | null {
 export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
   if (form > EXPIRES) throw new DecodeError('invalid value', 0);
-  // Use the state machine's canonical form for integers: a `number` if the value fits exactly, and otherwise a `bigint`.
+  // Use the state machine's canonical form for integers: a `number` if the value fits exactly, and otherwise
+  // a `bigint`.
   return form === NO_EXPIRY ? null : narrowInteger(reader.i64());
 }
 

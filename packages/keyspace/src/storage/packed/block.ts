@@ -28,8 +28,8 @@ const SECTION_TEXT = String.fromCharCode(SECTION_BYTE);
 /** The heap overhead of one pending write. */
 const PENDING_WRITE_BYTES = 80;
 /**
- * Shared blocks are copied at staggered times. Each block has one of `STAGGER_STEPS` thresholds for its pending writes, and the thresholds are
- * `STAGGER_BYTES` apart.
+ * Shared blocks are copied at staggered times. Each block has one of `STAGGER_STEPS` thresholds for its
+ * pending writes, and the thresholds are `STAGGER_BYTES` apart.
  */
 const STAGGER_STEPS = 8;
 const STAGGER_BYTES = 128;
@@ -41,25 +41,30 @@ interface PendingWrite {
   readonly before: PendingWrite | null;
   /** The heap bytes of this write and the earlier ones. */
   readonly bytes: number;
-  /** A bitmask of the entries that have pending writes, with two entries per bit. Most lookups stop at this filter. */
+  /**
+   * A bitmask of the entries that have pending writes, with two entries per bit. Most lookups stop at this
+   * filter.
+   */
   readonly places: number;
 }
 
 /**
- * A run of consecutive keys and their strings, packed into one off-heap buffer, so that the garbage collector sees one object instead of a
- * hundred. Each entry has its snapshot encoding, key and then value, in the unsigned byte order of the keys.
+ * A run of consecutive keys and their strings, packed into one off-heap buffer, so that the garbage collector
+ * sees one object instead of a hundred. Each entry has its snapshot encoding, key and then value, in the
+ * unsigned byte order of the keys.
  */
 export class Block {
   /**
-   * The copy-on-write generation that may write this block in place. The field keeps the name `era` because it appears in released type
-   * declarations.
+   * The copy-on-write generation that may write this block in place. The field keeps the name `era` because
+   * it appears in released type declarations.
    */
   readonly era: Generation;
   #size = 0;
   #bytes: HostBuffer;
   /**
-   * The offsets of each entry's key and value, followed by the end offset. From index {@link KEY_HEADS_START} on, the array holds the head of each
-   * key: its four bytes after the common prefix. The heads usually decide a comparison.
+   * The offsets of each entry's key and value, followed by the end offset. From index {@link KEY_HEADS_START}
+   * on, the array holds the head of each key: its four bytes after the common prefix. The heads usually
+   * decide a comparison.
    */
   #offsets: Uint32Array;
   /** The length of the prefix that all keys share. */
@@ -86,10 +91,10 @@ export class Block {
   }
 
   /**
-   * Returns a copy that is writable in `generation`. Nearly all blocks are copied right after a snapshot, so this takes O(1): the buffer is copied
-   * only once the pending writes take as much memory as a copy would.
-   * @param turn a number that differs between blocks and staggers that threshold. Otherwise all blocks would again copy at the same moment,
-   * and stall commands.
+   * Returns a copy that is writable in `generation`. Nearly all blocks are copied right after a snapshot, so
+   * this takes O(1): the buffer is copied only once the pending writes take as much memory as a copy would.
+   * @param turn a number that differs between blocks and staggers that threshold. Otherwise all blocks would
+   * again copy at the same moment, and stall commands.
    * @param allowance an approximate cap on the heap bytes of the pending writes.
    */
   copy(generation: Generation, turn: number, allowance: number): Block {
@@ -107,7 +112,10 @@ export class Block {
     return copy;
   }
 
-  /** Takes ownership of the buffer, which no other block may read any more. From now on the buffer is written in place. */
+  /**
+   * Takes ownership of the buffer, which no other block may read any more. From now on the buffer is written
+   * in place.
+   */
   own(): void {
     const newer = this.#pendingWrites;
     this.#isShared = false;
@@ -134,8 +142,8 @@ export class Block {
   }
 
   /**
-   * Returns the snapshot span of the entries in that section. The block itself cannot serve as a span, because it is written in place
-   * once no snapshot shares it.
+   * Returns the snapshot span of the entries in that section. The block itself cannot serve as a span,
+   * because it is written in place once no snapshot shares it.
    */
   span(section: number): SnapshotSpan {
     if (this.#cachedSpan?.section !== section) this.#cachedSpan = { length: this.#size, section };
@@ -154,7 +162,8 @@ export class Block {
     }
     const places = this.#offsets;
     const head = packKeyHead(key, shared);
-    // Two fast paths: a key that is inserted in ascending order sorts after all others, and a key that is not latin1 cannot exist.
+    // Two fast paths: a key that is inserted in ascending order sorts after all others, and a key that is not
+    // latin1 cannot exist.
     if (head > (places[KEY_HEADS_START + size - 1] as number) || head < 0) return -1 - size;
     let low = 0;
     let high = size;
@@ -198,7 +207,10 @@ export class Block {
     return this.#longValues?.[i]?.length ?? this.#entryStart(i + 1) - this.#textStart(i);
   }
 
-  /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. The items are copies, unaffected by later writes. */
+  /**
+   * Appends the entries from `first` up to, but excluding, `last` as snapshot items. The items are copies,
+   * unaffected by later writes.
+   */
   addItems(first: number, last: number, found: SnapshotItem[]): void {
     const [start, stop] = [this.#entryStart(first), this.#entryStart(last)];
     const bytes = allocatePooled(stop - start);
@@ -231,7 +243,10 @@ export class Block {
     this.#writeValue(i, item);
   }
 
-  /** Returns true if all keys in the block sort before the cursor's current key. The keys' section bytes are ignored. */
+  /**
+   * Returns true if all keys in the block sort before the cursor's current key. The keys' section bytes are
+   * ignored.
+   */
   precedes({ keyBytes, keyFrom, keyTo }: ItemCursor): boolean {
     const last = this.#size - 1;
     if (last < 0) return true;
@@ -247,7 +262,8 @@ export class Block {
   }
 
   /**
-   * Appends the cursor's current item, whose value must be valid. After the last one, call {@link indexKeys} before any lookup.
+   * Appends the cursor's current item, whose value must be valid. After the last one, call {@link indexKeys}
+   * before any lookup.
    * @param textFrom the offset of the item's text, which follows the value's header.
    */
   appendCurrent(item: ItemCursor, textFrom: number): void {
@@ -313,7 +329,9 @@ export class Block {
     this.#longValues?.splice(i, 1);
   }
 
-  /** Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `generation`. */
+  /**
+   * Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `generation`.
+   */
   part(from: number, to: number, generation: Generation, capacity = 0): Block {
     this.#unshare();
     const [start, end] = [this.#entryStart(from), this.#entryStart(to)];
@@ -364,8 +382,8 @@ export class Block {
   }
 
   /**
-   * Returns true if the write may stay pending. A write that stores or replaces a long value never stays pending, because the
-   * overwritten long values would stay in memory.
+   * Returns true if the write may stay pending. A write that stores or replaces a long value never stays
+   * pending, because the overwritten long values would stay in memory.
    */
   #canDeferWrite(item: KvItem): boolean {
     return (
@@ -421,7 +439,10 @@ export class Block {
     return max;
   }
 
-  /** Returns a negative number if `key` sorts before entry `i`, and a positive one if after. The first `known` characters are equal. */
+  /**
+   * Returns a negative number if `key` sorts before entry `i`, and a positive one if after. The first `known`
+   * characters are equal.
+   */
   #compare(key: string, i: number, known: number): number {
     const bytes = this.#bytes;
     const from = this.#entryStart(i) + 1;
@@ -514,7 +535,10 @@ export class Block {
   }
 }
 
-/** Packs four characters of the key into a number, padding with zeros. Returns -1 if one of them is not latin1. */
+/**
+ * Packs four characters of the key into a number, padding with zeros. Returns -1 if one of them is not
+ * latin1.
+ */
 function packKeyHead(key: string, from: number): number {
   let head = 0;
   for (let i = from; i < from + KEY_HEAD_BYTES; i++) {
@@ -540,7 +564,10 @@ function concatText(head: Uint8Array, text: string): Uint8Array {
   return bytes;
 }
 
-/** Copies a range of `source` to the offset `at`. A few bytes are copied in a loop, which is faster than a call of `set`. */
+/**
+ * Copies a range of `source` to the offset `at`. A few bytes are copied in a loop, which is faster than a
+ * call of `set`.
+ */
 function copyShort(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
   const length = to - from;
   if (length > 40) target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);

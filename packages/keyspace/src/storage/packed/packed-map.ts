@@ -21,16 +21,21 @@ interface BlockRange {
 }
 
 /**
- * A map of latin1 strings (one character per byte), in the unsigned byte order of the keys. Entries are packed into blocks and decoded on
- * each read, so ten million entries take little more memory than their characters, and cost no garbage collection time.
+ * A map of latin1 strings (one character per byte), in the unsigned byte order of the keys. Entries are
+ * packed into blocks and decoded on each read, so ten million entries take little more memory than their
+ * characters, and cost no garbage collection time.
  *
- * Clones take O(1), and share every block that neither side has written since. When all but one are released, the remaining map writes its
- * blocks in place again.
+ * Clones take O(1), and share every block that neither side has written since. When all but one are released,
+ * the remaining map writes its blocks in place again.
  */
 export class PackedMap {
-  /** The blocks, by the lower bound of their key range. The first bound is `''`, and that block always exists. */
+  /**
+   * The blocks, by the lower bound of their key range. The first bound is `''`, and that block always exists.
+   */
   #tree: OrderedTree<string, Block> | null;
-  /** The number of unreleased maps that may share blocks: this map, and all that are related to it by cloning. */
+  /**
+   * The number of unreleased maps that may share blocks: this map, and all that are related to it by cloning.
+   */
   #sharers = { count: 1 };
   #generation = new Generation();
   #size = 0;
@@ -66,7 +71,10 @@ export class PackedMap {
     return copy;
   }
 
-  /** Releases the map: it and its iterators throw afterwards. Until it is released, its clones never write a shared block in place. */
+  /**
+   * Releases the map: it and its iterators throw afterwards. Until it is released, its clones never write a
+   * shared block in place.
+   */
   release(): void {
     if (this.#tree === null) return;
     this.#tree = null;
@@ -139,8 +147,9 @@ export class PackedMap {
   }
 
   /**
-   * Appends the cursor's current item, which all keys must {@link precedes | precede}, and the further items of its section. Returns true if
-   * the cursor has stopped at an item of another section, and false if it has ended.
+   * Appends the cursor's current item, which all keys must {@link precedes | precede}, and the further items
+   * of its section. Returns true if the cursor has stopped at an item of another section, and false if it has
+   * ended.
    *
    * @param expiries receives the expiring keys.
    * @throws DecodeError if a value is invalid. The map is then unusable.
@@ -168,7 +177,10 @@ export class PackedMap {
     return hasMore;
   }
 
-  /** Iterates from `from`, which need not exist. Concurrent writes are allowed: a key is yielded if it exists when it is reached. */
+  /**
+   * Iterates from `from`, which need not exist. Concurrent writes are allowed: a key is yielded if it exists
+   * when it is reached.
+   */
   entries(from = ''): IterableIterator<[key: string, item: KvItem]> {
     return this.#walk(from, (key, block, at) => [key, block.itemAt(at)]);
   }
@@ -178,19 +190,27 @@ export class PackedMap {
     return this.#walk(from, (key) => key);
   }
 
-  /** Returns a key that is about `share` of the way through the map, from 0 to below 1. Every key has some `share`. */
+  /**
+   * Returns a key that is about `share` of the way through the map, from 0 to below 1. Every key has some
+   * `share`.
+   */
   keyNear(share: number): string {
     const place = share * this.#blocks.size;
     const [from, block] = this.#blocks.at(Math.floor(place)) as [string, Block];
     return block.size === 0 ? from : block.keyAt(Math.floor((place % 1) * block.size));
   }
 
-  /** Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the reader is in use. */
+  /**
+   * Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the
+   * reader is in use.
+   */
   reader(skipped = 0): ItemReader {
     return new ItemReader(this.#allBlocks(), skipped);
   }
 
-  /** Yields one snapshot span per block, for the items of that section. The map must not be written meanwhile. */
+  /**
+   * Yields one snapshot span per block, for the items of that section. The map must not be written meanwhile.
+   */
   *spans(section: number): Generator<SnapshotSpan, void> {
     for (const block of this.#allBlocks()) if (block.size > 0) yield block.span(section);
   }
@@ -235,7 +255,8 @@ export class PackedMap {
       this.#cachedRange = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
       return this.#cachedRange;
     }
-    // A tree leaf's first keys may have been deleted. The block for this key is then the last one in the previous leaf.
+    // A tree leaf's first keys may have been deleted. The block for this key is then the last one in the
+    // previous leaf.
     const [from, block] = this.#blocks.entries(key, true).next().value as [string, Block];
     this.#cachedRange = { block, from, to };
     return this.#cachedRange;

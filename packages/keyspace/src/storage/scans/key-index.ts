@@ -21,8 +21,9 @@ interface ForkOrigin {
 }
 
 /**
- * The scan index of a database's keys. It exists only while clients scan, because it is costly to build and slows down adding and removing
- * keys. It is built incrementally, in key order. A fork indexes only the keys that it adds, and uses the origin's index for the others.
+ * The scan index of a database's keys. It exists only while clients scan, because it is costly to build and
+ * slows down adding and removing keys. It is built incrementally, in key order. A fork indexes only the keys
+ * that it adds, and uses the origin's index for the others.
  */
 export class KeyIndex {
   readonly #storedKeys: StoredKeys;
@@ -107,7 +108,10 @@ export class KeyIndex {
     return true;
   }
 
-  /** Iterates from the hash `from`, or returns null if the index is not complete. A fork also yields keys that it has removed. */
+  /**
+   * Iterates from the hash `from`, or returns null if the index is not complete. A fork also yields keys that
+   * it has removed.
+   */
   entries(from: number): IterableIterator<HashedKey> | null {
     const origin = this.#validOrigin();
     if (origin === null) return this.#isComplete ? (this.#order?.entries(from) ?? null) : null;
@@ -122,7 +126,9 @@ export class KeyIndex {
     return union(inherited, this.#order.entries(from));
   }
 
-  /** Once the origin has changed, its index may lack keys of the fork, which then needs an index of its own. */
+  /**
+   * Once the origin has changed, its index may lack keys of the fork, which then needs an index of its own.
+   */
   #validOrigin(): ForkOrigin | null {
     if (this.#origin !== null && this.#origin.changes !== this.#origin.index.#changeCount) this.#drop();
     return this.#origin;

@@ -4,9 +4,15 @@ import { Tree } from '../entries/tree.ts';
 import type { KeyDiff } from '../tree/index.ts';
 import { ScanOrder, type ScanPage, scanPage } from './scan-order.ts';
 
-/** How long an index is kept after its last use, in milliseconds of group time. It keeps overwritten members in memory. */
+/**
+ * How long an index is kept after its last use, in milliseconds of group time. It keeps overwritten members
+ * in memory.
+ */
 const IDLE_TTL_MS = 60_000;
-/** Beyond this many indexes, the complete one that was used least recently is dropped. The others stay, so that every scan can begin. */
+/**
+ * Beyond this many indexes, the complete one that was used least recently is dropped. The others stay, so
+ * that every scan can begin.
+ */
 const MAX_INDEXES = 256;
 /** A page first moves its index by up to this many members. */
 const PAGE_STEPS = 1_024;
@@ -33,7 +39,10 @@ class MemberIndex {
     return this.#diff === null;
   }
 
-  /** Moves the index towards this version by up to `max` members. Returns true once the index has exactly its members. */
+  /**
+   * Moves the index towards this version by up to `max` members. Returns true once the index has exactly its
+   * members.
+   */
   advanceTo(collection: Collection, state: ScannedCollections, max: number): boolean {
     if (!this.#applyDiff(max)) return false;
     if (collection.entries === this.#entries) return true;
@@ -56,8 +65,9 @@ class MemberIndex {
 }
 
 /**
- * The scan indexes of a database's collections, which are not part of the replicated state. The database and its forks share them: an index
- * moves to the version that is scanned by comparing the two trees, so writes do not have to maintain it.
+ * The scan indexes of a database's collections, which are not part of the replicated state. The database and
+ * its forks share them: an index moves to the version that is scanned by comparing the two trees, so writes
+ * do not have to maintain it.
  */
 export class MemberIndexes {
   /** The indexes by key, least recently used first. */
@@ -65,7 +75,10 @@ export class MemberIndexes {
   /** The key whose scan ended last. */
   #lastFinishedKey: string | null = null;
 
-  /** Indexes up to `max` more members of the collection that `state` has at the key. Returns true once the index is up to date. */
+  /**
+   * Indexes up to `max` more members of the collection that `state` has at the key. Returns true once the
+   * index is up to date.
+   */
   prepare(state: ScannedCollections, key: string, max: number): boolean {
     const collection = state.collection(key);
     const index = this.#indexes.get(key) ?? new MemberIndex();
@@ -78,21 +91,30 @@ export class MemberIndexes {
     return index.advanceTo(collection, state, max);
   }
 
-  /** Returns members of the collection that `state` has at the key, starting at the hash `from`. Returns none until the index is complete. */
+  /**
+   * Returns members of the collection that `state` has at the key, starting at the hash `from`. Returns none
+   * until the index is complete.
+   */
   page(state: ScannedCollections, key: string, from: number, count: number, maxBytes: number): ScanPage {
     // Since the caller prepared the index, it may have been dropped, or moved to the version of a fork.
     if (!this.prepare(state, key, PAGE_STEPS)) return { keys: [], next: from };
     return this.#indexes.get(key)?.page(from, count, maxBytes) ?? { keys: [], next: null };
   }
 
-  /** Records the end of a scan. Other clients may be scanning the key too, so its index stays until the scan of another key ends. */
+  /**
+   * Records the end of a scan. Other clients may be scanning the key too, so its index stays until the scan
+   * of another key ends.
+   */
   finish(key: string): void {
     if (this.#lastFinishedKey !== null && this.#lastFinishedKey !== key)
       this.#indexes.delete(this.#lastFinishedKey);
     this.#lastFinishedKey = key;
   }
 
-  /** Drops the key's index if the collection has shrunk to `bytes`, less than half, so that deleting data frees its memory. */
+  /**
+   * Drops the key's index if the collection has shrunk to `bytes`, less than half, so that deleting data
+   * frees its memory.
+   */
   dropIfShrunk(key: string, bytes: number): void {
     if (this.#indexes.size > 0 && 2 * bytes < (this.#indexes.get(key)?.bytes ?? 0)) this.#indexes.delete(key);
   }

@@ -14,17 +14,21 @@ export const MAX_HASH = 2 ** 32 - 1;
 /** The table has one bucket for this many slots. */
 const SLOTS_PER_BUCKET = 4;
 const MIN_SLOTS = 8;
-/** The table shrinks once it has this many slots for each key, so that a page never passes over many empty buckets. */
+/**
+ * The table shrinks once it has this many slots for each key, so that a page never passes over many empty
+ * buckets.
+ */
 const MAX_SLOTS_PER_KEY = 8;
 const NO_SLOT = -1;
 /** Skipping this many absent keys counts as examining one key. */
 const SKIPS_PER_KEY = 64;
 
 /**
- * An index of keys by hash. A numeric cursor identifies the same position on every node, regardless of which keys were added or removed in
- * the meantime.
+ * An index of keys by hash. A numeric cursor identifies the same position on every node, regardless of which
+ * keys were added or removed in the meantime.
  *
- * It is a chained hash table whose buckets are chosen by the highest bits of a hash, so the buckets are in the order of the hashes.
+ * It is a chained hash table whose buckets are chosen by the highest bits of a hash, so the buckets are in
+ * the order of the hashes.
  */
 export class ScanOrder {
   /** The key in each slot, its hash, and the next slot of its bucket. The used slots have no gaps. */
@@ -64,7 +68,10 @@ export class ScanOrder {
     if (hashes.length > Math.max(MIN_SLOTS, last * MAX_SLOTS_PER_KEY)) this.#resize(hashes.length / 2);
   }
 
-  /** Iterates in the order of {@link compareHashed}, starting at the hash `from`. The index must not be modified meanwhile. */
+  /**
+   * Iterates in the order of {@link compareHashed}, starting at the hash `from`. The index must not be
+   * modified meanwhile.
+   */
   *entries(from: number): IterableIterator<HashedKey> {
     for (let bucket = from >>> this.#bucketShift; bucket < this.#bucketHeads.length; bucket++) {
       const found: HashedKey[] = [];
@@ -109,7 +116,10 @@ export function compareHashed([hash, key]: HashedKey, [otherHash, otherKey]: Has
   return hash - otherHash || (key < otherKey ? -1 : Number(key > otherKey));
 }
 
-/** Returns the first `count` keys that exist, or fewer if they are long. Keys with the same hash are never split across pages. */
+/**
+ * Returns the first `count` keys that exist, or fewer if they are long. Keys with the same hash are never
+ * split across pages.
+ */
 export function scanPage(
   entries: Iterable<HashedKey>,
   count: number,
@@ -130,7 +140,9 @@ export function scanPage(
   return { keys, next: null };
 }
 
-/** This function must never change, because clients pass cursors between nodes that run different releases. */
+/**
+ * This function must never change, because clients pass cursors between nodes that run different releases.
+ */
 function hashOf(key: string): number {
   return crc32(key);
 }

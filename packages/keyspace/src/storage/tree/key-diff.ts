@@ -49,8 +49,9 @@ export interface KeySink {
 }
 
 /**
- * Finds the keys that only one of two trees has. Shared nodes are skipped, so for two versions of a tree the work depends on the writes
- * between them, and not on the size. Neither tree may be written until the comparison has ended.
+ * Finds the keys that only one of two trees has. Shared nodes are skipped, so for two versions of a tree the
+ * work depends on the writes between them, and not on the size. Neither tree may be written until the
+ * comparison has ended.
  */
 export class KeyDiff {
   readonly #before: TreeCursor;
@@ -62,7 +63,10 @@ export class KeyDiff {
     this.#after = new TreeCursor(after);
   }
 
-  /** Compares up to `max` more keys or nodes, or fewer if the keys are long. Returns true once the comparison has ended. */
+  /**
+   * Compares up to `max` more keys or nodes, or fewer if the keys are long. Returns true once the comparison
+   * has ended.
+   */
   advance(max: number, sink: KeySink): boolean {
     const [before, after] = [this.#before, this.#after];
     for (let left = max; left > 0; left--) {

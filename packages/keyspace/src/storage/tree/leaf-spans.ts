@@ -7,7 +7,10 @@ interface LeafSpan extends SnapshotSpan {
 
 const spanCache = new WeakMap<object, LeafSpan>();
 
-/** Iterates over a tree's leaves that hold keys, in order. The tree must not be written meanwhile, and callers must not modify a leaf. */
+/**
+ * Iterates over a tree's leaves that hold keys, in order. The tree must not be written meanwhile, and callers
+ * must not modify a leaf.
+ */
 export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>['leaf'], undefined> {
   let from: K | undefined;
   do {
@@ -18,10 +21,12 @@ export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>[
 }
 
 /**
- * Yields one snapshot span per leaf of a tree that has one item per key. The tree must be a copy-on-write clone that is never written. Its
- * leaves then never change, so a leaf that is shared with a later clone has the same span in both.
+ * Yields one snapshot span per leaf of a tree that has one item per key. The tree must be a copy-on-write
+ * clone that is never written. Its leaves then never change, so a leaf that is shared with a later clone has
+ * the same span in both.
  *
- * @param scope identifies everything that the items depend on, apart from the keys and values. A leaf gets a new span if the scope differs.
+ * @param scope identifies everything that the items depend on, apart from the keys and values. A leaf gets a
+ * new span if the scope differs.
  */
 export function* leafSpans<K, V>(tree: OrderedTree<K, V>, scope = ''): Generator<SnapshotSpan, void> {
   for (const leaf of leavesOf(tree)) {

@@ -5,7 +5,10 @@ import { Walk } from './walk.ts';
 
 /** After a removal, a node with fewer than this many items is merged with a sibling. */
 const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
-/** A merged node larger than this is split again, so that nodes do not alternate between merging and splitting. */
+/**
+ * A merged node larger than this is split again, so that nodes do not alternate between merging and
+ * splitting.
+ */
 const MAX_MERGED_ITEMS = (MAX_NODE_ITEMS * 3) / 4;
 /** Every inner node, even a new rightmost one, has at least two children, so that each leaf has a sibling. */
 const MIN_CHILDREN = 2;
@@ -14,10 +17,16 @@ type Leaf<K, V> = TreeNode<K, V>;
 type Inner<K, V> = TreeNode<K, Inner<K, V> | Leaf<K, V>>;
 type Node<K, V> = Inner<K, V> | Leaf<K, V>;
 
-/** The child index at each level on the path to the last written key. Updating the counts follows this path again. */
+/**
+ * The child index at each level on the path to the last written key. Updating the counts follows this path
+ * again.
+ */
 const writePath = new Int32Array(32);
 
-/** An ordered map, implemented as a B+ tree. Clones take O(1), and share every node that neither side has written since. */
+/**
+ * An ordered map, implemented as a B+ tree. Clones take O(1), and share every node that neither side has
+ * written since.
+ */
 export class OrderedTree<K, V> {
   readonly #order: Order<K>;
   #generation: Generation;
@@ -26,8 +35,9 @@ export class OrderedTree<K, V> {
   #height = 0;
   #changeCount = 0;
   /**
-   * The leaf and the slot of the key that was last found or replaced. A write usually follows a read of the same key, and then needs no
-   * search. The slot is checked before it is used. The leaf is reset whenever a node may have left the tree.
+   * The leaf and the slot of the key that was last found or replaced. A write usually follows a read of the
+   * same key, and then needs no search. The slot is checked before it is used. The leaf is reset whenever a
+   * node may have left the tree.
    */
   #lastLeaf: Leaf<K, V> | null = null;
   #lastSlot = 0;
@@ -52,14 +62,18 @@ export class OrderedTree<K, V> {
     return this.#height;
   }
 
-  /** Incremented whenever a key is added or removed, or a node is copied. A change invalidates cached positions. */
+  /**
+   * Incremented whenever a key is added or removed, or a node is copied. A change invalidates cached
+   * positions.
+   */
   get changes(): number {
     return this.#changeCount;
   }
 
   /**
-   * Returns this tree if it belongs to `generation`, and otherwise an O(1) copy that belongs to `generation`. Writes to either tree do
-   * not affect the other. With nested trees, clone only the outer one, and call this on an inner tree before writing to it.
+   * Returns this tree if it belongs to `generation`, and otherwise an O(1) copy that belongs to `generation`.
+   * Writes to either tree do not affect the other. With nested trees, clone only the outer one, and call this
+   * on an inner tree before writing to it.
    */
   of(generation: Generation): OrderedTree<K, V> {
     if (this.#generation === generation) return this;
@@ -118,7 +132,10 @@ export class OrderedTree<K, V> {
     return undefined;
   }
 
-  /** Like {@link set}, without a search. Returns false, and changes nothing, if the key does not sort after all others. */
+  /**
+   * Like {@link set}, without a search. Returns false, and changes nothing, if the key does not sort after
+   * all others.
+   */
   append(key: K, value: V): boolean {
     const leaf = this.#leafToWrite(undefined);
     if (leaf.size > 0 && !this.#order.isBefore(leaf.keys[leaf.size - 1] as K, key)) return false;
@@ -191,8 +208,8 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * Iterates forwards or backwards from `from`, which need not exist, or over the whole tree. Concurrent writes are allowed: each key is
-   * yielded once and in order, if it exists when it is reached.
+   * Iterates forwards or backwards from `from`, which need not exist, or over the whole tree. Concurrent
+   * writes are allowed: each key is yielded once and in order, if it exists when it is reached.
    */
   entries(from?: K, backwards = false): IterableIterator<[key: K, value: V]> {
     return new Walk(this, from, backwards);
@@ -203,8 +220,8 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * Returns the position at which a walk continues: just before or after `key`, which need not exist. Without a key, the position is before
-   * the first key or, backwards, after the last.
+   * Returns the position at which a walk continues: just before or after `key`, which need not exist. Without
+   * a key, the position is before the first key or, backwards, after the last.
    * @param past true to exclude `key` itself from the walk.
    */
   seek(key: K | undefined, back: boolean, past: boolean): Place<K, V> {
@@ -268,7 +285,9 @@ export class OrderedTree<K, V> {
     }
   }
 
-  /** Splits the full nodes on the path to the key, top down, so that each parent has room for one more child. */
+  /**
+   * Splits the full nodes on the path to the key, top down, so that each parent has room for one more child.
+   */
   #splitFullNodes(key: K): void {
     if (this.#root.size === MAX_NODE_ITEMS) {
       const above = new TreeNode<K, Node<K, V>>(this.#generation, this.size);
@@ -326,7 +345,10 @@ export interface Place<K, V> {
   readonly leaf: TreeNode<K, V>;
   /** The number of keys in the leaf before this position. */
   readonly at: number;
-  /** The lower bound of the next leaf in a forward walk, or of this leaf in a backward walk. Undefined at the end of the tree. */
+  /**
+   * The lower bound of the next leaf in a forward walk, or of this leaf in a backward walk. Undefined at the
+   * end of the tree.
+   */
   readonly edge: K | undefined;
 }
 

@@ -6,13 +6,14 @@ export const MAX_NODE_ITEMS = 64;
 const GROWTH_SLOTS = 8;
 
 /**
- * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children, and each key is the lower
- * bound of its child. An inner node's first key is ignored, because the first child holds everything before the second key.
+ * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children,
+ * and each key is the lower bound of its child. An inner node's first key is ignored, because the first child
+ * holds everything before the second key.
  */
 export class TreeNode<K, T> {
   /**
-   * The copy-on-write generation that may write this node in place. The field keeps the name `era` because it appears in released type
-   * declarations.
+   * The copy-on-write generation that may write this node in place. The field keeps the name `era` because it
+   * appears in released type declarations.
    */
   readonly era: Generation;
   /** The number of keys in this subtree. */
@@ -65,7 +66,8 @@ export class TreeNode<K, T> {
   /** Moves the items starting at `from` into a new node. The caller must update the counts. */
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
-    // If only the last items are split off, keys are arriving in order. They will fill the new node, so it gets full capacity.
+    // If only the last items are split off, keys are arriving in order. They will fill the new node, so it
+    // gets full capacity.
     const capacity = size - from <= 2 ? MAX_NODE_ITEMS : size - from + GROWTH_SLOTS;
     const keys = copyRange(this.keys, from, size, capacity);
     const items = copyRange(this.items, from, size, capacity);
@@ -104,7 +106,10 @@ export class TreeNode<K, T> {
   }
 }
 
-/** Copies a range into an array of length `capacity`. `slice` leaves no spare capacity, and automatic growth leaves too much. */
+/**
+ * Copies a range into an array of length `capacity`. `slice` leaves no spare capacity, and automatic growth
+ * leaves too much.
+ */
 function copyRange<T>(from: readonly T[], start: number, end: number, capacity: number): T[] {
   const to = new Array<T>(capacity);
   for (let i = start; i < end; i++) to[i - start] = from[i] as T;

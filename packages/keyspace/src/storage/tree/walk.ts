@@ -43,7 +43,8 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
       place = this.#seek(this.#key, this.#hasReturnedKey);
     while (this.#slot === (this.#isReverse ? 0 : place.leaf.size)) {
       if (place.edge === undefined) return null;
-      // `edge` is a leaf's lower bound, so that leaf holds no earlier keys. A backward walk must therefore seek past `edge`.
+      // `edge` is a leaf's lower bound, so that leaf holds no earlier keys. A backward walk must therefore
+      // seek past `edge`.
       place = this.#seek(place.edge, this.#isReverse);
     }
     return place;

@@ -1,6 +1,9 @@
 import type { KvInteger } from './integer.ts';
 
-/** Values of at least this length are stored as separate strings, which can be read and appended to without copying. */
+/**
+ * Values of at least this length are stored as separate strings, which can be read and appended to without
+ * copying.
+ */
 export const LONG_TEXT_BYTES = 256;
 
 /** A value that expires. */
@@ -35,8 +38,8 @@ const STRING_OVERHEAD_BYTES = 24;
 export const EXPIRY_OVERHEAD_BYTES = 104;
 
 /**
- * Estimates the memory of a key and its string, in bytes. For a million similar keys on Node.js 24, the estimate was within 10% of the
- * measured memory. It is the same on all replicas.
+ * Estimates the memory of a key and its string, in bytes. For a million similar keys on Node.js 24, the
+ * estimate was within 10% of the measured memory. It is the same on all replicas.
  */
 export function memoryOf(keyLength: number, length: number, expires: boolean): number {
   const packed = keyLength + (length < LONG_TEXT_BYTES ? length : 0);

@@ -2,7 +2,10 @@ import { DecodeError } from '@smalti/core';
 import { type KvInteger, narrowInteger } from './integer.ts';
 import { PortableBuffer } from './portable-buffer.ts';
 
-/** The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast with latin1. */
+/**
+ * The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast
+ * with latin1.
+ */
 export interface HostBuffer extends Uint8Array {
   copy(to: Uint8Array, at: number, from: number, end: number): number;
   write(text: string, at: number, encoding: 'latin1'): number;
@@ -138,7 +141,10 @@ export class Latin1Writer {
     return this.varint(bytes.length).bytes(bytes);
   }
 
-  /** Like {@link part}, for the bytes that `write` writes for `value`. Their length need not be known in advance. */
+  /**
+   * Like {@link part}, for the bytes that `write` writes for `value`. Their length need not be known in
+   * advance.
+   */
   prefixed<T>(value: T, write: (writer: this, value: T) => void): this {
     const start = this.#at++;
     write(this, value);
@@ -162,7 +168,9 @@ export class Latin1Writer {
   }
 }
 
-/** Decodes the bytes from `from` up to, but excluding, `to` as a latin1 string, without allocating a reader. */
+/**
+ * Decodes the bytes from `from` up to, but excluding, `to` as a latin1 string, without allocating a reader.
+ */
 export function latin1Of(bytes: Uint8Array, from: number, to = bytes.length): string {
   return latin1Slice.call(bytes, from, to);
 }
@@ -172,7 +180,10 @@ const { latin1Slice } = Buffer.prototype;
 
 /** V8 copies a substring up to this length. A longer one would keep its parent in memory. */
 const MAX_WORD_LENGTH = 12;
-/** Words are sliced from a window of this many decoded bytes, because one native call costs as much as several slices. */
+/**
+ * Words are sliced from a window of this many decoded bytes, because one native call costs as much as several
+ * slices.
+ */
 const WINDOW_BYTES = 256;
 /** The strings that {@link Latin1Reader.word} has last returned, by a hash of their bytes. */
 const wordCache = new Array<string>(256).fill('');
@@ -272,7 +283,10 @@ export class Latin1Reader {
     return this.raw(this.varint());
   }
 
-  /** Like {@link field}, for a string that is likely to recur, such as a property name. A recent short string is not decoded again. */
+  /**
+   * Like {@link field}, for a string that is likely to recur, such as a property name. A recent short string
+   * is not decoded again.
+   */
   word(): string {
     const length = this.varint();
     if (length === 0 || length > MAX_WORD_LENGTH) return this.raw(length);

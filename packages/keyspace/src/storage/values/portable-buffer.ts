@@ -17,7 +17,9 @@ export class PortableBuffer extends Uint8Array<ArrayBuffer> {
     return text.length;
   }
 
-  /** `TextDecoder('latin1')` is no alternative: it decodes windows-1252, which changes the bytes 0x80 to 0x9f. */
+  /**
+   * `TextDecoder('latin1')` is no alternative: it decodes windows-1252, which changes the bytes 0x80 to 0x9f.
+   */
   latin1Slice(from: number, to: number): string {
     let text = '';
     for (let at = from; at < to; at += MAX_ARGUMENTS)

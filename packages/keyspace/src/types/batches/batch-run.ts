@@ -16,7 +16,10 @@ const MEMBERS_PREFIX = '#batch-members';
 export const RESULTS_PREFIX = '#batch-results';
 const HELD_PREFIX = '#batch-held';
 
-/** A run is kept this long after the last job that refers to it, unless it was opened and still awaits its held job. */
+/**
+ * A run is kept this long after the last job that refers to it, unless it was opened and still awaits its
+ * held job.
+ */
 const KEEP_RUN_MS = 3_600_000;
 /** A result that would take the results of its run beyond this size is dropped. */
 const MAX_RUN_RESULT_BYTES = 64 * 1024 * 1024;
@@ -46,7 +49,10 @@ export interface HeldJobEntry {
   readonly date: number;
 }
 
-/** A run is decided when a job stops waiting for it, for whatever reason. It then ends with its last member. A cancelled run has ended at once. */
+/**
+ * A run is decided when a job stops waiting for it, for whatever reason. It then ends with its last member. A
+ * cancelled run has ended at once.
+ */
 const [OPEN, DECIDED, CANCELLED] = [0, 1, 2];
 
 /** A run's record. The properties are stored in this order. */
@@ -62,7 +68,10 @@ function decodeRun(text: string) {
     phase: reader.number(),
     /** 1 while the held jobs of a cancelled run are being removed. */
     isCancelling: reader.number(),
-    /** The retention of a run that `openbatch` has started. Other runs have 0, which is not stored, as in machine version 6. */
+    /**
+     * The retention of a run that `openbatch` has started. Other runs have 0, which is not stored, as in
+     * machine version 6.
+     */
     keepMs: reader.number(),
   };
 }
@@ -70,9 +79,10 @@ function decodeRun(text: string) {
 type RunRecord = ReturnType<typeof decodeRun>;
 
 /**
- * One run of a batch: its members, their counts, and the jobs that wait for it. Every method takes constant work, and none changes a job.
- * It only sets the run's alarm, and a later tick releases the held jobs. So a transaction can complete the last member and add further
- * ones. An instance caches nothing, because one operation may reach a run through several jobs.
+ * One run of a batch: its members, their counts, and the jobs that wait for it. Every method takes constant
+ * work, and none changes a job. It only sets the run's alarm, and a later tick releases the held jobs. So a
+ * transaction can complete the last member and add further ones. An instance caches nothing, because one
+ * operation may reach a run through several jobs.
  */
 export class BatchRun {
   readonly id: number;
@@ -208,14 +218,20 @@ export class BatchRun {
     });
   }
 
-  /** Keeps the run from ending until another job has waited for it, so that the puts of one producer do not fall into two runs. */
+  /**
+   * Keeps the run from ending until another job has waited for it, so that the puts of one producer do not
+   * fall into two runs.
+   */
   reopen(): void {
     this.#update((record) => {
       record.phase = OPEN;
     });
   }
 
-  /** From now on, the run cancels the jobs that it holds, until none is left. A run without jobs drops its results. */
+  /**
+   * From now on, the run cancels the jobs that it holds, until none is left. A run without jobs drops its
+   * results.
+   */
   cancel(): void {
     this.#update((record) => {
       if (record.references === 0) this.results.clear();
@@ -233,7 +249,10 @@ export class BatchRun {
     setAlarm(this.#system, this.#runField, Number.POSITIVE_INFINITY, 'batch');
   }
 
-  /** The alarm is due at once if held jobs can be decided. A run without references has an alarm for its removal. Other runs have none. */
+  /**
+   * The alarm is due at once if held jobs can be decided. A run without references has an alarm for its
+   * removal. Other runs have none.
+   */
   renewAlarm(record = this.record): void {
     const { unfinished, isCancelling, references } = record;
     const { time } = this.#system;

@@ -1,4 +1,7 @@
-/* The work on batches that proceeds in bounded steps. The leader logs ticks in an idle group too, and while memory is full. */
+/*
+ * The work on batches that proceeds in bounded steps. The leader logs ticks in an idle group too, and while
+ * memory is full.
+ */
 import type { Database } from '../../operation/database.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { firstAlarm, setAlarm } from '../jobs/alarms.ts';
@@ -12,7 +15,10 @@ import { JobLinks } from './job-links.ts';
 /** The links of a deleted queue move to a key with this prefix. The key is also the name of their alarm. */
 const ORPHANS_PREFIX = '#batch-orphans';
 
-/** Takes the links out of a queue that is being deleted, in constant work. Ticks then report their jobs as removed. */
+/**
+ * Takes the links out of a queue that is being deleted, in constant work. Ticks then report their jobs as
+ * removed.
+ */
 export function orphanLinks(system: Database, queue: StoredQueue): void {
   if (queue.part('links').size === 0) return;
   const key = ORPHANS_PREFIX + newToken(system);
@@ -20,7 +26,10 @@ export function orphanLinks(system: Database, queue: StoredQueue): void {
   setAlarm(system, key, system.time, 'batch');
 }
 
-/** Handles the alarms that are due. Each step renews its alarm, which then goes behind older ones, so a large run holds up no other. */
+/**
+ * Handles the alarms that are due. Each step renews its alarm, which then goes behind older ones, so a large
+ * run holds up no other.
+ */
 export function tickBatches(system: Database): void {
   for (const budget = new MoveBudget(); !budget.isSpent; budget.charge()) {
     const alarm = firstAlarm(system, 'batch');
@@ -43,7 +52,10 @@ function removeOrphans(system: Database, key: string, budget: MoveBudget): void 
   setAlarm(system, key, orphans.size > 0 ? system.time : Number.POSITIVE_INFINITY, 'batch');
 }
 
-/** Releases, fails or cancels held jobs, oldest first. The run must be cancelling, or have no unfinished member. */
+/**
+ * Releases, fails or cancels held jobs, oldest first. The run must be cancelling, or have no unfinished
+ * member.
+ */
 export function decideHeldJobs(system: Database, run: BatchRun, budget: MoveBudget): void {
   for (let hold = run.firstHold; hold !== null && !budget.isSpent; hold = run.firstHold)
     decideHeldJob(new StoredQueue(system, hold.queue, budget), run, hold, budget);

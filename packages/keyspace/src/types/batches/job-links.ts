@@ -3,7 +3,9 @@ import type { StoredPart } from '../jobs/stored-part.ts';
 import { BatchRun, type HeldJobEntry, type MemberState } from './batch-run.ts';
 import { decodeLinks, encodeLinks, type Links, type RunReference } from './views.ts';
 
-/** The links of a queue's jobs to batches. Each state transition of a linked job is reported to its runs here. */
+/**
+ * The links of a queue's jobs to batches. Each state transition of a linked job is reported to its runs here.
+ */
 export class JobLinks {
   readonly #system: Database;
   readonly #links: StoredPart;

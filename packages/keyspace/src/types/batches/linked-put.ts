@@ -11,7 +11,9 @@ import { StoredQueue } from '../jobs/stored-queue.ts';
 import { BatchRun } from './batch-run.ts';
 import { type Links, MAX_BATCH_NAME_BYTES, MAX_LINKED_JOBS_PER_PUT, type RunReference } from './views.ts';
 
-/** The memory of a job's links, notes and deadline, and of its entries in its runs, apart from their texts. */
+/**
+ * The memory of a job's links, notes and deadline, and of its entries in its runs, apart from their texts.
+ */
 const LINKED_JOB_BYTES = 256;
 
 export const BAD_NAME = error(`ERR the name of a batch has 1 to ${MAX_BATCH_NAME_BYTES} bytes`);
@@ -54,10 +56,13 @@ const SHARED_PUT_DEFINITION = {
 /**
  * Like `enqueue`, with these additions:
  *
- * - The jobs become members of `batch`. The put starts a run if it names none, and the newest has ended. It does so without payloads too.
- *   It starts none if it has only duplicates, or no payloads and only `dedupKeys` that are held.
- * - From machine version 7, a put whose `batch` has the number of a cancelled run changes nothing, and returns 0.
- * - The jobs are held until `after` has no unfinished member. An opened run refuses them once it is cancelled.
+ * - The jobs become members of `batch`. The put starts a run if it names none, and the newest has ended. It
+ *   does so without payloads too. It starts none if it has only duplicates, or no payloads and only
+ *   `dedupKeys` that are held.
+ * - From machine version 7, a put whose `batch` has the number of a cancelled run changes nothing, and
+ *   returns 0.
+ * - The jobs are held until `after` has no unfinished member. An opened run refuses them once it is
+ *   cancelled.
  * - A job dies unless it is taken within `startWithin` milliseconds, and before the calendar time `startBy`.
  */
 export const putlinked = defineCommand({
@@ -68,7 +73,10 @@ export const putlinked = defineCommand({
   run: ({ system }, command) => addLinkedJobs(system, command, () => NO),
 });
 
-/** Like `putlinked`, but returns an error if `batch` has the number of a cancelled run, so that a transaction is rolled back. */
+/**
+ * Like `putlinked`, but returns an error if `batch` has the number of a cancelled run, so that a transaction
+ * is rolled back.
+ */
 export const putstrict = defineCommand({
   ...SHARED_PUT_DEFINITION,
   op: 'putstrict',
@@ -99,7 +107,10 @@ function namesOf(...references: readonly (RunReference | null)[]): string[] {
   return references.flatMap((reference) => reference?.name ?? []);
 }
 
-/** Returns the runs to which the put's jobs will refer, or the result of a put that adds none. It starts a run only after all checks, because a refused put must change nothing. */
+/**
+ * Returns the runs to which the put's jobs will refer, or the result of a put that adds none. It starts a run
+ * only after all checks, because a refused put must change nothing.
+ */
 function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCancelled): Links | KvResult {
   const { batch, after, runsAnyway, payloads, dedupKeys } = command;
   if (namesOf(batch, after).some(isBadName)) return BAD_NAME;

@@ -25,8 +25,8 @@ const BAD_RETENTION = error('ERR keepMs of a batch must be at least 1');
 const touchesBatch = ({ batch }: { readonly batch: RunReference }): Touches => [['batch', batch.name]];
 
 /**
- * Starts a run, which becomes the newest of its name, and returns its number. Until a job has waited for the run, it is kept for `keepMs`
- * after its last job or put. Earlier runs are unaffected.
+ * Starts a run, which becomes the newest of its name, and returns its number. Until a job has waited for the
+ * run, it is kept for `keepMs` after its last job or put. Earlier runs are unaffected.
  */
 const openbatch = defineCommand({
   op: 'openbatch',
@@ -48,8 +48,9 @@ const openbatch = defineCommand({
 });
 
 /**
- * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are less than `before`, newest first.
- * A running member is cancelled only if `running` is set. The result is a `CancelledPage`.
+ * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are
+ * less than `before`, newest first. A running member is cancelled only if `running` is set. The result is a
+ * `CancelledPage`.
  */
 const cancelbatch = defineCommand({
   op: 'cancelbatch',
@@ -80,7 +81,10 @@ const cancelbatch = defineCommand({
   },
 });
 
-/** Returns a `BatchPage` with up to `count` members after the id `after`, in the order of their puts. It is null if the run does not exist. */
+/**
+ * Returns a `BatchPage` with up to `count` members after the id `after`, in the order of their puts. It is
+ * null if the run does not exist.
+ */
 const getbatch = defineQuery({
   op: 'getbatch',
   number: 251,

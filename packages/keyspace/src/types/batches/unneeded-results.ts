@@ -1,4 +1,7 @@
-/* Only a node knows whether memory is short. So the leader chooses the results to drop, and the log carries its choice to all replicas. */
+/*
+ * Only a node knows whether memory is short. So the leader chooses the results to drop, and the log carries
+ * its choice to all replicas.
+ */
 import type { Database } from '../../operation/database.ts';
 import { list, position } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
@@ -44,8 +47,9 @@ export function unneededResults(system: Database, after: string | null): Unneede
 }
 
 /**
- * Drops the results of runs, and returns the number of runs that have lost theirs. It skips a run to which a job refers, because that job
- * may have been put after the leader's choice. The counts, the members and the time of removal stay.
+ * Drops the results of runs, and returns the number of runs that have lost theirs. It skips a run to which a
+ * job refers, because that job may have been put after the leader's choice. The counts, the members and the
+ * time of removal stay.
  */
 export const dropresults = defineCommand({
   op: 'dropresults',

@@ -3,10 +3,15 @@ import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import type { JobState } from '../jobs/views.ts';
 
 export const MAX_BATCH_NAME_BYTES = 256;
-/** One put with a batch, a hold or a deadline adds at most this many jobs, because each costs several writes. */
+/**
+ * One put with a batch, a hold or a deadline adds at most this many jobs, because each costs several writes.
+ */
 export const MAX_LINKED_JOBS_PER_PUT = 10_000;
 
-/** Names one run of a batch. A run is identified by the token that it got at its start. In a request, 0 stands for the newest run. */
+/**
+ * Names one run of a batch. A run is identified by the token that it got at its start. In a request, 0 stands
+ * for the newest run.
+ */
 export interface RunReference {
   readonly name: string;
   readonly run: number;
@@ -54,7 +59,10 @@ export interface MemberView {
   readonly queue: string;
   /** A member whose queue was deleted is `cancelled`. A dead member stays `dead` when it is removed. */
   readonly state: JobState;
-  /** The result as JSON, or empty for `undefined`. A completed member lacks this field if its result was dropped. */
+  /**
+   * The result as JSON, or empty for `undefined`. A completed member lacks this field if its result was
+   * dropped.
+   */
   readonly result?: string | undefined;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string | undefined;

@@ -16,8 +16,8 @@ const MAX_DATE_MS = 2 ** 46 - 1;
 const [ABSENT, HAS_NO_EXPIRY, UNCHANGED, CHANGED, REMOVED] = ['-2', '-1', '0', '1', '2'];
 
 /**
- * Makes fields expire in `time` milliseconds, or at the calendar time `time`. A time that has passed removes them, and null removes their
- * expiry. The result has one of Redis's codes for each field.
+ * Makes fields expire in `time` milliseconds, or at the calendar time `time`. A time that has passed removes
+ * them, and null removes their expiry. The result has one of Redis's codes for each field.
  */
 const hexpirefields = defineCommand({
   op: 'hexpirefields',
@@ -54,7 +54,10 @@ const hexpirefields = defineCommand({
   },
 });
 
-/** Returns the group time, and then for each field the group time at which it expires: empty for never, and null if the field is absent. */
+/**
+ * Returns the group time, and then for each field the group time at which it expires: empty for never, and
+ * null if the field is absent.
+ */
 const hexpiry = defineQuery({
   op: 'hexpiry',
   number: 33,

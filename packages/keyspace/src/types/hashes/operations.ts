@@ -36,8 +36,8 @@ const NOT_FINITE_ERROR = error('ERR value is NaN or Infinity');
 const HOLDS_NO_FLOAT = error('ERR hash value is not a float');
 
 /**
- * Sets fields: with `nx` only absent ones, with `xx` only existing ones. The result counts the new fields or, with `nx` or `xx`, the fields
- * that were set.
+ * Sets fields: with `nx` only absent ones, with `xx` only existing ones. The result counts the new fields or,
+ * with `nx` or `xx`, the fields that were set.
  */
 const hset = defineCommand({
   op: 'hset',
@@ -101,7 +101,10 @@ const hdel = defineCommand({
   },
 });
 
-/** Makes a field expire in `in` milliseconds, or never if `in` is null. 0 removes the field. The result is 1, or 0 if nothing changed. */
+/**
+ * Makes a field expire in `in` milliseconds, or never if `in` is null. 0 removes the field. The result is 1,
+ * or 0 if nothing changed.
+ */
 const hexpire = defineCommand({
   op: 'hexpire',
   number: 121,
@@ -192,7 +195,9 @@ const hall = defineListQuery({
   },
 });
 
-/** Returns `count` distinct random fields, each followed by its value. A negative `count` allows repetitions. */
+/**
+ * Returns `count` distinct random fields, each followed by its value. A negative `count` allows repetitions.
+ */
 const hrandom = defineQuery({
   op: 'hrandom',
   number: 32,

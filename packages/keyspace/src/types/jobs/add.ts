@@ -27,13 +27,19 @@ const TRACE_TOO_LONG = error(`ERR the trace context of a job has at most ${MAX_T
 /** The memory of a job's notes, apart from their texts. */
 const NOTES_OVERHEAD_BYTES = 64;
 
-/** Returns true if the queue's jobs must get the key of its declared schedule, so that a job which is put by hand overlaps no run. */
+/**
+ * Returns true if the queue's jobs must get the key of its declared schedule, so that a job which is put by
+ * hand overlaps no run.
+ */
 function needsScheduleKey(system: Database, queue: StoredQueue): boolean {
   const mayBe = system.version >= 5 && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
   return mayBe && queue.part('schedule').text(DECLARED_ID) !== undefined;
 }
 
-/** Adds jobs that are stored only in the `jobs` collection, without a secondary index. Returns the token from which their ids are made. */
+/**
+ * Adds jobs that are stored only in the `jobs` collection, without a secondary index. Returns the token from
+ * which their ids are made.
+ */
 function putPlain(
   system: Database,
   name: string,
@@ -81,8 +87,8 @@ const put = defineCommand({
 });
 
 /**
- * Like `put`, and stores the producer's options with each job. The result is the token from which the job ids are derived, as a decimal
- * string.
+ * Like `put`, and stores the producer's options with each job. The result is the token from which the job ids
+ * are derived, as a decimal string.
  */
 const putjobs = defineCommand({
   op: 'putjobs',
@@ -207,10 +213,11 @@ export function addJobs(
 }
 
 /**
- * Like `putjobs`, with the additional options that a fallback to version 3 would silently drop. `keys` and `dedupKeys` are empty, or
- * have one item for each payload. A deduplication key is held until its job ends, until its job starts, or for `dedupMs`, depending on
- * the options. The result has one member for each payload. The member is a job id. Its score is 1 if the job is new, or 0 if the payload
- * is a duplicate of the job with that id.
+ * Like `putjobs`, with the additional options that a fallback to version 3 would silently drop. `keys` and
+ * `dedupKeys` are empty, or have one item for each payload. A deduplication key is held until its job ends,
+ * until its job starts, or for `dedupMs`, depending on the options. The result has one member for each
+ * payload. The member is a job id. Its score is 1 if the job is new, or 0 if the payload is a duplicate of
+ * the job with that id.
  */
 const addjobs = defineCommand({
   op: 'addjobs',
@@ -229,11 +236,11 @@ const addjobs = defineCommand({
  * Like `addjobs`, with these additions:
  *
  * - The jobs are not due before the calendar time `at`.
- * - With `replaces`, a payload replaces the holder of its deduplication key, if that job holds the key until it starts. The job keeps its id,
- *   and counts as new in the result.
+ * - With `replaces`, a payload replaces the holder of its deduplication key, if that job holds the key until
+ *   it starts. The job keeps its id, and counts as new in the result.
  * - `trace` is stored in the notes of each job.
- * - Unless `random` is empty, ids cannot be derived from the time or from each other. Each job gets a token of its own, which keeps the ids
- *   in order, and a place that is taken from `random`.
+ * - Unless `random` is empty, ids cannot be derived from the time or from each other. Each job gets a token
+ *   of its own, which keeps the ids in order, and a place that is taken from `random`.
  */
 const enqueue = defineCommand({
   op: 'enqueue',

@@ -14,7 +14,10 @@ import { findLiveJob } from './queries.ts';
 import { MAX_QUEUE_NAME_BYTES, QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
-/** Removes dead jobs, or requeues them with their counts reset. The result counts those that have changed: a job whose deduplication key is taken stays dead. */
+/**
+ * Removes dead jobs, or requeues them with their counts reset. The result counts those that have changed: a
+ * job whose deduplication key is taken stays dead.
+ */
 const deadjobs = defineCommand({
   op: 'deadjobs',
   number: 115,
@@ -38,14 +41,17 @@ const deadjobs = defineCommand({
     }),
   run({ system }, { name, ids, how }) {
     const { deadLetters } = new StoredQueue(system, name);
-    // Ids sort in the order in which the jobs were put. Sort the ids, so that requeued jobs get their concurrency slots in that order
-    // too.
+    // Ids sort in the order in which the jobs were put. Sort the ids, so that requeued jobs get their
+    // concurrency slots in that order too.
     const found = ids.toSorted().filter((id) => deadLetters[how](id));
     return { kind: 'integer', value: found.length };
   },
 });
 
-/** `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready, unless it waits for a batch, or the rate of its key allows no earlier start. The result is 1, or 0 for any other job. */
+/**
+ * `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready, unless it waits for a
+ * batch, or the rate of its key allows no earlier start. The result is 1, or 0 for any other job.
+ */
 const changejob = defineCommand({
   op: 'changejob',
   number: 215,
@@ -74,8 +80,8 @@ const changejob = defineCommand({
 });
 
 /**
- * Cancels the job with an id, or the jobs with a deduplication key: its holder, and the job that has released it by starting. A running job is
- * cancelled only if `running` is set. The result counts the jobs.
+ * Cancels the job with an id, or the jobs with a deduplication key: its holder, and the job that has released
+ * it by starting. A running job is cancelled only if `running` is set. The result counts the jobs.
  */
 const canceljob = defineCommand({
   op: 'canceljob',
@@ -102,8 +108,9 @@ export function cancelJob(queue: StoredQueue, id: string, running: boolean): boo
 }
 
 /**
- * Cancels a bounded number of the waiting and delayed jobs whose ids are less than `before`. It starts with the newest, so that repeating it
- * comes to an end while jobs are put. The result is the number of cancelled jobs, and the next `before`, which is null at the end.
+ * Cancels a bounded number of the waiting and delayed jobs whose ids are less than `before`. It starts with
+ * the newest, so that repeating it comes to an end while jobs are put. The result is the number of cancelled
+ * jobs, and the next `before`, which is null at the end.
  */
 const drainjobs = defineCommand({
   op: 'drainjobs',
@@ -146,7 +153,10 @@ export function lastIds(content: Content | null, before: string | null): string[
   return ids;
 }
 
-/** Removes all collections of a queue, whatever their size. Running jobs lose their leases. The result is 1, or 0 if there was none. */
+/**
+ * Removes all collections of a queue, whatever their size. Running jobs lose their leases. The result is 1,
+ * or 0 if there was none.
+ */
 const deletequeue = defineCommand({
   op: 'deletequeue',
   number: 245,
@@ -160,7 +170,8 @@ const deletequeue = defineCommand({
     const queue = new StoredQueue(system, name);
     const parts = (Object.keys(QUEUE_PARTS) as QueuePart[]).map((part) => queue.part(part));
     if (parts.every(({ size }) => size === 0)) return NO;
-    // Callers that await a result observe this collection, and removing an absent collection would not wake them.
+    // Callers that await a result observe this collection, and removing an absent collection would not wake
+    // them.
     queue.part('progress').set('', '');
     removeFromIndex(system, name);
     /* mark: destroyed-links */ orphanLinks(system, queue);
@@ -172,9 +183,9 @@ const deletequeue = defineCommand({
 });
 
 /**
- * Changes the settings that are not null. A rate of 0 jobs removes the rate limit. The result is two integers: 1 if a setting has
- * changed, and the sequence number of the last event. This operation counts as draining, because a worker takes no jobs until its
- * limits are stored.
+ * Changes the settings that are not null. A rate of 0 jobs removes the rate limit. The result is two
+ * integers: 1 if a setting has changed, and the sequence number of the last event. This operation counts as
+ * draining, because a worker takes no jobs until its limits are stored.
  */
 const configure = defineCommand({
   op: 'configure',
@@ -212,9 +223,9 @@ const configure = defineCommand({
 });
 
 /**
- * Changes the settings of version 5 that are not null, as `configure` does. 0 removes a limit, except that `keepDead` retains any number of
- * jobs if its second element is null. `pauseMs` pauses the queue for that long, unless it is paused for longer. The result is 1 if a
- * setting has changed.
+ * Changes the settings of version 5 that are not null, as `configure` does. 0 removes a limit, except that
+ * `keepDead` retains any number of jobs if its second element is null. `pauseMs` pauses the queue for that
+ * long, unless it is paused for longer. The result is 1 if a setting has changed.
  */
 const setlimits = defineCommand({
   op: 'setlimits',

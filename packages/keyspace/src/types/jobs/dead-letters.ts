@@ -4,7 +4,9 @@ import { type DeadRecord, decodeDeadJob, encodeDeadJob } from './job-record.ts';
 import type { StoredPart } from './stored-part.ts';
 import type { StoredQueue } from './stored-queue.ts';
 
-/** A queue's dead-letter queue. It requeues dead jobs, and removes those that the settings no longer retain. */
+/**
+ * A queue's dead-letter queue. It requeues dead jobs, and removes those that the settings no longer retain.
+ */
 export class DeadLetters {
   readonly #queue: StoredQueue;
   readonly #dead: StoredPart;
@@ -38,7 +40,10 @@ export class DeadLetters {
     return true;
   }
 
-  /** Requeues a dead job with its counts reset. Returns false if there is none, or if another job has its deduplication key. */
+  /**
+   * Requeues a dead job with its counts reset. Returns false if there is none, or if another job has its
+   * deduplication key.
+   */
   revive(id: string): boolean {
     const queue = this.#queue;
     const found = this.#dead.scored(id);
@@ -52,13 +57,17 @@ export class DeadLetters {
     else queue.enqueue(job, queue.time);
     const notes = queue.notesOf(id);
     queue.setNotes(id, /* mark: requeued-notes */ { ...notes, errors: [] });
-    // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by them.
+    // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by
+    // them.
     if (notes.run !== '') queue.runs.added(decodeRunNote(notes.run).id, id, true);
     this.#dead.delete(id);
     return true;
   }
 
-  /** Removes up to `maxJobs` of the dead jobs that the settings no longer retain, oldest first. Returns their number. */
+  /**
+   * Removes up to `maxJobs` of the dead jobs that the settings no longer retain, oldest first. Returns their
+   * number.
+   */
   trim(maxJobs: number): number {
     let removed = 0;
     for (; removed < /* mark: trims-dead-jobs */ maxJobs && this.nextTrim <= this.#queue.time; removed++)

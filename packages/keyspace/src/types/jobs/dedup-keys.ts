@@ -4,9 +4,9 @@ import { PackedReader, packedText } from './packed-text.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
- * A queue's deduplication keys. One job holds a key at a time. A job may release its key when it starts, so that another one can be put.
- * From state machine version 5, that next holder waits until the started job has ended: both would refresh the same data, and the older one
- * could write last.
+ * A queue's deduplication keys. One job holds a key at a time. A job may release its key when it starts, so
+ * that another one can be put. From state machine version 5, that next holder waits until the started job has
+ * ended: both would refresh the same data, and the older one could write last.
  */
 export class DedupKeys {
   readonly #holders: StoredPart;
@@ -27,7 +27,10 @@ export class DedupKeys {
     return this.#readStarted(dedupKey)?.startedId;
   }
 
-  /** Takes a key for a job, for good or until the group time `until`. Returns the id of the job that holds the key afterwards. */
+  /**
+   * Takes a key for a job, for good or until the group time `until`. Returns the id of the job that holds the
+   * key afterwards.
+   */
   claim(dedupKey: string, id: string, until: number | null): string {
     const holder = this.holderOf(dedupKey);
     if (holder !== undefined) return holder;

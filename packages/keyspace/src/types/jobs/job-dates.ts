@@ -36,7 +36,10 @@ export class JobDates {
     return this.#groupTimeOf(this.#dates.score(id));
   }
 
-  /** Returns the group time at which a job is due whose put has computed `due` from `date`. A `date` of 0 stands for none. */
+  /**
+   * Returns the group time at which a job is due whose put has computed `due` from `date`. A `date` of 0
+   * stands for none.
+   */
   correctedDue(due: number, date: number): number {
     return Math.min(due, this.#groupTimeOf(date || undefined));
   }
@@ -56,8 +59,9 @@ export class JobDates {
   }
 
   /**
-   * Brings the due times of jobs forward to the dates that the calendar has reached. Only the scores change, so that the next take operation
-   * finds these jobs in order with all others. Returns false if the budget has left some.
+   * Brings the due times of jobs forward to the dates that the calendar has reached. Only the scores change,
+   * so that the next take operation finds these jobs in order with all others. Returns false if the budget
+   * has left some.
    */
   applyDue(budget: MoveBudget): boolean {
     for (let due = this.nextDue; due <= this.#system.time; due = this.nextDue) {
@@ -73,7 +77,10 @@ export class JobDates {
     return true;
   }
 
-  /** Sets the alarm for the first date. An overdue queue goes behind the others that are due, so that a backlog does not hold them up. */
+  /**
+   * Sets the alarm for the first date. An overdue queue goes behind the others that are due, so that a
+   * backlog does not hold them up.
+   */
   setNextAlarm(): void {
     const date = Math.max(this.#dates.scoredAt(0)?.score ?? NEVER, calendarTime(this.#system));
     setAlarm(this.#system, this.#queue.name, date, 'calendar');

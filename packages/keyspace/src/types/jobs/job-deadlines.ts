@@ -17,9 +17,9 @@ export interface Deadline {
 }
 
 /**
- * The deadlines by which a queue's jobs must be taken for the first time. Ticks bury the late jobs, so that they also die in a queue
- * without workers. A take operation checks each job itself, because ticks may lag, and because the calendar can reach a date before the
- * group time that was computed for it.
+ * The deadlines by which a queue's jobs must be taken for the first time. Ticks bury the late jobs, so that
+ * they also die in a queue without workers. A take operation checks each job itself, because ticks may lag,
+ * and because the calendar can reach a date before the group time that was computed for it.
  */
 export class JobDeadlines {
   readonly #system: Database;

@@ -8,8 +8,9 @@ export interface FailedAttemptView {
 }
 
 /**
- * The facts about a job that state machine version 5 added. They are stored beside the job's record, because clients of release 0.3.0 parse
- * that record themselves. A job keeps its notes until it is neither live nor dead.
+ * The facts about a job that state machine version 5 added. They are stored beside the job's record, because
+ * clients of release 0.3.0 parse that record themselves. A job keeps its notes until it is neither live nor
+ * dead.
  */
 export interface JobNotes {
   /** The producer's trace context; empty if there is none. The state machine never interprets it. */
@@ -18,7 +19,10 @@ export interface JobNotes {
   readonly run: string;
   /** The last failures, oldest first. */
   readonly errors: readonly FailedAttemptView[];
-  /** The recorded steps, from version 6: see {@link decodeSteps}. They come last, where clients of release 0.4.0 ignore them. */
+  /**
+   * The recorded steps, from version 6: see {@link decodeSteps}. They come last, where clients of release
+   * 0.4.0 ignore them.
+   */
   readonly steps?: string;
 }
 

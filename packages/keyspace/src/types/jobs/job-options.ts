@@ -10,14 +10,14 @@ export const NO_TERMS: JobTerms = Object.freeze({ attempts: 0, leaseMs: 0, maxLo
 const DEFAULT_ATTEMPTS = 5;
 const DEFAULT_LEASE_MS = 30_000;
 /**
- * A job that keeps losing its lease is suspected of crashing its workers, and then runs in isolation. This minimum for the default
- * `maxLostLeases` allows the job two isolated runs.
+ * A job that keeps losing its lease is suspected of crashing its workers, and then runs in isolation. This
+ * minimum for the default `maxLostLeases` allows the job two isolated runs.
  */
 const MIN_DEFAULT_LOST_LEASES = 4;
 
 /**
- * Returns the options that apply to a job: the producer's, then the worker's, then the defaults. If both set a lease duration, the
- * longer one applies.
+ * Returns the options that apply to a job: the producer's, then the worker's, then the defaults. If both set
+ * a lease duration, the longer one applies.
  */
 export function effectiveTerms(producer: JobTerms, worker: JobTerms): JobTerms {
   const attempts = producer.attempts || worker.attempts || DEFAULT_ATTEMPTS;
@@ -30,8 +30,8 @@ export function effectiveTerms(producer: JobTerms, worker: JobTerms): JobTerms {
 }
 
 /**
- * The delay before a retry starts at `delayMs` and doubles up to `maxDelayMs`. Up to `jitterPercent` of the delay is subtracted at
- * random.
+ * The delay before a retry starts at `delayMs` and doubles up to `maxDelayMs`. Up to `jitterPercent` of the
+ * delay is subtracted at random.
  */
 export interface JobBackoff {
   readonly delayMs: number;
@@ -39,7 +39,10 @@ export interface JobBackoff {
   readonly jitterPercent: number;
 }
 
-/** The producer's options that state machine version 3 cannot represent. 0 and null mean that an option is not set. */
+/**
+ * The producer's options that state machine version 3 cannot represent. 0 and null mean that an option is not
+ * set.
+ */
 export interface JobExtras {
   /** Jobs with a higher priority are taken first. */
   readonly priority: number;
@@ -63,8 +66,8 @@ export const MAX_JOB_KEY_BYTES = 256;
 export const MAX_RESULT_BYTES = 1024 * 1024;
 export const MAX_PROGRESS_BYTES = 16 * 1024;
 /**
- * One command handles at most this many jobs for each kind of state transition, because every replica applies the command without
- * yielding to the event loop.
+ * One command handles at most this many jobs for each kind of state transition, because every replica applies
+ * the command without yielding to the event loop.
  */
 export const MAX_JOBS_PER_ENTRY = 1_000;
 /** One command also stops moving jobs once it has copied this many bytes of payloads. */

@@ -5,15 +5,18 @@ import { type JobExtras, type JobTerms, NO_EXTRAS, NO_TERMS } from './job-option
 import { PackedReader, packedText } from './packed-text.ts';
 
 /*
- * This file defines how jobs are encoded. State machine version 4 added a header to the job records. The top bit of the attempt count is
- * set if a record has a header. An empty header is left out, so the operations of version 3 still write the same bytes as they did in
- * version 3.
+ * This file defines how jobs are encoded. State machine version 4 added a header to the job records. The top
+ * bit of the attempt count is set if a record has a header. An empty header is left out, so the operations of
+ * version 3 still write the same bytes as they did in version 3.
  */
 
 const COUNT_BYTES = 4;
 const HAS_HEADER = 2 ** 31;
 
-/** Returns the id of the job at position `place` among the jobs of one `put`. Ids sort in the order in which jobs were put. */
+/**
+ * Returns the id of the job at position `place` among the jobs of one `put`. Ids sort in the order in which
+ * jobs were put.
+ */
 export function jobId(token: number, place: number): string {
   return encodeExpiry(token) + encodeCount(place);
 }
@@ -21,7 +24,10 @@ export function jobId(token: number, place: number): string {
 /** The random bytes that one id needs. */
 export const RANDOM_ID_BYTES = COUNT_BYTES;
 
-/** Returns an id whose place is taken from the bytes for position `at` in `random`. No other job may have the same token. */
+/**
+ * Returns an id whose place is taken from the bytes for position `at` in `random`. No other job may have the
+ * same token.
+ */
 export function randomJobId(token: number, random: string, at: number): string {
   return jobId(token, decodeCount(random, at * RANDOM_ID_BYTES));
 }
@@ -37,32 +43,42 @@ export function parseJobId(shown: string): string | null {
   return token === undefined || Number(place) >= 2 ** 32 ? null : jobId(Number(token), Number(place));
 }
 
-/** Returns the group time at which a job was put. A job's id starts with a fencing token, whose value is that time in microseconds. */
+/**
+ * Returns the group time at which a job was put. A job's id starts with a fencing token, whose value is that
+ * time in microseconds.
+ */
 export function createdAt(id: string): number {
   return Math.floor(Number(decodeExpiry(id, 0)) / 1_000);
 }
 
 export interface JobHeader {
   /**
-   * Set once an operation of state machine version 4 has handled the job. Only then may older operations record the job in the queue
-   * collections that version 4 added.
+   * Set once an operation of state machine version 4 has handled the job. Only then may older operations
+   * record the job in the queue collections that version 4 added.
    */
   readonly isTracked: boolean;
   /** True if the job holds one of the concurrency slots of its key. */
   readonly hasSlot: boolean;
   /** True if the deduplication key is released when the job starts, rather than when it ends. */
   readonly dedupEndsAtStart: boolean;
-  /** How often the job's lease ran out. Each of the job's other attempts has either failed or is still running. */
+  /**
+   * How often the job's lease ran out. Each of the job's other attempts has either failed or is still
+   * running.
+   */
   readonly lostLeases: number;
   /** The producer's options. */
   readonly terms: JobTerms;
   readonly extras: JobExtras;
-  /** Jobs with the same key share a concurrency limit. This field and `dedupKey` are empty if the job has no such key. */
+  /**
+   * Jobs with the same key share a concurrency limit. This field and `dedupKey` are empty if the job has no
+   * such key.
+   */
   readonly key: string;
   readonly dedupKey: string;
   /**
-   * True if the job is a member of a batch, was put to wait for one, or has a deadline for starting. The details are stored beside the
-   * record, and these flags spare other jobs the lookups. Older clients ignore the flags.
+   * True if the job is a member of a batch, was put to wait for one, or has a deadline for starting. The
+   * details are stored beside the record, and these flags spare other jobs the lookups. Older clients ignore
+   * the flags.
    */
   readonly isMember?: boolean;
   readonly hasAfter?: boolean;
@@ -83,7 +99,10 @@ export const NO_HEADER: JobHeader = Object.freeze({
   hasDeadline: false,
 });
 
-/** The header starts with these flags. Each of the last four flags shows that an optional part of the header is present. */
+/**
+ * The header starts with these flags. Each of the last four flags shows that an optional part of the header
+ * is present.
+ */
 const [TRACKED, SLOT, DEDUP_ENDS_AT_START, COUNTS, KEYS, EXTRAS, BACKOFF] = [1, 2, 4, 8, 16, 32, 64];
 /** State machine version 6 added these flags. */
 const [MEMBER, AFTER, DEADLINE] = [128, 256, 512];

@@ -5,11 +5,12 @@ import type { Settings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
- * Enforces the rate limit for each key over a sliding window. The hash has one expiring field for each start of a job, named by the key and
- * the time.
+ * Enforces the rate limit for each key over a sliding window. The hash has one expiring field for each start
+ * of a job, named by the key and the time.
  *
- * While a key's rate is used up, one of its jobs is delayed until the window allows a start. The field with the key's own name holds the id
- * of this *front* job. The key's other jobs stay in its wait queue, so a throttled key is never scanned.
+ * While a key's rate is used up, one of its jobs is delayed until the window allows a start. The field with
+ * the key's own name holds the id of this *front* job. The key's other jobs stay in its wait queue, so a
+ * throttled key is never scanned.
  */
 export class KeyRates {
   readonly #starts: StoredPart;
@@ -53,7 +54,10 @@ export class KeyRates {
     if (this.frontOf(key) === id) this.#starts.delete(packedText(key));
   }
 
-  /** Returns a rank among all stored fields. Skipping the expired ones would take a scan, and they lie outside the window anyway. */
+  /**
+   * Returns a rank among all stored fields. Skipping the expired ones would take a scan, and they lie outside
+   * the window anyway.
+   */
   #startsBefore(key: string, time: number): number {
     return this.#starts.content?.stored.rank(packedText(key) + encodeExpiry(time)) ?? 0;
   }

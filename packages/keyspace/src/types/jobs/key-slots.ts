@@ -2,9 +2,9 @@ import { PackedReader, packedText } from './packed-text.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
- * Enforces the concurrency limit per key. It counts the slots that the jobs of each key hold, and keeps the key's waiting jobs in order.
- * For each key, the hash has one field with the count, directly followed by one field for each waiting job. A key with waiting jobs
- * always has a slot in use.
+ * Enforces the concurrency limit per key. It counts the slots that the jobs of each key hold, and keeps the
+ * key's waiting jobs in order. For each key, the hash has one field with the count, directly followed by one
+ * field for each waiting job. A key with waiting jobs always has a slot in use.
  */
 export class KeySlots {
   readonly #stored: StoredPart;

@@ -24,7 +24,10 @@ import {
 /** A page ends after this many bytes of payloads, results and errors. Its first job may be larger. */
 export const MAX_PAGE_BYTES = 1024 * 1024;
 const MAX_QUEUES_PER_PAGE = 100;
-/** The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency slot. */
+/**
+ * The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency
+ * slot.
+ */
 const MAX_PARKED_EXAMINED = 16;
 
 export function jsonResult(value: unknown): KvResult {
@@ -37,7 +40,10 @@ interface LiveJob {
   readonly due: number;
 }
 
-/** Finds a job that has not ended. A job whose lease has expired counts as waiting, although it has its token until a take operation ends the lease. */
+/**
+ * Finds a job that has not ended. A job whose lease has expired counts as waiting, although it has its token
+ * until a take operation ends the lease.
+ */
 export function findLiveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
@@ -116,7 +122,10 @@ class PageBuilder {
   }
 }
 
-/** Returns the jobs that exist among `ids`. If the page is full, `next` is the first id that was not looked up. */
+/**
+ * Returns the jobs that exist among `ids`. If the page is full, `next` is the first id that was not looked
+ * up.
+ */
 const getjobs = defineQuery({
   op: 'getjobs',
   number: 220,
@@ -136,7 +145,10 @@ const getjobs = defineQuery({
   },
 });
 
-/** Like `getjobs`, for the holder of a deduplication key, or else for the job that has released the key by starting. */
+/**
+ * Like `getjobs`, for the holder of a deduplication key, or else for the job that has released the key by
+ * starting.
+ */
 const findjob = defineQuery({
   op: 'findjob',
   number: 247,
@@ -169,7 +181,10 @@ const cancelledjobs = defineQuery({
   },
 });
 
-/** A source of job ids. It is either a whole collection in id order, or the members whose scores are from `min` to just below `max`. */
+/**
+ * A source of job ids. It is either a whole collection in id order, or the members whose scores are from
+ * `min` to just below `max`.
+ */
 type IdSource = readonly [part: QueuePart, min?: number, max?: number];
 
 /** Returns the sources that contain all jobs in `state`. They may also contain a few jobs in other states. */
@@ -183,7 +198,9 @@ function sourcesOf(state: JobState, time: number): readonly IdSource[] {
   return [[state === 'running' || state === 'dead' ? state : 'outcomes']];
 }
 
-/** Yields the ids of the sources with their cursors. A cursor is the number of a source, and a position in it. */
+/**
+ * Yields the ids of the sources with their cursors. A cursor is the number of a source, and a position in it.
+ */
 function* idsIn(
   queue: StoredQueue,
   sources: readonly IdSource[],
@@ -204,7 +221,10 @@ function* idsIn(
   }
 }
 
-/** Returns up to `count` jobs in a state. It examines a bounded number of jobs, so a page that is not the last may be empty. */
+/**
+ * Returns up to `count` jobs in a state. It examines a bounded number of jobs, so a page that is not the last
+ * may be empty.
+ */
 const listjobs = defineQuery({
   op: 'listjobs',
   number: 221,
@@ -274,7 +294,8 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
   let oldest = Math.min(
     ...[dueSince, delayed, queue.part('suspects')].map((part) => part.scoredAt(0)?.score ?? PARKED_SCORE),
   );
-  // Look at the first ready job of each priority. A job whose lease has expired has returned to an earlier place, so it is skipped.
+  // Look at the first ready job of each priority. A job whose lease has expired has returned to an earlier
+  // place, so it is skipped.
   for (let [rank, skipsLeft] = [0, MAX_JOBS_PER_ENTRY]; ; ) {
     const first = jobs.scoredAt(rank);
     if (first === undefined || first.score > time) break;
@@ -284,7 +305,8 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
     const looksFurther = first.score - band < oldest && skipsLeft-- > 0;
     rank = looksFurther ? rank + 1 : jobs.countBelow(band + PRIORITY_STEP);
   }
-  // Before state machine version 6, nothing recorded since when a job waits for another, so the time of its put is the best estimate.
+  // Before state machine version 6, nothing recorded since when a job waits for another, so the time of its
+  // put is the best estimate.
   for (let [rank, left] = [jobs.countBelow(PARKED_SCORE), MAX_PARKED_EXAMINED]; left > 0; rank++, left--) {
     const id = jobs.scoredAt(rank)?.member;
     if (id !== undefined && delayed.text(id) === undefined && dueSince.text(id) === undefined)
@@ -316,8 +338,8 @@ const LISTED_PARTS: readonly QueuePart[] = [
 ];
 
 /**
- * Returns the `QueueView`s of the next queues after the name `after`, optionally only for queues that have a schedule. The last page is
- * empty.
+ * Returns the `QueueView`s of the next queues after the name `after`, optionally only for queues that have a
+ * schedule. The last page is empty.
  */
 const queues = defineQuery({
   op: 'queues',
@@ -349,8 +371,9 @@ const queues = defineQuery({
 });
 
 /**
- * Returns the state of a queue: when the next job is due, the number of waiting and running jobs, the number of dead jobs, up to `dead`
- * dead jobs after the id `after`, and when a suspect (a job that must run in isolation) can be taken.
+ * Returns the state of a queue: when the next job is due, the number of waiting and running jobs, the number
+ * of dead jobs, up to `dead` dead jobs after the id `after`, and when a suspect (a job that must run in
+ * isolation) can be taken.
  */
 const jobs = defineQuery({
   op: 'jobs',

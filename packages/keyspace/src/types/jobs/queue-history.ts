@@ -8,8 +8,8 @@ import { queuePart, type StoredPart } from './stored-part.ts';
 import { JOB_EVENT_TYPES, type JobEventView, type JobView, type QueueCounters } from './views.ts';
 
 /*
- * These bounds are part of the definition of state machine version 4. When a bound is exceeded, the outcomes that expire first and the
- * oldest events are dropped.
+ * These bounds are part of the definition of state machine version 4. When a bound is exceeded, the outcomes
+ * that expire first and the oldest events are dropped.
  */
 const MAX_OUTCOMES = 100_000;
 const MAX_OUTCOME_BYTES = 64 * 1024 * 1024;
@@ -19,14 +19,17 @@ const MAX_EVENT_REASON_BYTES = 200;
 /** Sequence numbers start at 1. The field of number 0 holds {@link QueueHistory.eventsSince}. */
 const EVENTS_SINCE_FIELD = encodeExpiry(0);
 
-/** The counters of a queue expire one to two days after its last job, so that a queue which is no longer used takes no memory. */
+/**
+ * The counters of a queue expire one to two days after its last job, so that a queue which is no longer used
+ * takes no memory.
+ */
 const DAY_MS = 86_400_000;
 
 const [CANCELLED, COMPLETED, COMPLETED_WITHOUT_RESULT] = [0, 1, 2];
 
 /**
- * A queue's history of the attempts that have ended: counters, a capped log of events, and the outcomes of jobs that set
- * `keepResultMs`.
+ * A queue's history of the attempts that have ended: counters, a capped log of events, and the outcomes of
+ * jobs that set `keepResultMs`.
  */
 export class QueueHistory {
   readonly #time: number;
@@ -73,7 +76,10 @@ export class QueueHistory {
     return last === undefined ? 0 : Number(decodeExpiry(last[0], 0));
   }
 
-  /** Identifies this series of sequence numbers, so that a reader notices a deletion of the queue even before its first event. */
+  /**
+   * Identifies this series of sequence numbers, so that a reader notices a deletion of the queue even before
+   * its first event.
+   */
   get eventsSince(): number | undefined {
     const text = this.#events.text(EVENTS_SINCE_FIELD);
     return text === undefined ? undefined : Number(text);

@@ -4,8 +4,9 @@ import { MAX_COLLECTION_KEY_BYTES } from '../../storage/limits.ts';
 export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 /**
- * A queue consists of these collections of the system database. The key of each is a letter and the queue's name. State machine version 3 has only
- * `jobs` and `dead`. Version 6 added `dueSince`, `dates`, `deadlines` and `links`, and version 5 the others with a capital letter.
+ * A queue consists of these collections of the system database. The key of each is a letter and the queue's
+ * name. State machine version 3 has only `jobs` and `dead`. Version 6 added `dueSince`, `dates`, `deadlines`
+ * and `links`, and version 5 the others with a capital letter.
  */
 export const QUEUE_PARTS = {
   /** The record of every live job except those in `suspects`. `StoredQueue` explains the scores. */
@@ -16,9 +17,15 @@ export const QUEUE_PARTS = {
   dead: ['d', 'zset'],
   /** The ids of running jobs, by the end of their leases. */
   running: ['r', 'zset'],
-  /** The ids of delayed jobs that have a priority or need a concurrency slot of their key, by due time. A job that waits for a batch has the score infinity. */
+  /**
+   * The ids of delayed jobs that have a priority or need a concurrency slot of their key, by due time. A job
+   * that waits for a batch has the score infinity.
+   */
   delayed: ['u', 'zset'],
-  /** The ids of the waiting jobs whose score in `jobs` is not the time since which they are due, by that time. It does not affect their order. */
+  /**
+   * The ids of the waiting jobs whose score in `jobs` is not the time since which they are due, by that time.
+   * It does not affect their order.
+   */
   dueSince: ['O', 'zset'],
   /**
    * The ids of the jobs that were put for a date while there was a calendar offset, by that date. See

@@ -9,7 +9,10 @@ export interface QueueSettings {
   /** At most this many jobs start in any `rateWindowMs`. 0 means no limit. */
   readonly rateLimit: number;
   readonly rateWindowMs: number;
-  /** At most this many jobs run at a time. 0 means no limit. A node of release 0.3.0 omits this field and the following ones. */
+  /**
+   * At most this many jobs run at a time. 0 means no limit. A node of release 0.3.0 omits this field and the
+   * following ones.
+   */
   readonly queueConcurrency?: number;
   /** At most this many jobs of one key start in any `keyRateWindowMs`. 0 means no limit. */
   readonly keyRateLimit?: number;
@@ -25,8 +28,8 @@ export interface QueueSettings {
 export type Settings = Required<QueueSettings>;
 
 /**
- * The default of each packed setting. The order is the stored format, so a new setting goes at the end. A setting is stored as the amount by
- * which it exceeds its default.
+ * The default of each packed setting. The order is the stored format, so a new setting goes at the end. A
+ * setting is stored as the amount by which it exceeds its default.
  */
 const DEFAULTS: Omit<Settings, 'pausedUntil'> = {
   isPaused: false,
@@ -41,7 +44,10 @@ const DEFAULTS: Omit<Settings, 'pausedUntil'> = {
   deadMaxJobs: -1,
 };
 
-/** Defaults at the end are not stored, except that the five settings of version 4, and the five of version 5, are each stored together. */
+/**
+ * Defaults at the end are not stored, except that the five settings of version 4, and the five of version 5,
+ * are each stored together.
+ */
 const VERSION_BOUNDARIES = [0, 5, 10];
 /** The settings are packed into this field, which is absent while they all have their defaults. */
 const SETTINGS_FIELD = '';
@@ -82,7 +88,10 @@ export interface Rate {
   readonly windowMs: number;
 }
 
-/** A queue's limits under the names of their options, for `stats()`, the admin API, the dashboard and the CLI. A limit that is not set is null. */
+/**
+ * A queue's limits under the names of their options, for `stats()`, the admin API, the dashboard and the CLI.
+ * A limit that is not set is null.
+ */
 export interface QueueLimitsView {
   readonly rateLimit: { readonly limit: number; readonly windowMs: number } | null;
   readonly keyConcurrency: number;

@@ -10,12 +10,15 @@ import { MAX_JOBS_PER_ENTRY, MoveBudget } from './job-options.ts';
 import { jobsKey } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
-/** One tick handles at most this many alarms and dead jobs together, and examines this many queues of an older version. */
+/**
+ * One tick handles at most this many alarms and dead jobs together, and examines this many queues of an older
+ * version.
+ */
 const MAX_WORK_PER_TICK = MAX_JOBS_PER_ENTRY;
 
 /**
- * The queues that version 4 left have no alarms, so the first ticks of version 5 examine all queues. The only field of this hash has the key
- * of the last queue that was examined, and is empty once all were.
+ * The queues that version 4 left have no alarms, so the first ticks of version 5 examine all queues. The only
+ * field of this hash has the key of the last queue that was examined, and is empty once all were.
  */
 const SCAN_KEY = '#alarm-scan';
 
@@ -49,7 +52,9 @@ export function tickQueues(system: Database): void {
   tickBatches(system);
 }
 
-/** Buries the jobs that have passed their deadlines, and removes the dead jobs that are no longer retained. */
+/**
+ * Buries the jobs that have passed their deadlines, and removes the dead jobs that are no longer retained.
+ */
 function expireJobs(system: Database): void {
   const budget = new MoveBudget();
   for (let left = MAX_WORK_PER_TICK; left > 0 && !budget.isSpent; left--) {
@@ -74,7 +79,8 @@ function applyDueDates(system: Database): void {
 
 function setNextAlarm(system: Database, { name, nextChange }: StoredQueue): void {
   const isAhead = nextChange > system.time && Number.isFinite(nextChange);
-  // An overdue queue goes behind the others that are due, so that a long list of dead jobs does not hold them up.
+  // An overdue queue goes behind the others that are due, so that a long list of dead jobs does not hold them
+  // up.
   setAlarm(
     system,
     name,

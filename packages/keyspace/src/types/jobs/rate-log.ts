@@ -5,14 +5,15 @@ import type { QueueSettings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
- * The maximum number of outdated rate log items that one charge against the rate limit removes. A charge adds at most one item, so
- * removing more than one lets the log shrink.
+ * The maximum number of outdated rate log items that one charge against the rate limit removes. A charge adds
+ * at most one item, so removing more than one lets the log shrink.
  */
 const MAX_REMOVED_BY_CHARGE = 16;
 
 /**
- * Enforces a queue's rate limit over a sliding window. The sorted set has one member for each millisecond in which jobs were taken. A
- * member's score is the running total of jobs after that millisecond, and its value is the total before that millisecond.
+ * Enforces a queue's rate limit over a sliding window. The sorted set has one member for each millisecond in
+ * which jobs were taken. A member's score is the running total of jobs after that millisecond, and its value
+ * is the total before that millisecond.
  */
 export class RateLog {
   readonly #log: StoredPart;

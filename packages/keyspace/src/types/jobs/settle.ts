@@ -26,7 +26,10 @@ const STEPS_TOO_LARGE = error(
 /** The fields that name a job's lease. */
 const leaseFields = { name: text, id: text, token: atLeast(1, position) };
 
-/** Calls `change` with the job if the given token is the fencing token of the job's lease. The result is 1 in that case, and 0 otherwise. */
+/**
+ * Calls `change` with the job if the given token is the fencing token of the job's lease. The result is 1 in
+ * that case, and 0 otherwise.
+ */
 function withLeasedJob(
   system: Database,
   { name, id, token }: { readonly name: string; readonly id: string; readonly token: number },
@@ -40,8 +43,9 @@ function withLeasedJob(
 }
 
 /**
- * Ends or extends a job's lease. The result is 0 if `token` is no longer the job's fencing token. The mode `again` makes the job due in
- * `delay` milliseconds. `back` does the same, but does not count the attempt. `keep` extends the lease to `delay` milliseconds from now.
+ * Ends or extends a job's lease. The result is 0 if `token` is no longer the job's fencing token. The mode
+ * `again` makes the job due in `delay` milliseconds. `back` does the same, but does not count the attempt.
+ * `keep` extends the lease to `delay` milliseconds from now.
  */
 const settle = defineCommand({
   op: 'settle',
@@ -73,8 +77,8 @@ const settle = defineCommand({
 });
 
 /**
- * Like `settle` in the mode `done`, but also retains the job's result. While memory is full, the gateway sends `settle` instead, which
- * drops the result.
+ * Like `settle` in the mode `done`, but also retains the job's result. While memory is full, the gateway
+ * sends `settle` instead, which drops the result.
  */
 const finish = defineCommand({
   op: 'finish',
@@ -96,8 +100,8 @@ const finish = defineCommand({
 });
 
 /**
- * Like `settle` in the mode `again`, but also keeps the reason in the job's notes. While memory is full, the gateway sends `settle`
- * instead.
+ * Like `settle` in the mode `again`, but also keeps the reason in the job's notes. While memory is full, the
+ * gateway sends `settle` instead.
  */
 const failjob = defineCommand({
   op: 'failjob',
@@ -124,8 +128,8 @@ const failjob = defineCommand({
 });
 
 /**
- * Like `settle` in the mode `dead`, but also stores the error of the last attempt. While memory is full, the gateway sends `settle`
- * instead.
+ * Like `settle` in the mode `dead`, but also stores the error of the last attempt. While memory is full, the
+ * gateway sends `settle` instead.
  */
 const bury = defineCommand({
   op: 'bury',
@@ -161,7 +165,10 @@ const progress = defineCommand({
   },
 });
 
-/** Stores the result of a step in the notes of a running job, unless the step has one. The result is 0 if `token` is no longer the job's fencing token. */
+/**
+ * Stores the result of a step in the notes of a running job, unless the step has one. The result is 0 if
+ * `token` is no longer the job's fencing token.
+ */
 const savestep = defineCommand({
   op: 'savestep',
   number: 253,

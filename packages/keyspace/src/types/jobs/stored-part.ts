@@ -7,9 +7,9 @@ import { decodeScored } from '../sorted-sets/member.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 
 /**
- * One collection of a queue or of a batch. Calls inside {@link change} share one draft (writable copy) of the collection, so the methods for job state
- * transitions can call each other. If nested calls had separate drafts of a small collection, the outer draft would overwrite the writes
- * to the inner draft.
+ * One collection of a queue or of a batch. Calls inside {@link change} share one draft (writable copy) of the
+ * collection, so the methods for job state transitions can call each other. If nested calls had separate
+ * drafts of a small collection, the outer draft would overwrite the writes to the inner draft.
  */
 export class StoredPart {
   readonly #system: Database;
@@ -23,7 +23,9 @@ export class StoredPart {
     this.#type = type;
   }
 
-  /** The collection's content. It may be null if the collection is empty, and must not be used after a write. */
+  /**
+   * The collection's content. It may be null if the collection is empty, and must not be used after a write.
+   */
   get content(): Content | null {
     return this.#draft ?? contentAt(this.#system, this.#key, this.#type);
   }
@@ -75,8 +77,8 @@ export class StoredPart {
   }
 
   /**
-   * Runs `work` on a writable draft of the collection. `work` must access the collection only through this object, and must not clear
-   * the collection.
+   * Runs `work` on a writable draft of the collection. `work` must access the collection only through this
+   * object, and must not clear the collection.
    */
   change(work: (draft: Draft) => unknown): void {
     if (this.#draft !== null) {

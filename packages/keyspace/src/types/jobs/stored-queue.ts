@@ -21,29 +21,37 @@ import { readSettings, type Settings, writeSettings } from './queue-settings.ts'
 import { RateLog } from './rate-log.ts';
 import { queuePart, type StoredPart } from './stored-part.ts';
 
-/** The score of a ready job is lower by this much for each level of priority. Group time stays below this constant until the year 2109. */
+/**
+ * The score of a ready job is lower by this much for each level of priority. Group time stays below this
+ * constant until the year 2109.
+ */
 export const PRIORITY_STEP = 2 ** 42;
-/** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job. */
+/**
+ * The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job.
+ */
 export const PARKED_SCORE = Number.POSITIVE_INFINITY;
 
 /** The collections that every state transition reads or changes. */
 const COMMON_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 'slots', 'running', 'jobs'];
 
 /**
- * The state transitions of a queue's jobs, which all operations use. An instance serves one operation. The scores of `jobs` order the jobs
- * for taking:
+ * The state transitions of a queue's jobs, which all operations use. An instance serves one operation. The
+ * scores of `jobs` order the jobs for taking:
  *
  * - a plain job that is ready or delayed has its due time;
  * - a ready job with a priority has its ready time, minus a multiple of {@link PRIORITY_STEP};
  * - a running job has the end of its lease, and is in `running` too;
- * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its deduplication key, is {@link PARKED_SCORE}.
+ * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its
+ *   deduplication key, is {@link PARKED_SCORE}.
  *
- * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never scanned.
+ * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never
+ * scanned.
  *
- * At each state machine version, operations must write exactly what that version's release wrote. So the collections of version 4 are
- * written only for a job with `isTracked` set, or because of queue settings, which only operations of version 4 create. Likewise, only
- * operations of version 5 create notes, cancellations and the newer settings. Alarms, started jobs, `dueSince` and `dates` depend on the
- * active version.
+ * At each state machine version, operations must write exactly what that version's release wrote. So the
+ * collections of version 4 are written only for a job with `isTracked` set, or because of queue settings,
+ * which only operations of version 4 create. Likewise, only operations of version 5 create notes,
+ * cancellations and the newer settings. Alarms, started jobs, `dueSince` and `dates` depend on the active
+ * version.
  */
 export class StoredQueue {
   readonly time: number;
@@ -57,7 +65,10 @@ export class StoredQueue {
   #alarmAt: number | undefined;
   #admissionBudget: MoveBudget | undefined;
 
-  /** @param budget is given by an operation on many queues, so that one limit covers the jobs that get a slot in any of them. */
+  /**
+   * @param budget is given by an operation on many queues, so that one limit covers the jobs that get a slot
+   * in any of them.
+   */
   constructor(system: Database, name: string, budget?: MoveBudget) {
     this.#admissionBudget = budget;
     this.time = system.time;
@@ -71,7 +82,10 @@ export class StoredQueue {
     return this.#parts[part];
   }
 
-  /** Runs the state transitions of many jobs. The collections that every transition changes are opened only once for the whole batch. */
+  /**
+   * Runs the state transitions of many jobs. The collections that every transition changes are opened only
+   * once for the whole batch.
+   */
   batch(work: () => void): void {
     const within = (inner: () => void, part: QueuePart) => () => this.part(part).change(inner);
     this.history.batchCounts(COMMON_PARTS.reduce(within, work));
@@ -134,7 +148,10 @@ export class StoredQueue {
     return queueConcurrency === 0 ? PARKED_SCORE : Math.max(0, queueConcurrency - this.part('running').size);
   }
 
-  /** The earliest time at which the settings allow a job to start. It may be 0. Infinity if only a write can allow it. */
+  /**
+   * The earliest time at which the settings allow a job to start. It may be 0. Infinity if only a write can
+   * allow it.
+   */
   get nextStart(): number {
     const { isPaused, pausedUntil } = this.settings;
     return isPaused || this.freeSlots === 0
@@ -143,8 +160,9 @@ export class StoredQueue {
   }
 
   /**
-   * The earliest time at which a worker should ask for a job in `suspects`; null if there is none, or if only a write can allow it. While the
-   * queue's concurrency is used up, that is the end of the first lease, so that workers still see that a suspect waits for a slot.
+   * The earliest time at which a worker should ask for a job in `suspects`; null if there is none, or if only
+   * a write can allow it. While the queue's concurrency is used up, that is the end of the first lease, so
+   * that workers still see that a suspect waits for a slot.
    */
   get suspectDue(): number | null {
     if (this.settings.isPaused || this.part('suspects').size === 0) return null;
@@ -153,9 +171,9 @@ export class StoredQueue {
   }
 
   /**
-   * The earliest time at which a take operation has something to do, not counting jobs in `suspects`. Null if only a write can create
-   * work. Workers sleep until this time, so it must agree with the take operations: if it is too early workers poll, and if it is too
-   * late they miss jobs.
+   * The earliest time at which a take operation has something to do, not counting jobs in `suspects`. Null if
+   * only a write can create work. Workers sleep until this time, so it must agree with the take operations:
+   * if it is too early workers poll, and if it is too late they miss jobs.
    */
   get nextDue(): number | null {
     if (this.settings.isPaused) return null;
@@ -166,7 +184,10 @@ export class StoredQueue {
     return due === PARKED_SCORE ? null : Math.max(due, this.settings.pausedUntil);
   }
 
-  /** The next time at which a delay or a lease ends, a deadline passes, or at which a dead job must be removed. Infinity if there is none. */
+  /**
+   * The next time at which a delay or a lease ends, a deadline passes, or at which a dead job must be
+   * removed. Infinity if there is none.
+   */
   get nextChange(): number {
     const nextIn = (part: StoredPart): number =>
       part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED_SCORE;
@@ -224,7 +245,9 @@ export class StoredQueue {
     return first !== undefined && first.score <= this.time ? decodeRecord(first) : null;
   }
 
-  /** Returns the first job of `running` if its lease has expired, or the first job of `delayed` if it is due. */
+  /**
+   * Returns the first job of `running` if its lease has expired, or the first job of `delayed` if it is due.
+   */
   firstDueIn(index: 'running' | 'delayed'): JobRecord | null {
     const first = this.part(index).scoredAt(0);
     return first !== undefined && first.score <= this.time ? this.find(first.member) : null;
@@ -261,7 +284,10 @@ export class StoredQueue {
     }
   }
 
-  /** Stores a job that waits for the batch in its links. It is delayed without an end, and has no place among the jobs of its key. */
+  /**
+   * Stores a job that waits for the batch in its links. It is delayed without an end, and has no place among
+   * the jobs of its key.
+   */
   holdForBatch(job: JobRecord, due: number, date: number): void {
     this.#store(job, PARKED_SCORE);
     this.part('delayed').set(job.id, encodeScored(PARKED_SCORE, null));
@@ -300,12 +326,17 @@ export class StoredQueue {
     return leased;
   }
 
-  /** Returns the time until which the rate of its key holds back a job that has a slot; null if it does not. */
+  /**
+   * Returns the time until which the rate of its key holds back a job that has a slot; null if it does not.
+   */
   throttledUntil({ header: { key, hasSlot } }: JobRecord): number | null {
     return hasSlot && this.settings.keyRateLimit > 0 ? this.#keyRates.blockedUntil(key) : null;
   }
 
-  /** If the rate of a ready job's key is used up, delays the job or returns it to the key's wait queue, and returns true. */
+  /**
+   * If the rate of a ready job's key is used up, delays the job or returns it to the key's wait queue, and
+   * returns true.
+   */
   throttle(job: JobRecord): boolean {
     const [{ key }, until] = [job.header, this.throttledUntil(job)];
     if (until === null) return false;
@@ -319,8 +350,8 @@ export class StoredQueue {
   }
 
   /**
-   * Handles a concurrency limit that was lowered. If the job's key holds more slots than the limit allows, returns the ready job to the
-   * key's wait queue and returns true.
+   * Handles a concurrency limit that was lowered. If the job's key holds more slots than the limit allows,
+   * returns the ready job to the key's wait queue and returns true.
    */
   revokeExcessSlot(job: JobRecord): boolean {
     if (job.token !== 0 || !job.header.hasSlot) return false;
@@ -336,7 +367,10 @@ export class StoredQueue {
       this.part('running').set(job.id, encodeScored(leaseEnd, null));
   }
 
-  /** Ends a lease without counting its attempt. The handler may still be running, so the job keeps its concurrency slot. */
+  /**
+   * Ends a lease without counting its attempt. The handler may still be running, so the job keeps its
+   * concurrency slot.
+   */
   giveBack(job: JobRecord, delayMs: number): void {
     if (this.endIfCancelled(job)) return;
     this.enqueue(
@@ -346,8 +380,8 @@ export class StoredQueue {
   }
 
   /**
-   * Ends a failed attempt. If a key's jobs run one at a time, the job keeps its concurrency slot during the backoff, so that no later
-   * job overtakes it.
+   * Ends a failed attempt. If a key's jobs run one at a time, the job keeps its concurrency slot during the
+   * backoff, so that no later job overtakes it.
    */
   retry(job: JobRecord, delayMs: number, reason: string): void {
     if (this.endIfCancelled(job)) return;
@@ -361,9 +395,10 @@ export class StoredQueue {
   }
 
   /**
-   * Ends an expired lease. The job returns to the place that it had when it was put, ahead of any backlog, because it may be blocking
-   * other jobs with the same concurrency key. The place is exact only to the time in the id: random ids use one microsecond each, so a
-   * job of a large batch can return behind the rest of that batch. It keeps its concurrency slot, and with it its turn within its key.
+   * Ends an expired lease. The job returns to the place that it had when it was put, ahead of any backlog,
+   * because it may be blocking other jobs with the same concurrency key. The place is exact only to the time
+   * in the id: random ids use one microsecond each, so a job of a large batch can return behind the rest of
+   * that batch. It keeps its concurrency slot, and with it its turn within its key.
    */
   recoverExpired(job: JobRecord): void {
     if (this.endIfCancelled(job)) return;
@@ -399,9 +434,9 @@ export class StoredQueue {
   }
 
   /**
-   * Cancels a running job. It keeps its lease and its slot while the handler runs, and is not run again. From state machine version 6 it
-   * releases its deduplication key as a started job does, so the key's next job can be put, and waits for the handler. Returns false if the
-   * job was already cancelled.
+   * Cancels a running job. It keeps its lease and its slot while the handler runs, and is not run again. From
+   * state machine version 6 it releases its deduplication key as a started job does, so the key's next job
+   * can be put, and waits for the handler. Returns false if the job was already cancelled.
    */
   cancelRunning(job: JobRecord): boolean {
     const { version } = this.#system;
@@ -418,14 +453,19 @@ export class StoredQueue {
     return this.part('cancelling').text(id) !== undefined;
   }
 
-  /** Ends an attempt that has not completed, if its job was cancelled meanwhile. Returns true in that case. */
+  /**
+   * Ends an attempt that has not completed, if its job was cancelled meanwhile. Returns true in that case.
+   */
   endIfCancelled(job: JobRecord): boolean {
     const isCancelled = /* mark: stays-cancelled */ this.isCancelling(job.id);
     if (isCancelled) this.cancel(job);
     return isCancelled;
   }
 
-  /** Takes a job that has not started out of all indexes. The caller then stores `next`, which has the same id and deduplication key. */
+  /**
+   * Takes a job that has not started out of all indexes. The caller then stores `next`, which has the same id
+   * and deduplication key.
+   */
   withdraw(job: JobRecord, next: JobRecord): void {
     if (job.header.hasDeadline) this.deadlines.clear(job);
     this.#leaveWaitQueues(job);
@@ -457,7 +497,10 @@ export class StoredQueue {
     return new KeyRates(this.part('keyRates'), this.time, this.settings);
   }
 
-  /** Returns the number of slots that the key's jobs may hold now. No job gets a slot while another waits for the key's rate. */
+  /**
+   * Returns the number of slots that the key's jobs may hold now. No job gets a slot while another waits for
+   * the key's rate.
+   */
   #maxSlots(key: string): number {
     const { keyRateLimit, keyConcurrency } = this.settings;
     return keyRateLimit > 0 && this.#keyRates.frontOf(key) !== undefined ? 0 : keyConcurrency;
@@ -518,7 +561,8 @@ export class StoredQueue {
     this.part('progress').delete(job.id);
     this.part('cancelling').delete(job.id);
     this.#endWait(job);
-    // The next job enters its key's wait queue before the slot is released, so that no later job overtakes it.
+    // The next job enters its key's wait queue before the slot is released, so that no later job overtakes
+    // it.
     const next = job.header.dedupKey === '' ? null : this.dedup.end(job);
     if (next !== null) this.enqueue(this.find(next) as JobRecord, this.time);
     return this.#releaseSlot(this.#endLease(job.header.hasDeadline ? this.deadlines.clear(job) : job));
@@ -532,9 +576,10 @@ export class StoredQueue {
   }
 
   /**
-   * Gives the key's free concurrency slots to waiting jobs. Many slots may be free after the limit was raised, so each admission after
-   * the first counts against a limit for the whole operation. With a rate for each key, one job is admitted, and its start admits the
-   * next. Otherwise every window would move the key's whole backlog out of the wait queue and back.
+   * Gives the key's free concurrency slots to waiting jobs. Many slots may be free after the limit was
+   * raised, so each admission after the first counts against a limit for the whole operation. With a rate for
+   * each key, one job is admitted, and its start admits the next. Otherwise every window would move the key's
+   * whole backlog out of the wait queue and back.
    */
   #admitWaiting(key: string, freed: 0 | 1): void {
     this.#admissionBudget ??= new MoveBudget();
@@ -554,7 +599,8 @@ export class StoredQueue {
     if (type !== 'failed' && run !== '') this.runs.ended(run, job.id, type, reason);
     if (this.settings.recordsEvents) history.addEvent(type, job, reason);
     if (/* mark: skips-counters */ !job.header.isTracked || type === 'cancelled') return;
-    // If a job moves to the dead-letter queue while it is not leased, its last failure has already been counted.
+    // If a job moves to the dead-letter queue while it is not leased, its last failure has already been
+    // counted.
     history.count(
       Number(type === 'completed'),
       Number(type !== 'completed' && job.token !== 0),

@@ -20,8 +20,9 @@ import type { StoredPart } from './stored-part.ts';
 import { StoredQueue, withHeader } from './stored-queue.ts';
 
 /**
- * A job is suspected of crashing its workers, and runs in isolation, once it has lost this many leases. A threshold of one would be too
- * low: after an ordinary crash, a worker's whole batch would be run one job at a time.
+ * A job is suspected of crashing its workers, and runs in isolation, once it has lost this many leases. A
+ * threshold of one would be too low: after an ordinary crash, a worker's whole batch would be run one job at
+ * a time.
  */
 const SUSPECT_LOST_LEASES = 2;
 
@@ -46,8 +47,8 @@ function leaseJobs(
 ): JobRecord[] {
   if (/* mark: queue-is-paused */ queue.settings.isPaused || queue.settings.pausedUntil > 0) return [];
   /* mark: reaps-leases */ forEachDue(queue, 'running', rules.reap);
-  // Lease nothing while due jobs remain in `dates` or `delayed`, because one of them may take precedence by its date, its priority or its
-  // key. The worker asks again at once.
+  // Lease nothing while due jobs remain in `dates` or `delayed`, because one of them may take precedence by
+  // its date, its priority or its key. The worker asks again at once.
   const budget = new MoveBudget();
   if (!queue.dates.applyDue(budget)) return [];
   if (!forEachDue(queue, 'delayed', (job) => queue.promote(job))) return [];
@@ -84,8 +85,8 @@ function leaseJobs(
 }
 
 /**
- * Calls `move` for a limited number of due jobs in the index. `move` must remove the job from the index. Returns false if due jobs are
- * left for the next take operation.
+ * Calls `move` for a limited number of due jobs in the index. `move` must remove the job from the index.
+ * Returns false if due jobs are left for the next take operation.
  */
 function forEachDue(
   queue: StoredQueue,
@@ -102,9 +103,9 @@ function forEachDue(
 }
 
 /**
- * Leases at most `count` due jobs for `lease` milliseconds, oldest first. A job that was already taken `attempts` times moves to the
- * dead-letter queue instead. The result is the jobs or, if there are none, the time at which the next job is due. `takejobs` supersedes
- * this operation.
+ * Leases at most `count` due jobs for `lease` milliseconds, oldest first. A job that was already taken
+ * `attempts` times moves to the dead-letter queue instead. The result is the jobs or, if there are none, the
+ * time at which the next job is due. `takejobs` supersedes this operation.
  */
 const take = defineCommand({
   op: 'take',
@@ -137,9 +138,10 @@ const take = defineCommand({
 });
 
 /**
- * Leases at most `count` due jobs to a worker whose options are `terms`. Lost leases are counted separately from a job's failures. Jobs
- * that keep losing leases are set aside as suspects (jobs that may be crashing their workers), and in the end move to the dead-letter
- * queue. If `suspect` is set and a suspect exists, the worker gets that one job and nothing else. `decodeTakenJobs` reads the result.
+ * Leases at most `count` due jobs to a worker whose options are `terms`. Lost leases are counted separately
+ * from a job's failures. Jobs that keep losing leases are set aside as suspects (jobs that may be crashing
+ * their workers), and in the end move to the dead-letter queue. If `suspect` is set and a suspect exists, the
+ * worker gets that one job and nothing else. `decodeTakenJobs` reads the result.
  */
 const takejobs = defineCommand({
   op: 'takejobs',
@@ -163,8 +165,9 @@ const takejobs = defineCommand({
 });
 
 /**
- * Completes many jobs as `settle` does, and then takes further jobs, as specified by `next`, as `takejobs` does. The result is that of
- * `takejobs`, with the ids of the jobs whose fencing token was no longer valid as its third element. A member of a batch completes with the result `undefined`.
+ * Completes many jobs as `settle` does, and then takes further jobs, as specified by `next`, as `takejobs`
+ * does. The result is that of `takejobs`, with the ids of the jobs whose fencing token was no longer valid as
+ * its third element. A member of a batch completes with the result `undefined`.
  */
 const finishjobs = defineCommand({
   op: 'finishjobs',
@@ -199,7 +202,10 @@ const finishjobs = defineCommand({
   },
 });
 
-/** Returns the leased jobs, the leases that were found expired, and the notes and the links of the leased jobs, as far as any has them. */
+/**
+ * Returns the leased jobs, the leases that were found expired, and the notes and the links of the leased
+ * jobs, as far as any has them.
+ */
 function takeJobs(
   system: Database,
   queue: StoredQueue,
@@ -257,7 +263,10 @@ function readJobTexts(jobs: readonly JobRecord[], part: StoredPart): KvResult {
   return values.some((each) => each !== null) ? { kind: 'values', values } : NONE;
 }
 
-/** A batch keeps the results of its members, but workers of every release send a result only for a job with `keepResultMs`. */
+/**
+ * A batch keeps the results of its members, but workers of every release send a result only for a job with
+ * `keepResultMs`.
+ */
 function withResultRequested(header: JobHeader): JobHeader {
   return { ...header, extras: { ...header.extras, keepResultMs: header.extras.keepResultMs || 1 } };
 }
@@ -267,8 +276,8 @@ function toTakenJob({ id, token, attempt, payload }: JobRecord, header: string):
 }
 
 /**
- * Returns the reason to move the job to the dead-letter queue, or null. The reasons are part of the replicated state, so their wording
- * must never change.
+ * Returns the reason to move the job to the dead-letter queue, or null. The reasons are part of the
+ * replicated state, so their wording must never change.
  */
 function reasonToGiveUp({ attempt, header: { lostLeases } }: JobRecord, terms: JobTerms): string | null {
   if (lostLeases >= terms.maxLostLeases)
@@ -279,14 +288,17 @@ function reasonToGiveUp({ attempt, header: { lostLeases } }: JobRecord, terms: J
     : null;
 }
 
-/** A job runs in isolation at least once before lost leases move it to the dead-letter queue, unless `maxLostLeases` is 1. */
+/**
+ * A job runs in isolation at least once before lost leases move it to the dead-letter queue, unless
+ * `maxLostLeases` is 1.
+ */
 function isSuspect({ header: { lostLeases } }: JobRecord, { maxLostLeases }: JobTerms): boolean {
   return lostLeases > 0 && lostLeases >= Math.min(SUSPECT_LOST_LEASES, maxLostLeases - 1);
 }
 
 /**
- * Extends the lease of every running job by `ms`. Workers renew their leases through the log, so the log's throughput bounds the number
- * of leases.
+ * Extends the lease of every running job by `ms`. Workers renew their leases through the log, so the log's
+ * throughput bounds the number of leases.
  */
 export function extendJobLeases(system: Database, ms: number): void {
   for (const key of keysWithPrefix(system, queueKey('running', ''))) {

@@ -2,16 +2,16 @@ import type { RunReference } from '../batches/views.ts';
 import type { ScheduleRecord } from '../schedules/views.ts';
 
 /*
- * The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
- * Only the occurrences of schedules are dates, in calendar time.
+ * The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and
+ * their times are group time. Only the occurrences of schedules are dates, in calendar time.
  */
 
 import type { FailedAttemptView } from './job-notes.ts';
 import type { QueueSettings } from './queue-settings.ts';
 
 /**
- * `waiting` includes jobs that wait for another job, and jobs whose lease has expired. Only jobs with `keepResultMs` are retained as `completed` or
- * `cancelled`.
+ * `waiting` includes jobs that wait for another job, and jobs whose lease has expired. Only jobs with
+ * `keepResultMs` are retained as `completed` or `cancelled`.
  */
 export const JOB_STATES = ['waiting', 'delayed', 'running', 'dead', 'completed', 'cancelled'] as const;
 
@@ -28,7 +28,10 @@ export interface JobView {
   /** When a delayed job is due, or when a job has ended. */
   readonly at?: number;
   readonly progress?: string | undefined;
-  /** The job's result as JSON, or empty for `undefined`. A completed job lacks this field if its result was dropped. */
+  /**
+   * The job's result as JSON, or empty for `undefined`. A completed job lacks this field if its result was
+   * dropped.
+   */
   readonly result?: string;
   readonly reason?: string;
   readonly error?: string;
@@ -64,14 +67,18 @@ export interface JobEventView {
 export interface JobEventPage {
   /** The sequence number of the newest event; 0 if there is none. */
   readonly last: number;
-  /** When the queue first recorded events at state machine version 5. It is absent or different after the queue was deleted. */
+  /**
+   * When the queue first recorded events at state machine version 5. It is absent or different after the
+   * queue was deleted.
+   */
   readonly since?: number | undefined;
   readonly events: readonly JobEventView[];
 }
 
 /**
- * Counts a queue's completed jobs, its failed attempts, and the jobs that moved to its dead-letter queue. A job's last failure counts as
- * both `failed` and `dead`. A job that dies without an attempt, for example because it missed `startBy`, counts only as `dead`.
+ * Counts a queue's completed jobs, its failed attempts, and the jobs that moved to its dead-letter queue. A
+ * job's last failure counts as both `failed` and `dead`. A job that dies without an attempt, for example
+ * because it missed `startBy`, counts only as `dead`.
  */
 export interface QueueCounters {
   readonly completed: number;

@@ -34,7 +34,10 @@ const swapdb = defineCommand({
   },
 });
 
-/** Moves a key with its expiry to the database `target`, unless the key already exists there. The result is 1, or 0 if nothing was moved. */
+/**
+ * Moves a key with its expiry to the database `target`, unless the key already exists there. The result is 1,
+ * or 0 if nothing was moved.
+ */
 const move = defineCommand({
   op: 'move',
   number: 163,

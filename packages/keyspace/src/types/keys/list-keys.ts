@@ -12,8 +12,8 @@ type TypedKey = readonly [key: string, type: Type | 'string'];
 export type KeyFilter = (...key: TypedKey) => boolean;
 
 /**
- * Lists the keys in a state snapshot that `matches` accepts. If `among` is given, only those keys are considered. The listing takes
- * ownership of the snapshot.
+ * Lists the keys in a state snapshot that `matches` accepts. If `among` is given, only those keys are
+ * considered. The listing takes ownership of the snapshot.
  */
 export function listKeys(capture: KvCapture, matches: KeyFilter, among?: readonly string[]): Listing {
   function* steps(): Steps<string> {

@@ -9,8 +9,9 @@ import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../../op
 import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
 
 /**
- * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`), only if the new expiry is
- * later (`gt`) or earlier (`lt`). A key without an expiry counts as expiring infinitely late.
+ * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`),
+ * only if the new expiry is later (`gt`) or earlier (`lt`). A key without an expiry counts as expiring
+ * infinitely late.
  */
 export type KvExpireIf = 'always' | 'nx' | 'xx' | 'gt' | 'lt' | 'xx-gt' | 'xx-lt';
 
@@ -30,7 +31,10 @@ const del = defineCommand({
   run: (database, { keys }) => countKeys(keys, (key) => database.remove(key)),
 });
 
-/** Makes the key expire in `in` milliseconds; 0 or less removes the key now. The result is 1, or 0 if nothing changed. */
+/**
+ * Makes the key expire in `in` milliseconds; 0 or less removes the key now. The result is 1, or 0 if nothing
+ * changed.
+ */
 const expire = defineCommand({
   op: 'expire',
   number: 6,
@@ -88,8 +92,9 @@ const expireat = defineCommand({
 });
 
 /**
- * Makes a list or sorted set expire at the group time `at`, if it has no expiry and exactly `size` items. After a step that adds `size`
- * items, that means that the step has created the key. The result is 1, or 0 if nothing changed.
+ * Makes a list or sorted set expire at the group time `at`, if it has no expiry and exactly `size` items.
+ * After a step that adds `size` items, that means that the step has created the key. The result is 1, or 0 if
+ * nothing changed.
  */
 const expirenew = defineCommand({
   op: 'expirenew',
@@ -157,8 +162,8 @@ const scan = defineQuery({
   number: 22,
   since: 1,
   touches: touchesAll,
-  // A scan is not allowed as a step of a transaction. Otherwise a few bytes in the log could make every replica examine many keys, again
-  // and again.
+  // A scan is not allowed as a step of a transaction. Otherwise a few bytes in the log could make every
+  // replica examine many keys, again and again.
   step: false,
   fields: { after: optional(rest), count: natural },
   codec: packedCodec<Readonly<{ after: string | null; count: number }>, 'scan'>({

@@ -12,8 +12,9 @@ const MESSAGES_KEY = '#messages';
 const INDEX_FIELD = 'last';
 
 /**
- * Publishes a message in log order: each node delivers it to its own subscribers when it applies the entry. The state keeps only the entry's
- * index, from which a node that installs a checkpoint learns whether it has skipped a message.
+ * Publishes a message in log order: each node delivers it to its own subscribers when it applies the entry.
+ * The state keeps only the entry's index, from which a node that installs a checkpoint learns whether it has
+ * skipped a message.
  */
 const publish = defineCommand({
   op: 'publish',

@@ -21,8 +21,8 @@ const NOT_A_NUMBER = error("ERR One or more scores can't be converted into doubl
 const SORT_WORK = 4;
 const LOOKUP_WORK = 4;
 /**
- * The memory overhead of an element while it is sorted, and of an element that is returned or stored. Neither includes the element's
- * characters.
+ * The memory overhead of an element while it is sorted, and of an element that is returned or stored. Neither
+ * includes the element's characters.
  */
 const ELEMENT_BYTES = 128;
 /** Comparing this many bytes counts as one more step. */
@@ -81,7 +81,10 @@ const sort = defineQuery({
   },
 });
 
-/** Like `sort`, but replaces `to` by a list of the values, in which a missing value is an empty string. The result is the list's length. */
+/**
+ * Like `sort`, but replaces `to` by a list of the values, in which a missing value is an empty string. The
+ * result is the list's length.
+ */
 const sortstore = defineCommand({
   op: 'sortstore',
   number: 183,
@@ -194,7 +197,10 @@ function* sortedTokens(source: Source, query: SortFields, lookup: Lookup): Steps
   }
 }
 
-/** Sorts in steps, and returns the elements from the offset on; null if a weight is not a number. Equal weights are ordered by their elements. */
+/**
+ * Sorts in steps, and returns the elements from the offset on; null if a weight is not a number. Equal
+ * weights are ordered by their elements.
+ */
 function* sortElements(
   source: Source,
   query: SortFields,
@@ -231,7 +237,10 @@ function parseWeight(value: string): number | null {
   return sign === undefined ? null : Number(`${sign}Infinity`);
 }
 
-/** `bytes` bounds the values of the result. Which elements are chosen is unknown before sorting, so the bound assumes the longest values. */
+/**
+ * `bytes` bounds the values of the result. Which elements are chosen is unknown before sorting, so the bound
+ * assumes the longest values.
+ */
 function sortCost(database: Database, query: SortFields, maxWork: number): Cost & { readonly bytes: number } {
   const source = sourceAt(database, query.key);
   if (source === null || 'kind' in source) return { ...FREE, bytes: 0 };

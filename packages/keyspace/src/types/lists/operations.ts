@@ -28,7 +28,9 @@ import { insertAt, MOVES_PER_INSERT, push as pushTo } from './places.ts';
 const side = oneOf(['left', 'right']);
 type Side = 'left' | 'right';
 
-/** Pushes elements onto one end, in order; with `xx` only if the list exists. The result is the list's length. */
+/**
+ * Pushes elements onto one end, in order; with `xx` only if the list exists. The result is the list's length.
+ */
 const push = defineCommand({
   op: 'push',
   number: 80,
@@ -47,8 +49,8 @@ const push = defineCommand({
 });
 
 /**
- * Pops `count` elements (default 1) from one end of the first of the lists that exists. The result is that list's key followed by the
- * elements, or null if no list exists.
+ * Pops `count` elements (default 1) from one end of the first of the lists that exists. The result is that
+ * list's key followed by the elements, or null if no list exists.
  */
 const pop = defineCommand({
   op: 'pop',
@@ -103,8 +105,8 @@ const lset = defineCommand({
 });
 
 /**
- * Inserts an element next to the first one that equals `pivot`. The result is the new length, -1 if the pivot is not found, or 0 if the
- * list is absent.
+ * Inserts an element next to the first one that equals `pivot`. The result is the new length, -1 if the pivot
+ * is not found, or 0 if the list is absent.
  */
 const linsert = defineCommand({
   op: 'linsert',
@@ -129,7 +131,10 @@ const linsert = defineCommand({
   },
 });
 
-/** Removes up to `count` elements that equal `value`: from the head, or from the tail if `count` is negative. 0 removes all. */
+/**
+ * Removes up to `count` elements that equal `value`: from the head, or from the tail if `count` is negative.
+ * 0 removes all.
+ */
 const lrem = defineCommand({
   op: 'lrem',
   number: 84,
@@ -188,7 +193,10 @@ const ltrim = defineCommand({
   },
 });
 
-/** Pops an element from one list and pushes it onto another, or the same one. The result is the element, or null. */
+/**
+ * Pops an element from one list and pushes it onto another, or the same one. The result is the element, or
+ * null.
+ */
 const lmove = defineCommand({
   op: 'lmove',
   number: 86,
@@ -231,7 +239,10 @@ const lmove = defineCommand({
   },
 });
 
-/** Removes `remove` elements starting at `index`, and inserts `values` there. The result is the removed elements. */
+/**
+ * Removes `remove` elements starting at `index`, and inserts `values` there. The result is the removed
+ * elements.
+ */
 const splice = defineCommand({
   op: 'splice',
   number: 87,
@@ -305,8 +316,9 @@ const lrange = defineListQuery({
 });
 
 /**
- * Returns the indexes of the elements that equal `value`, as decimal strings. It starts at the `rank`th match, counted from the end if
- * `rank` is negative, returns at most `count` matches, and examines at most `most` elements. For both `count` and `most`, 0 means no limit.
+ * Returns the indexes of the elements that equal `value`, as decimal strings. It starts at the `rank`th
+ * match, counted from the end if `rank` is negative, returns at most `count` matches, and examines at most
+ * `most` elements. For both `count` and `most`, 0 means no limit.
  */
 const lfind = defineListQuery({
   op: 'lfind',
@@ -370,8 +382,8 @@ function removeRanks(found: Draft, ranks: Span): void {
 }
 
 /**
- * Returns the cost of searching for `wanted` elements that equal `value`, among the first `max` elements. For both `wanted` and `max`,
- * 0 means no limit.
+ * Returns the cost of searching for `wanted` elements that equal `value`, among the first `max` elements. For
+ * both `wanted` and `max`, 0 means no limit.
  */
 function searchCost(
   found: Content,
@@ -390,7 +402,10 @@ function searchCost(
   return { matches, cost: { work: examined * SCAN_WORK } };
 }
 
-/** Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `max` elements (0 for all). */
+/**
+ * Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `max`
+ * elements (0 for all).
+ */
 function* findRanks(found: Content, value: string, rank: KvInteger, max = 0): Steps<number> {
   const backwards = rank < 0;
   let passed = Math.abs(Number(rank)) - 1;

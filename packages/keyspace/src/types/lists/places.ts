@@ -1,8 +1,9 @@
 import type { Draft, Entry } from '../../storage/entries/types.ts';
 
 /*
- * Each element has a position (its "place"), an integer below 2^53. The position is stored as a 7-byte member, so that members sort by
- * position. Positions leave gaps for insertions. When a gap is used up, the surrounding elements are spread out.
+ * Each element has a position (its "place"), an integer below 2^53. The position is stored as a 7-byte
+ * member, so that members sort by position. Positions leave gaps for insertions. When a gap is used up, the
+ * surrounding elements are spread out.
  */
 
 const MIDDLE_PLACE = 2 ** 52;
@@ -13,9 +14,9 @@ const PUSH_GAP = 1024;
 export const MOVES_PER_INSERT = 20;
 
 /**
- * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them,
- * so a block whose elements were spread out takes many insertions to fill again. An insertion therefore moves O(log n) elements,
- * amortized.
+ * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser
+ * than the blocks within them, so a block whose elements were spread out takes many insertions to fill again.
+ * An insertion therefore moves O(log n) elements, amortized.
  */
 const MAX_COUNT_BY_LEVEL: number[] = [1];
 // Repeated multiplication gives the same values on every host.
@@ -68,7 +69,9 @@ function insertOne(list: Draft, rank: number, value: string): void {
   list.set(encodePlace(before + Math.floor((behind - before) / 2)), value);
 }
 
-/** Finds the smallest block of positions around `around` that is sparse enough, and spreads out its elements. */
+/**
+ * Finds the smallest block of positions around `around` that is sparse enough, and spreads out its elements.
+ */
 function respaceAround(list: Draft, around: number): void {
   for (let power = 4; ; power++) {
     const size = 2 ** power;

@@ -19,9 +19,9 @@ import { leaseKey, MAX_LOCK_NAME_BYTES, usesLock } from './lock-keys.ts';
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
 
 /**
- * Grants `holder` one of the lock's permits for `ttl` milliseconds. A current holder renews its lease and keeps its fencing token. The
- * result is the token. If all permits are taken, the result is the time at which the first lease ends. It is null if `when` is `held`
- * and the holder has lost its permit.
+ * Grants `holder` one of the lock's permits for `ttl` milliseconds. A current holder renews its lease and
+ * keeps its fencing token. The result is the token. If all permits are taken, the result is the time at which
+ * the first lease ends. It is null if `when` is `held` and the holder has lost its permit.
  */
 export const acquire = defineCommand({
   op: 'acquire',
@@ -95,7 +95,10 @@ const holders = defineQuery({
   },
 });
 
-/** Extends every lock lease by `ms`. Holders renew their leases through the log, so the log's throughput bounds the number of leases. */
+/**
+ * Extends every lock lease by `ms`. Holders renew their leases through the log, so the log's throughput
+ * bounds the number of leases.
+ */
 export function extendLeases(system: Database, ms: number): void {
   for (const key of keysWithPrefix(system, leaseKey(''))) {
     system.change(key, 'hash', (held) => {

@@ -13,7 +13,9 @@ const MAX_HOLDERS_SHOWN = 10;
 const MAX_NOTE_BYTES = 200;
 const MAX_WAITERS_EXAMINED = 1_000;
 
-/** A lock that is held or awaited. It omits the ids of holders, because an id is enough to release a permit. */
+/**
+ * A lock that is held or awaited. It omits the ids of holders, because an id is enough to release a permit.
+ */
 export interface LockView {
   readonly name: string;
   readonly holderCount: number;

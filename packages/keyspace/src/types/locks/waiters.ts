@@ -9,23 +9,24 @@ import { acquire, release } from './leases.ts';
 import { leaseKey, usesLock, waiterRefreshMs, waitersKey } from './lock-keys.ts';
 
 /*
- * Fair locks. Each process queues its own waiters, and registers only the one that has waited longest. A hash in the system database has
- * one expiring field for each waiting process. The field holds that waiter's arrival time. A free permit goes to the earliest arrival. A
- * process that loses its field registers again with the same time, so it keeps its rank. Mutual exclusion does not depend on any of
- * this.
+ * Fair locks. Each process queues its own waiters, and registers only the one that has waited longest. A hash
+ * in the system database has one expiring field for each waiting process. The field holds that waiter's
+ * arrival time. A free permit goes to the earliest arrival. A process that loses its field registers again
+ * with the same time, so it keeps its rank. Mutual exclusion does not depend on any of this.
  */
 
 /**
- * When it is a waiter's turn, it must claim the lock within this time or lose its place in the queue. A dead process therefore delays
- * the others by at most this long.
+ * When it is a waiter's turn, it must claim the lock within this time or lose its place in the queue. A dead
+ * process therefore delays the others by at most this long.
  */
 const MAX_CLAIM_MS = 1_000;
 
 /**
- * Like `acquire`, but grants a permit only if no other process has waited longer; otherwise it registers `process` as waiting. `process`
- * is null for a caller that does not wait. `since` is the group time at which the caller began to wait, or null for now, and `next` is
- * the group time at which the next waiter in the same process began to wait. The result is the fencing token, or the time at which the
- * first holder's lease ends.
+ * Like `acquire`, but grants a permit only if no other process has waited longer; otherwise it registers
+ * `process` as waiting. `process` is null for a caller that does not wait. `since` is the group time at which
+ * the caller began to wait, or null for now, and `next` is the group time at which the next waiter in the
+ * same process began to wait. The result is the fencing token, or the time at which the first holder's lease
+ * ends.
  */
 const lock = defineCommand({
   op: 'lock',
@@ -65,7 +66,10 @@ const lock = defineCommand({
   },
 });
 
-/** Stops waiting: removes `process` from the wait queue, and releases a permit that `holder` may have been granted meanwhile. */
+/**
+ * Stops waiting: removes `process` from the wait queue, and releases a permit that `holder` may have been
+ * granted meanwhile.
+ */
 const abandon = defineCommand({
   op: 'abandon',
   number: 117,
@@ -84,8 +88,8 @@ const abandon = defineCommand({
 });
 
 /**
- * Returns what `lock` would find: `mine` if it would grant a permit, `other` if a free permit is reserved for another process, or
- * `full`.
+ * Returns what `lock` would find: `mine` if it would grant a permit, `other` if a free permit is reserved for
+ * another process, or `full`.
  */
 const lockturn = defineQuery({
   op: 'lockturn',
@@ -105,8 +109,9 @@ const lockturn = defineQuery({
 });
 
 /**
- * Returns the process that has waited longest, unless that is the caller. A caller that does not wait ranks behind all waiters, and one that is not
- * registered yet ranks behind those that arrived in the same millisecond.
+ * Returns the process that has waited longest, unless that is the caller. A caller that does not wait ranks
+ * behind all waiters, and one that is not registered yet ranks behind those that arrived in the same
+ * millisecond.
  */
 function firstAhead(system: Database, name: string, process: string | null, since: number): string | null {
   const waiters = contentAt(system, waitersKey(name), 'hash');
@@ -120,7 +125,10 @@ function firstAhead(system: Database, name: string, process: string | null, sinc
   return first;
 }
 
-/** A rank is the arrival time, and then the log index of the registration, which orders arrivals within one millisecond. */
+/**
+ * A rank is the arrival time, and then the log index of the registration, which orders arrivals within one
+ * millisecond.
+ */
 function arrivalRank(system: Database, name: string, process: string, since: number, index: number): string {
   const item = contentAt(system, waitersKey(name), 'hash')?.get(process);
   const known = item === undefined ? null : textOf(item);

@@ -15,20 +15,26 @@ const MAX_KEY_BYTES = 1_024;
 const NAME_TOO_LONG = error(`ERR the name of a rate limiter has at most ${MAX_NAME_BYTES} bytes`);
 const KEY_TOO_LONG = error(`ERR a key of a rate limiter has at most ${MAX_KEY_BYTES} bytes`);
 
-/** The open window of one key. For a key without an open window, `used` is 0 and `end` is the current time. */
+/**
+ * The open window of one key. For a key without an open window, `used` is 0 and `end` is the current time.
+ */
 interface Window {
   readonly end: number;
   readonly used: number;
 }
 
-/** Returns the key of a limiter in the system database: a hash with one expiring field for each key that has an open window. */
+/**
+ * Returns the key of a limiter in the system database: a hash with one expiring field for each key that has
+ * an open window.
+ */
 function limiterKey(name: string): string {
   return `b${name}`;
 }
 
 function readWindow(windows: Content | null, key: string, time: number): Window {
   const item = windows?.get(key);
-  // The hash field's own expiry is rounded up, so use the exact end of the window, which is stored in the field's value.
+  // The hash field's own expiry is rounded up, so use the exact end of the window, which is stored in the
+  // field's value.
   const end = item === undefined ? time : Number(decodeExpiry(textOf(item), 0));
   if (item === undefined || end <= time) return { end: time, used: 0 };
   return { end, used: Number(decodeExpiry(textOf(item), 8)) };
@@ -42,9 +48,10 @@ function windowResult(isApplied: boolean, { end, used }: Window, time: number): 
 }
 
 /**
- * Consumes or refunds `cost` units of a key's fixed window, which opens with the first unit. A request that would exceed `limit` changes
- * nothing, and so does a refund for a `window` that is not the open one. The result is four integers: 1 if the request was applied, the units
- * used, the milliseconds until the window ends, and the time of that end, which identifies the window.
+ * Consumes or refunds `cost` units of a key's fixed window, which opens with the first unit. A request that
+ * would exceed `limit` changes nothing, and so does a refund for a `window` that is not the open one. The
+ * result is four integers: 1 if the request was applied, the units used, the milliseconds until the window
+ * ends, and the time of that end, which identifies the window.
  */
 const limit = defineCommand({
   op: 'limit',

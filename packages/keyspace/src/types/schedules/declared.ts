@@ -25,12 +25,13 @@ import {
 } from './views.ts';
 
 /*
- * A declared schedule feeds the queue of the same name. The machine knows no time zones: processes compute the occurrences, and the machine accepts each
- * one once, by a compare-and-set on the record.
+ * A declared schedule feeds the queue of the same name. The machine knows no time zones: processes compute
+ * the occurrences, and the machine accepts each one once, by a compare-and-set on the record.
  *
- * The hash holds the record as JSON, and one expiring field for each declaration that a process keeps refreshing. That field holds a token
- * from when the declaration first appeared. The newest declaration is in force, so old replicas cannot undo a deploy, and a rollback takes
- * effect when the newer declaration has lapsed. Processes remember the token, so a declaration that lapses in an outage keeps its age.
+ * The hash holds the record as JSON, and one expiring field for each declaration that a process keeps
+ * refreshing. That field holds a token from when the declaration first appeared. The newest declaration is in
+ * force, so old replicas cannot undo a deploy, and a rollback takes effect when the newer declaration has
+ * lapsed. Processes remember the token, so a declaration that lapses in an outage keeps its age.
  */
 
 const RECORD_FIELD = DECLARED_ID;
@@ -85,7 +86,9 @@ function viewResult(system: Database, queue: StoredQueue, fired?: Fired): KvResu
   return { kind: 'value', value: JSON.stringify(view) };
 }
 
-/** Returns the fields that record whether an operation at `time` computed in calendar time or in group time. */
+/**
+ * Returns the fields that record whether an operation at `time` computed in calendar time or in group time.
+ */
 function timeBasis(
   record: ScheduleRecord | null,
   leadMs: number | undefined,
@@ -109,7 +112,9 @@ interface Declaration {
   readonly next: Occurrence | null;
   /** Absent if the process computes in group time. */
   readonly leadMs?: number;
-  /** The revision and the next occurrence of the other declaration's record, from which `next` was computed. */
+  /**
+   * The revision and the next occurrence of the other declaration's record, from which `next` was computed.
+   */
   readonly replaces?: readonly [revision: number, nextAt: number | null] | null;
 }
 
@@ -122,7 +127,8 @@ function refreshDeclaration(system: Database, queue: StoredQueue, { spec, since 
   const token = known === 0 ? fresh : Math.min(known, fresh);
   storeDeclaration(queue, spec, token);
   const record = readScheduleRecord(queue);
-  // A newer declaration may have lapsed in the same outage as this one, so its processes get time to return too.
+  // A newer declaration may have lapsed in the same outage as this one, so its processes get time to return
+  // too.
   if (
     stored === undefined &&
     record !== null &&
@@ -133,7 +139,10 @@ function refreshDeclaration(system: Database, queue: StoredQueue, { spec, since 
   return token;
 }
 
-/** Starts the newest declaration at `next`, if the record has another declaration or the calendar was corrected. */
+/**
+ * Starts the newest declaration at `next`, if the record has another declaration or the calendar was
+ * corrected.
+ */
 function activate(system: Database, queue: StoredQueue, token: number, declaration: Declaration): void {
   const { spec, skipAfterMs, next, leadMs, replaces } = declaration;
   const now = queue.time - (leadMs ?? 0);
@@ -143,7 +152,8 @@ function activate(system: Database, queue: StoredQueue, token: number, declarati
   if (!isChange && !correction?.isDue) return;
   const isReplacement = record !== null && isChange && replaces !== undefined;
   if (isReplacement && /* mark: replaces-other-record */ !isRecordUnchanged(record, replaces)) return;
-  // Only a command that names the record which it replaces can start in the past. Any other may be a late duplicate.
+  // Only a command that names the record which it replaces can start in the past. Any other may be a late
+  // duplicate.
   const earliest = Math.max(isReplacement ? 0 : now, correction?.after ?? 0);
   if (next !== null && /* mark: starts-too-early */ next[0] <= earliest) return;
   if (record !== null && correction !== null) record = corrected(record, correction);
@@ -209,9 +219,10 @@ const declarationFields = {
 const firingFields = { name: text, revision: position, at: milliseconds, next: occurrence };
 
 /**
- * Refreshes a declaration. If it is the newest and the record has another, it replaces that one and starts at `next`, which must be in the
- * future; an overdue occurrence of the old one is enqueued first. `since` is the declaration's token, if the process has seen one. The result
- * is a `ScheduleView`. Occurrences are compared with group time.
+ * Refreshes a declaration. If it is the newest and the record has another, it replaces that one and starts at
+ * `next`, which must be in the future; an overdue occurrence of the old one is enqueued first. `since` is the
+ * declaration's token, if the process has seen one. The result is a `ScheduleView`. Occurrences are compared
+ * with group time.
  */
 const declare = defineCommand({
   op: 'declare',
@@ -227,11 +238,12 @@ const declare = defineCommand({
 });
 
 /**
- * Like `declare`, in the calendar time that `leadMs` gives. If the calendar has moved back, it also moves the next occurrence back to
- * `next`, as far as `correctionOf` allows.
+ * Like `declare`, in the calendar time that `leadMs` gives. If the calendar has moved back, it also moves the
+ * next occurrence back to `next`, as far as `correctionOf` allows.
  *
- * It replaces another declaration only if that record is still as `replaces` states. `next` may then be in the past, and is fired like any
- * overdue occurrence. An overdue occurrence of the old declaration is not enqueued: the process passes it as `next`.
+ * It replaces another declaration only if that record is still as `replaces` states. `next` may then be in
+ * the past, and is fired like any overdue occurrence. An overdue occurrence of the old declaration is not
+ * enqueued: the process passes it as `next`.
  */
 const calendardeclare = defineCommand({
   op: 'calendardeclare',
@@ -251,8 +263,8 @@ const calendardeclare = defineCommand({
 });
 
 /**
- * Enqueues the occurrence `at` and advances to `next`, if the record still has this revision and `at` is due in group time. The result is a
- * `ScheduleView`.
+ * Enqueues the occurrence `at` and advances to `next`, if the record still has this revision and `at` is due
+ * in group time. The result is a `ScheduleView`.
  */
 const fire = defineCommand({
   op: 'fire',

@@ -89,8 +89,8 @@ export function sweep(system: Database): void {
 }
 
 /**
- * Removes the schedules of a queue that is about to be deleted. If they are too many for one entry, it starts a sweep instead, which reads the
- * schedules of all queues.
+ * Removes the schedules of a queue that is about to be deleted. If they are too many for one entry, it starts
+ * a sweep instead, which reads the schedules of all queues.
  */
 export function removeFromIndex(system: Database, name: string): void {
   const { size, content } = queuePart(system, 'timetable', name);

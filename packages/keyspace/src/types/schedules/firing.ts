@@ -35,10 +35,11 @@ export function isOffsetOutdated(system: Database, leadMs: number | undefined): 
 }
 
 /**
- * Enqueues the job of an occurrence of the schedule `id`. Returns the record with its new last occurrence; the caller sets the next one.
+ * Enqueues the job of an occurrence of the schedule `id`. Returns the record with its new last occurrence;
+ * the caller sets the next one.
  *
- * The occurrence gets no job if it is more than `skipAfterMs` late, if it is late and ran before the clocks were set back, or because of
- * `overlap`.
+ * The occurrence gets no job if it is more than `skipAfterMs` late, if it is late and ran before the clocks
+ * were set back, or because of `overlap`.
  *
  * @param maxReplaced bounds the waiting runs that are cancelled for `latest`.
  */

@@ -9,14 +9,18 @@ import { MAX_COUNTED_OCCURRENCES, type OccurrenceRange, RUN_OUTCOMES, type RunVi
 const MAX_RECENT_RUNS = 10;
 const MAX_REASON_BYTES = 100;
 
-/** The job of an occurrence, a job that was requested by hand, and the job of an occurrence that is being replaced by a later one. */
+/**
+ * The job of an occurrence, a job that was requested by hand, and the job of an occurrence that is being
+ * replaced by a later one.
+ */
 const [OCCURRENCE, MANUAL, REPLACED] = ['', 'm', 'r'];
 /** Sorts after every job id. */
 const ABOVE_ALL_IDS = '\xff';
 
 /**
- * The runs of a queue's schedules, from machine version 5. `runs` holds the recent outcomes of each schedule. `unfinished` has a field for
- * each job that a schedule has added and that has not ended; the field is the schedule's id followed by the job's id.
+ * The runs of a queue's schedules, from machine version 5. `runs` holds the recent outcomes of each schedule.
+ * `unfinished` has a field for each job that a schedule has added and that has not ended; the field is the
+ * schedule's id followed by the job's id.
  */
 export class RunLog {
   readonly #getPart: (part: QueuePart) => StoredPart;

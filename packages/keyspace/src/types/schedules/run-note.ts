@@ -3,7 +3,9 @@ import { PackedReader, packedText } from '../jobs/packed-text.ts';
 /** The id of the schedule that processes declare for a queue. The id of a stored schedule is never empty. */
 export const DECLARED_ID = '';
 
-/** The concurrency key of all jobs in the queue of a declared schedule, which keeps its runs from overlapping. */
+/**
+ * The concurrency key of all jobs in the queue of a declared schedule, which keeps its runs from overlapping.
+ */
 export const DECLARED_KEY = 'schedule';
 
 /** The occurrence for which a job was added. It is stored as `run` of the job's notes. */

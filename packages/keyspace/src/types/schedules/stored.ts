@@ -37,8 +37,9 @@ import {
 } from './views.ts';
 
 /*
- * A stored schedule belongs to a queue, and no process declares it. `timetable` holds its record as JSON, and `templates` the job that each
- * occurrence copies. The machine knows no time zones, so the leader computes the occurrences and logs them with `fireschedules`.
+ * A stored schedule belongs to a queue, and no process declares it. `timetable` holds its record as JSON, and
+ * `templates` the job that each occurrence copies. The machine knows no time zones, so the leader computes
+ * the occurrences and logs them with `fireschedules`.
  */
 
 const INVALID_ID = error(`ERR the id of a schedule has 1 to ${MAX_JOB_KEY_BYTES} bytes`);
@@ -51,7 +52,10 @@ const INVALID_RANDOM = error(`ERR the job of a schedule needs ${RANDOM_ID_BYTES}
 const RECORD_BYTES = 256;
 /** The memory of a run's job, notes and outcome, apart from their texts. */
 const RUN_BYTES = 256;
-/** A run stores its schedule's id this often: in its header, its notes, its key's slot, and twice in the `RunLog`. */
+/**
+ * A run stores its schedule's id this often: in its header, its notes, its key's slot, and twice in the
+ * `RunLog`.
+ */
 const ID_COPIES = 5;
 const MAX_PAGE_BYTES = 1024 * 1024;
 const INTERVAL_WITHOUT_START = /"expression":"@every \d+[a-z]+"/;
@@ -87,7 +91,10 @@ function validateSchedule({ id, spec, extras, payload }: ValueOf<typeof schedule
   return payload.length > MAX_SCHEDULE_VALUE_BYTES ? VALUE_TOO_LONG : null;
 }
 
-/** An interval inherits its start through `next`. Returns the declaration to keep instead, if `next` does not reflect it yet. */
+/**
+ * An interval inherits its start through `next`. Returns the declaration to keep instead, if `next` does not
+ * reflect it yet.
+ */
 function startSpecAfter(before: StoredScheduleRecord | null, spec: string): string | undefined {
   if (before?.changedAt === undefined || !INTERVAL_WITHOUT_START.test(spec)) return undefined;
   return INTERVAL_WITHOUT_START.test(before.spec) ? before.startSpec : before.spec;
@@ -173,7 +180,10 @@ const deleteschedules = defineCommand({
   },
 });
 
-/** Pauses or resumes a stored schedule. The result is 1, or 0 if it was in that state already, or null if there is no such schedule. */
+/**
+ * Pauses or resumes a stored schedule. The result is 1, or 0 if it was in that state already, or null if
+ * there is no such schedule.
+ */
 const pauseschedule = defineCommand({
   op: 'pauseschedule',
   number: 205,
@@ -209,7 +219,10 @@ const firingField = record({
 });
 const delayField = record({ ...identityFields, ms: natural });
 
-/** Gives a schedule that was changed, or whose calendar was corrected, its next occurrence. Any other keeps the one that it has. */
+/**
+ * Gives a schedule that was changed, or whose calendar was corrected, its next occurrence. Any other keeps
+ * the one that it has.
+ */
 function setNextOccurrence(
   system: Database,
   leadMs: number,
@@ -235,7 +248,8 @@ function setNextOccurrence(
 }
 
 /**
- * Logs the leader's decisions about due schedules, and continues the sweep. Each decision is dropped if its schedule has changed since.
+ * Logs the leader's decisions about due schedules, and continues the sweep. Each decision is dropped if its
+ * schedule has changed since.
  *
  * - `moves` set the next occurrence after a change or a correction.
  * - `firings` enqueue an occurrence, as `calendarfire` does. Together they copy at most `bytes` of templates.
@@ -299,8 +313,8 @@ const fireschedules = defineCommand({
 });
 
 /**
- * Adds a job for a stored schedule, or for the queue's declared schedule if `id` is empty, without changing its occurrences. The result is the
- * job's id, or null if there is no such schedule.
+ * Adds a job for a stored schedule, or for the queue's declared schedule if `id` is empty, without changing
+ * its occurrences. The result is the job's id, or null if there is no such schedule.
  */
 const runschedule = defineCommand({
   op: 'runschedule',
@@ -326,7 +340,10 @@ const runschedule = defineCommand({
   },
 });
 
-/** Returns a `StoredSchedulePage` with up to `count` schedules from the id `from` on, and the list of their payloads. */
+/**
+ * Returns a `StoredSchedulePage` with up to `count` schedules from the id `from` on, and the list of their
+ * payloads.
+ */
 const storedschedules = defineQuery({
   op: 'storedschedules',
   number: 238,

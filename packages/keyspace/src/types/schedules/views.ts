@@ -1,10 +1,14 @@
 import type { JobExtras, JobTerms } from '../jobs/job-options.ts';
 
-/* The records of schedules, and the rules that the machine shares with the processes that compute occurrences. Occurrences are calendar time. */
+/*
+ * The records of schedules, and the rules that the machine shares with the processes that compute
+ * occurrences. Occurrences are calendar time.
+ */
 
 /**
- * An occurrence of a schedule: its instant, and its local date and time as if that were UTC. An interval has no local time, and stores the
- * negative number `-1 - start` in its place. The state machine never interprets the second number.
+ * An occurrence of a schedule: its instant, and its local date and time as if that were UTC. An interval has
+ * no local time, and stores the negative number `-1 - start` in its place. The state machine never interprets
+ * the second number.
  */
 export type Occurrence = readonly [at: number, local: number];
 
@@ -13,13 +17,19 @@ export interface ScheduleRecord {
   readonly revision: number;
   /** The declaration of the schedule. The state machine only compares this text, and never interprets it. */
   readonly spec: string;
-  /** An occurrence that is more than this many milliseconds late is skipped. Null if no occurrence is ever skipped. */
+  /**
+   * An occurrence that is more than this many milliseconds late is skipped. Null if no occurrence is ever
+   * skipped.
+   */
   readonly skipAfterMs: number | null;
   /** Null if the expression has no further occurrence. */
   readonly next: Occurrence | null;
   /** The last occurrence that was enqueued or skipped. */
   readonly last: number | null;
-  /** The last occurrence that was enqueued, if `last` was skipped. This field and the following ones exist from machine version 5. */
+  /**
+   * The last occurrence that was enqueued, if `last` was skipped. This field and the following ones exist
+   * from machine version 5.
+   */
   readonly lastRun?: number | null | undefined;
   /**
    * The calendar offset by which `next` was computed. It is absent if `declare` or `fire` wrote the record
@@ -27,8 +37,8 @@ export interface ScheduleRecord {
    */
   readonly leadMs?: number | undefined;
   /**
-   * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. It shows that a process of release 0.3.0 shares
-   * the schedule.
+   * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. It shows that a
+   * process of release 0.3.0 shares the schedule.
    */
   readonly sharedAt?: number | undefined;
   /** The latest occurrence that had run when the schedule started again after a large correction. */
@@ -37,24 +47,31 @@ export interface ScheduleRecord {
   readonly runs?: readonly RunView[] | undefined;
 }
 
-/** The record of a stored schedule. Its `revision` changes with its `spec`, and when it is paused or resumed. */
+/**
+ * The record of a stored schedule. Its `revision` changes with its `spec`, and when it is paused or resumed.
+ */
 export interface StoredScheduleRecord extends ScheduleRecord {
   /** The group time at which the schedule was first set. */
   readonly createdAt: number;
-  /** The group time at which `spec` was set or the schedule was resumed, until the leader has computed `next`. */
+  /**
+   * The group time at which `spec` was set or the schedule was resumed, until the leader has computed `next`.
+   */
   readonly changedAt?: number | undefined;
   /** This field and the next exist from machine version 6. */
   readonly isPaused?: true | undefined;
   /** The group time at which the last pause ended. */
   readonly resumedAt?: number | undefined;
   /**
-   * The declaration that decides the start of an interval which names none, if it was replaced before the leader had computed `next` for it.
-   * It exists from machine version 7, and only together with `changedAt`.
+   * The declaration that decides the start of an interval which names none, if it was replaced before the
+   * leader had computed `next` for it. It exists from machine version 7, and only together with `changedAt`.
    */
   readonly startSpec?: string | undefined;
 }
 
-/** The policy for an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
+/**
+ * The policy for an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces
+ * the runs that wait.
+ */
 export const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 
 export type Overlap = (typeof OVERLAPS)[number];
@@ -127,7 +144,10 @@ export interface ScheduleView {
    */
   readonly leadMs?: number | undefined;
   readonly record: ScheduleRecord | null;
-  /** The declarations that processes have refreshed recently, newest first. `since` is the token that orders them. */
+  /**
+   * The declarations that processes have refreshed recently, newest first. `since` is the token that orders
+   * them.
+   */
   readonly declarations: readonly { readonly spec: string; readonly since: number; readonly until: number }[];
   /** Set in the result of the `calendarfire` that the group accepted. */
   readonly fired?: Fired | undefined;
@@ -136,9 +156,15 @@ export interface ScheduleView {
 /** A declaration of a schedule lapses after this long without a refresh. */
 export const DECLARATION_MS = 60_000;
 
-/** After a correction of the clocks by up to three hours, no occurrence runs twice. The extra minute allows for errors of measurement. */
+/**
+ * After a correction of the clocks by up to three hours, no occurrence runs twice. The extra minute allows
+ * for errors of measurement.
+ */
 const MAX_SMALL_CORRECTION_MS = 3 * 3_600_000 + 60_000;
-/** A process that computes in group time has stopped, if it has left an occurrence due, and has not written the record, for this long. */
+/**
+ * A process that computes in group time has stopped, if it has left an occurrence due, and has not written
+ * the record, for this long.
+ */
 const ABANDONED_MS = 10_000;
 /** After a large correction, an occurrence that has run before runs again only if it is at most this late. */
 const MAX_REPEAT_DELAY_MS = 10_000;
@@ -161,8 +187,9 @@ export function lastRunOf({ last, lastRun = last }: ScheduleRecord): number | nu
 }
 
 /**
- * If the calendar jumped forward over the occurrence `at` to where it was before a large correction, returns the last occurrence that had run
- * by then; otherwise null. The occurrences up to that one were not missed, so none is made up for. `now` is calendar time.
+ * If the calendar jumped forward over the occurrence `at` to where it was before a large correction, returns
+ * the last occurrence that had run by then; otherwise null. The occurrences up to that one were not missed,
+ * so none is made up for. `now` is calendar time.
  */
 export function alreadyRunUntil({ ranUntil }: ScheduleRecord, at: number, now: number): number | null {
   const isCovered = ranUntil !== undefined && at <= ranUntil && ranUntil <= now;
@@ -170,8 +197,8 @@ export function alreadyRunUntil({ ranUntil }: ScheduleRecord, at: number, now: n
 }
 
 /**
- * Decides whether the occurrence `at` runs. It does not if it is too late, or ran before the clocks were set back. `previousRun` is then
- * the last occurrence that has run. `now` is calendar time.
+ * Decides whether the occurrence `at` runs. It does not if it is too late, or ran before the clocks were set
+ * back. `previousRun` is then the last occurrence that has run. `now` is calendar time.
  */
 export function judgeOccurrence(
   record: ScheduleRecord,
@@ -183,11 +210,15 @@ export function judgeOccurrence(
   return { isDue: ranUntil === null && !isLate, isLate, previousRun: ranUntil ?? lastRunOf(record) };
 }
 
-/** Returns the correction that is pending for a record, at the group time `time`. The machine and the processes share this rule. */
+/**
+ * Returns the correction that is pending for a record, at the group time `time`. The machine and the
+ * processes share this rule.
+ */
 export function correctionOf(record: ScheduleRecord | null, leadMs: number, time: number): Correction {
   const ms = record === null ? 0 : Math.max(0, leadMs - (record.leadMs ?? 0));
   const isLarge = ms > MAX_SMALL_CORRECTION_MS;
-  // A process that computes in group time would undo the change at once, so its occurrences stand for as long as it runs.
+  // A process that computes in group time would undo the change at once, so its occurrences stand for as long
+  // as it runs.
   const isContested =
     record?.sharedAt !== undefined &&
     record.next !== null &&
@@ -196,7 +227,10 @@ export function correctionOf(record: ScheduleRecord | null, leadMs: number, time
   return { ms, isLarge, isDue: ms > 0 && !isContested, after };
 }
 
-/** Returns the record from which a schedule continues after a correction. After a large one, it no longer knows a last occurrence. */
+/**
+ * Returns the record from which a schedule continues after a correction. After a large one, it no longer
+ * knows a last occurrence.
+ */
 export function corrected<Record extends ScheduleRecord>(record: Record, { isLarge }: Correction): Record {
   if (!isLarge) return record;
   const ranUntil = Math.max(record.ranUntil ?? 0, lastRunOf(record) ?? 0);

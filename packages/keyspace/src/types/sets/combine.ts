@@ -6,15 +6,17 @@ import { ANSWER_TOO_LARGE, type KvError, OK } from '../../operation/result.ts';
 import type { Content, Entry } from '../../storage/entries/types.ts';
 import type { KvItem } from '../../storage/values/item.ts';
 
-/** How several sets are combined: the members that are in all of them, in any of them, or only in the first. */
+/**
+ * How several sets are combined: the members that are in all of them, in any of them, or only in the first.
+ */
 export type Combination = 'inter' | 'union' | 'diff';
 
 /** The inputs of a combination; null for a key that is absent. */
 export type Inputs = readonly (Content | null)[];
 
 /**
- * A member of a combination (a union, intersection or difference). It comes with its item from each input that contains it, in the order
- * of the inputs.
+ * A member of a combination (a union, intersection or difference). It comes with its item from each input
+ * that contains it, in the order of the inputs.
  */
 export interface Match {
   readonly member: string;
@@ -22,8 +24,8 @@ export interface Match {
 }
 
 /**
- * Opens the sets. It checks the type of every key, even if earlier keys already determine the result. A repeated key matters only in a
- * difference.
+ * Opens the sets. It checks the type of every key, even if earlier keys already determine the result. A
+ * repeated key matters only in a difference.
  */
 export function openSets(database: Database, how: Combination, keys: readonly string[]): Inputs | KvError {
   const sets: (Content | null)[] = [];
@@ -43,8 +45,8 @@ export function totalSize(inputs: Inputs): number {
 }
 
 /**
- * Returns the cost of a union, intersection or difference. It starts with the cost of visiting the inputs. If that cost is within
- * `maxWork`, the cost of the result is added.
+ * Returns the cost of a union, intersection or difference. It starts with the cost of visiting the inputs. If
+ * that cost is within `maxWork`, the cost of the result is added.
  */
 export function combinationCost(
   how: Combination,

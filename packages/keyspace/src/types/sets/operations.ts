@@ -113,7 +113,10 @@ const smove = defineCommand({
   },
 });
 
-/** Stores the intersection, union or difference of sets at `to`, replacing any value there. The result is the size of the stored set. */
+/**
+ * Stores the intersection, union or difference of sets at `to`, replacing any value there. The result is the
+ * size of the stored set.
+ */
 const sstore = defineCommand({
   op: 'sstore',
   number: 94,
@@ -139,8 +142,8 @@ const sstore = defineCommand({
 });
 
 /**
- * Returns up to `limit` members (0 for all) of a union, intersection or difference of sets, in byte order. The union of one set lists
- * that set.
+ * Returns up to `limit` members (0 for all) of a union, intersection or difference of sets, in byte order.
+ * The union of one set lists that set.
  */
 const scombine = defineListQuery({
   op: 'scombine',

@@ -15,8 +15,9 @@ import {
 import { decodeScored, encodeScored } from './member.ts';
 
 /**
- * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A batch has `MIN_BATCH_MEMBERS`
- * members, or as many more as it takes to stay within `MAX_SORT_PASSES` passes. A fixed batch size would make the time quadratic.
+ * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A
+ * batch has `MIN_BATCH_MEMBERS` members, or as many more as it takes to stay within `MAX_SORT_PASSES` passes.
+ * A fixed batch size would make the time quadratic.
  */
 const MIN_BATCH_MEMBERS = 16_384;
 const MAX_SORT_PASSES = 8;
@@ -60,7 +61,10 @@ export function openCombination(database: Database, combined: CombinationSpec): 
   return database.mayLook(toExamine) ? { ...combined, kind: 'open', inputs, unscored } : ANSWER_TOO_LARGE;
 }
 
-/** Yields the members of the combination in byte order. A member keeps the value from the first input that has one. */
+/**
+ * Yields the members of the combination in byte order. A member keeps the value from the first input that has
+ * one.
+ */
 export function combineByMember(open: OpenCombination): Steps<KvScored> {
   return mapSteps(combine(open.how, open.inputs), (match) => scoreMatch(open, match));
 }

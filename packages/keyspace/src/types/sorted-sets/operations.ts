@@ -43,8 +43,8 @@ const NOT_A_NUMBER = error('ERR resulting score is not a number (NaN)');
 const direction = oneOf(['up', 'down']);
 
 /**
- * The conditions for setting a score: the member is absent (`nx`) or exists (`xx`), or the score rises (`gt`) or falls (`lt`). `gt` and
- * `lt` never block new members.
+ * The conditions for setting a score: the member is absent (`nx`) or exists (`xx`), or the score rises (`gt`)
+ * or falls (`lt`). `gt` and `lt` never block new members.
  */
 const when = flags(['nx', 'xx', 'gt', 'lt']);
 interface ScoreConditions {
@@ -55,8 +55,8 @@ interface ScoreConditions {
 }
 
 /**
- * Sets the scores and optional values of members. A null value keeps the previous value, and `keep` keeps the previous score. The result
- * counts the new members and, with `changed`, also the updated ones.
+ * Sets the scores and optional values of members. A null value keeps the previous value, and `keep` keeps the
+ * previous score. The result counts the new members and, with `changed`, also the updated ones.
  */
 const zadd = defineCommand({
   op: 'zadd',
@@ -92,7 +92,10 @@ const zadd = defineCommand({
   },
 });
 
-/** Adds to a score, which counts as 0 if the member is absent. The result is the new score, or null if it was not set. */
+/**
+ * Adds to a score, which counts as 0 if the member is absent. The result is the new score, or null if it was
+ * not set.
+ */
 const zincrby = defineCommand({
   op: 'zincrby',
   number: 101,
@@ -203,8 +206,8 @@ const combinationFields = {
 };
 
 /**
- * Stores a union, intersection or difference of sorted sets at `to`, replacing any value there. The result is the number of members
- * stored.
+ * Stores a union, intersection or difference of sorted sets at `to`, replacing any value there. The result is
+ * the number of members stored.
  */
 const zstore = defineCommand({
   op: 'zstore',
@@ -230,7 +233,10 @@ const zstore = defineCommand({
   },
 });
 
-/** Selects members as `zrange` does, and stores them at `to`, replacing any value there. The result is the number of members stored. */
+/**
+ * Selects members as `zrange` does, and stores them at `to`, replacing any value there. The result is the
+ * number of members stored.
+ */
 const zstorerange = defineCommand({
   op: 'zstorerange',
   number: 106,
@@ -276,8 +282,8 @@ const zget = defineListQuery({
 });
 
 /**
- * Returns the members of a range in ascending or descending order. It skips `offset` members, and returns at most `count`, or all if
- * `count` is null.
+ * Returns the members of a range in ascending or descending order. It skips `offset` members, and returns at
+ * most `count`, or all if `count` is null.
  */
 const zrange = defineListQuery({
   op: 'zrange',
@@ -296,7 +302,10 @@ const zrange = defineListQuery({
   },
 });
 
-/** Returns up to `limit` members (0 for all) of a union, intersection or difference of sorted sets, lowest score first. */
+/**
+ * Returns up to `limit` members (0 for all) of a union, intersection or difference of sorted sets, lowest
+ * score first.
+ */
 const zcombine = defineQuery({
   op: 'zcombine',
   number: 54,
@@ -418,7 +427,10 @@ function* walkMembers(set: Content, { order, from, end }: ResolvedRange, down: b
   }
 }
 
-/** Returns the score and value of each member, or `ANSWER_TOO_LARGE` if they exceed the log entry's answer limit. */
+/**
+ * Returns the score and value of each member, or `ANSWER_TOO_LARGE` if they exceed the log entry's answer
+ * limit.
+ */
 function answerWith(
   database: Database,
   key: string | null,

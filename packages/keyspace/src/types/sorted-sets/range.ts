@@ -12,7 +12,9 @@ export interface ExclusiveBounds {
 
 /** A range of consecutive members of a sorted set. */
 export type Range =
-  /** By rank, inclusive. Negative ranks count from the end. In descending order, rank 0 is the highest score. */
+  /**
+   * By rank, inclusive. Negative ranks count from the end. In descending order, rank 0 is the highest score.
+   */
   | { readonly by: 'rank'; readonly from: KvInteger; readonly to: KvInteger }
   | { readonly by: 'score'; readonly min: number; readonly max: number; readonly open: ExclusiveBounds }
   /** By the byte order of the members; null means unbounded. */

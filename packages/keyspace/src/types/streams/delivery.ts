@@ -33,8 +33,9 @@ import {
 } from './stream.ts';
 
 /*
- * Consumers must be able to drain a stream while memory is full, so these operations draw on the reserve. The memory of a new pending entry
- * counts as part of the result's size, and the command's limits bound that size.
+ * Consumers must be able to drain a stream while memory is full, so these operations draw on the reserve. The
+ * memory of a new pending entry counts as part of the result's size, and the command's limits bound that
+ * size.
  */
 
 /** One command delivers at most this many entries. */
@@ -56,9 +57,9 @@ interface Consumer {
 const consumerFields = { group: text, consumer: text };
 
 /**
- * Delivers up to `count` entries of each stream, where 0 means no limit. A null ID selects entries that are new to the consumer group,
- * which become pending unless `noAck` is set. Any other ID selects the consumer's pending entries after that ID. The result is nested, or
- * null if no stream had anything.
+ * Delivers up to `count` entries of each stream, where 0 means no limit. A null ID selects entries that are
+ * new to the consumer group, which become pending unless `noAck` is set. Any other ID selects the consumer's
+ * pending entries after that ID. The result is nested, or null if no stream had anything.
  */
 const xreadgroup = defineCommand({
   op: 'xreadgroup',
@@ -107,8 +108,8 @@ const xreadgroup = defineCommand({
         const ranks = { start: all.start, end: Math.min(all.end, all.start + left) };
         const entries = (after === null ? deliverNew : deliverAgain)(database, stream, command, ranks);
         isShortened ||= entries.length < lengthOf(all);
-        // An empty list of pending entries tells the client that nothing is pending. So it must not be returned when entries exist but
-        // did not fit in the answer.
+        // An empty list of pending entries tells the client that nothing is pending. So it must not be
+        // returned when entries exist but did not fit in the answer.
         if (entries.length === 0 && (after === null || lengthOf(all) > 0)) return NONE;
         stream.touchConsumer(group, consumer, database.time);
         tokens.push(Tag.key + key, arrayToken(entries.length));
@@ -142,8 +143,9 @@ const xack = defineCommand({
 const claimFields = { key: text, ...consumerFields, minIdleMs: integer, idsOnly: boolean };
 
 /**
- * Assigns to the consumer the pending entries that have been idle for `minIdleMs`. With `force`, it also claims entries that are not
- * pending. Pending entries that were deleted from the stream are dropped. The result is nested.
+ * Assigns to the consumer the pending entries that have been idle for `minIdleMs`. With `force`, it also
+ * claims entries that are not pending. Pending entries that were deleted from the stream are dropped. The
+ * result is nested.
  */
 const xclaim = defineCommand({
   op: 'xclaim',
@@ -195,8 +197,8 @@ const xclaim = defineCommand({
 });
 
 /**
- * Like `xclaim`, for up to `count` pending entries from the ID `from` on. The result is nested, and has three parts: the ID at which to
- * continue (0 at the end), the claimed entries, and the IDs of the dropped entries.
+ * Like `xclaim`, for up to `count` pending entries from the ID `from` on. The result is nested, and has three
+ * parts: the ID at which to continue (0 at the end), the claimed entries, and the IDs of the dropped entries.
  */
 const xautoclaim = defineCommand({
   op: 'xautoclaim',
@@ -259,7 +261,10 @@ const xautoclaim = defineCommand({
   },
 });
 
-/** Locates what `xreadgroup` delivers from one stream: new entries if `after` is null, and otherwise the consumer's pending entries. */
+/**
+ * Locates what `xreadgroup` delivers from one stream: new entries if `after` is null, and otherwise the
+ * consumer's pending entries.
+ */
 function findDeliverable(
   stream: Stream,
   { group, consumer, count }: Consumer & { readonly count: number },
@@ -270,7 +275,10 @@ function findDeliverable(
   return cursor === null ? { start: 0, end: 0 } : limitRanks(stream.entryRanks(cursor.lastId + 1n), count);
 }
 
-/** Returns the number of entries that are new to a consumer group; null if the key holds no stream with that group. */
+/**
+ * Returns the number of entries that are new to a consumer group; null if the key holds no stream with that
+ * group.
+ */
 export function undeliveredCount(database: Database, key: string, group: string): number | null {
   const count = readStream(database, key, (stream) =>
     stream?.group(group) == null

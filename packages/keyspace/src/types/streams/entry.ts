@@ -7,7 +7,10 @@ export function entryReply(id: StreamId, packed: string): ReplyToken {
   return Tag.entry + encodeStreamId(id) + packed;
 }
 
-/** Decodes an entry token. `fields` alternates names and values, and is empty for a pending entry that was deleted from the stream. */
+/**
+ * Decodes an entry token. `fields` alternates names and values, and is empty for a pending entry that was
+ * deleted from the stream.
+ */
 export function decodeStreamEntry(token: string): {
   readonly id: string;
   readonly fields: readonly string[];

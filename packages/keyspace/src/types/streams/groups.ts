@@ -8,7 +8,10 @@ import { writesKey } from '../../operation/touches.ts';
 import { idField } from './id.ts';
 import { changeStream, EMPTY_META, lengthOf, type StreamDraft, streamCost } from './stream.ts';
 
-/** The maximum length of a group name or consumer name. It is limited because every pending entry repeats both names. */
+/**
+ * The maximum length of a group name or consumer name. It is limited because every pending entry repeats both
+ * names.
+ */
 export const MAX_NAME_BYTES = 1024;
 export const NAME_TOO_LONG = error(
   `ERR the name of a consumer group or a consumer has at most ${MAX_NAME_BYTES} bytes`,
@@ -58,7 +61,9 @@ const xgroupset = defineCommand({
     }),
 });
 
-/** Deletes a group with its consumers and pending entries. The result is 1, or 0 if there was no such group. */
+/**
+ * Deletes a group with its consumers and pending entries. The result is 1, or 0 if there was no such group.
+ */
 const xgroupdel = defineCommand({
   op: 'xgroupdel',
   number: 172,

@@ -1,7 +1,10 @@
 import type { Field } from '../../operation/fields.ts';
 import { ID_BYTES } from '../../storage/entries/stream-format.ts';
 
-/** The ID of a stream entry as an unsigned 128-bit integer: the milliseconds in the upper half, and the sequence number in the lower. */
+/**
+ * The ID of a stream entry as an unsigned 128-bit integer: the milliseconds in the upper half, and the
+ * sequence number in the lower.
+ */
 export type StreamId = bigint;
 
 export const MAX_SEQUENCE = 2n ** 64n - 1n;
@@ -16,7 +19,10 @@ export function formatId(id: StreamId): string {
   return `${id >> 64n}-${id & MAX_SEQUENCE}`;
 }
 
-/** Most ID fields hold 0 or a length. Up to this value, they are encoded without the slow arithmetic of bigints. */
+/**
+ * Most ID fields hold 0 or a length. Up to this value, they are encoded without the slow arithmetic of
+ * bigints.
+ */
 const MAX_SMALL_ID = 2n ** 32n;
 
 export const idField: Field<StreamId> = {

@@ -22,14 +22,20 @@ import { GroupProgress } from './progress.ts';
 import { lengthOf, type PendingEntry, readStream, type Stream, streamCost } from './stream.ts';
 
 /*
- * These queries return nested results. The state's time is that of the last log entry, which is stale in an idle Raft group. So the
- * queries that compute idle times take the caller's estimate of group time as `now`.
+ * These queries return nested results. The state's time is that of the last log entry, which is stale in an
+ * idle Raft group. So the queries that compute idle times take the caller's estimate of group time as `now`.
  */
 
-/** Redis stores this many entries in a node of its radix tree. Clients expect XINFO to report counts of those nodes. */
+/**
+ * Redis stores this many entries in a node of its radix tree. Clients expect XINFO to report counts of those
+ * nodes.
+ */
 const ENTRIES_PER_NODE = 100;
 
-/** Summarizes the pending entries of a group: the total count, the first and last ID, and the count per consumer. */
+/**
+ * Summarizes the pending entries of a group: the total count, the first and last ID, and the count per
+ * consumer.
+ */
 const xpending = defineListQuery({
   op: 'xpending',
   number: 188,
@@ -58,7 +64,10 @@ const xpending = defineListQuery({
     }),
 });
 
-/** Returns up to `count` pending entries of a group or a consumer in an inclusive range, if they have been idle for `minIdleMs`. */
+/**
+ * Returns up to `count` pending entries of a group or a consumer in an inclusive range, if they have been
+ * idle for `minIdleMs`.
+ */
 const xpendingrange = defineListQuery({
   op: 'xpendingrange',
   number: 189,
@@ -97,7 +106,10 @@ const xpendingrange = defineListQuery({
   },
 });
 
-/** Describes a stream. With `full`, it includes the groups and a limited number of their entries; a limit of 0 means all. */
+/**
+ * Describes a stream. With `full`, it includes the groups and a limited number of their entries; a limit of 0
+ * means all.
+ */
 const xinfo = defineListQuery({
   op: 'xinfo',
   number: 190,
@@ -161,7 +173,10 @@ const xconsumers = defineListQuery({
   },
 });
 
-/** Yields an array of the first `limit` items that `describe` accepts, where 0 means all. A first pass counts them. */
+/**
+ * Yields an array of the first `limit` items that `describe` accepts, where 0 means all. A first pass counts
+ * them.
+ */
 function* filteredReply<Item>(
   items: () => Iterable<Item>,
   limit: number,

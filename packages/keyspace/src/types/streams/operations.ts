@@ -35,8 +35,8 @@ import {
 /** An `xadd` removes at most this many entries, so that it needs no `cost` function. */
 export const MAX_TRIMMED_BY_ADD = 10_000;
 /**
- * Removing one entry uses as much of the `mayLook` budget as examining this many entries. That bounds the total trimming in a whole
- * batch of `xadd` commands.
+ * Removing one entry uses as much of the `mayLook` budget as examining this many entries. That bounds the
+ * total trimming in a whole batch of `xadd` commands.
  */
 const EXAMINE_COST_PER_REMOVAL = 8;
 
@@ -46,15 +46,19 @@ const ID_TOO_SMALL = error(
 const IDS_EXHAUSTED = error('ERR The stream has exhausted the last possible ID, unable to add more items');
 
 /**
- * Which of the oldest entries to remove: those beyond the length `threshold`, or those before the ID `threshold`. At most `limit` are
- * removed, where 0 means no limit. Unless all entries are removed, the number to remove is rounded down to a multiple of `unit`.
+ * Which of the oldest entries to remove: those beyond the length `threshold`, or those before the ID
+ * `threshold`. At most `limit` are removed, where 0 means no limit. Unless all entries are removed, the
+ * number to remove is rounded down to a multiple of `unit`.
  */
 const trim = tuple(oneOf(['maxlen', 'minid']), idField, atLeast(1, natural), natural);
 export type StreamTrim = ValueOf<typeof trim>;
 
 const addFields = {
   key: text,
-  /** How the entry's ID is generated: `auto` ignores `id`, and `sequence` ignores only the sequence number of `id`. */
+  /**
+   * How the entry's ID is generated: `auto` ignores `id`, and `sequence` ignores only the sequence number of
+   * `id`.
+   */
   generate: oneOf(['auto', 'sequence', 'no']),
   id: idField,
   /** If false, an absent key stays absent, and the result is null. */
@@ -70,7 +74,10 @@ const emitsEntry: EventRule<{ readonly key: string }> = ({ key }, at) => {
   if (write.isWritten && write.after.entries <= write.before.entries) write.emit('t', 'xtrim');
 };
 
-/** Appends an entry, and trims the stream by at most {@link MAX_TRIMMED_BY_ADD} entries. The result is the entry's ID. */
+/**
+ * Appends an entry, and trims the stream by at most {@link MAX_TRIMMED_BY_ADD} entries. The result is the
+ * entry's ID.
+ */
 const xadd = defineCommand({
   op: 'xadd',
   number: 165,
@@ -121,8 +128,8 @@ const xtrim = defineCommand({
 });
 
 /**
- * Deletes entries from the stream. They stay pending in any consumer group that has not acknowledged them. The result counts those that
- * existed.
+ * Deletes entries from the stream. They stay pending in any consumer group that has not acknowledged them.
+ * The result counts those that existed.
  */
 const xdel = defineCommand({
   op: 'xdel',
@@ -143,7 +150,10 @@ const xdel = defineCommand({
     }),
 });
 
-/** Sets the last ID. If `added` is null or `maxDeletedId` is 0, the corresponding stored value is left unchanged. */
+/**
+ * Sets the last ID. If `added` is null or `maxDeletedId` is 0, the corresponding stored value is left
+ * unchanged.
+ */
 const xsetid = defineCommand({
   op: 'xsetid',
   number: 169,
@@ -180,8 +190,8 @@ const xlen = defineQuery({
 });
 
 /**
- * Returns the entries of an inclusive range as a nested result: all of them, or the first `count`. A `count` of 0 gives a null array, as
- * in Redis.
+ * Returns the entries of an inclusive range as a nested result: all of them, or the first `count`. A `count`
+ * of 0 gives a null array, as in Redis.
  */
 const xrange = defineListQuery({
   op: 'xrange',
@@ -204,8 +214,8 @@ const xrange = defineListQuery({
 });
 
 /**
- * Returns the entries after an ID for each stream that has some, as a nested result. A null ID stands for the stream's last ID, and a `count`
- * of 0 for all entries.
+ * Returns the entries after an ID for each stream that has some, as a nested result. A null ID stands for the
+ * stream's last ID, and a `count` of 0 for all entries.
  */
 const xread = defineListQuery({
   op: 'xread',
@@ -239,8 +249,9 @@ const xread = defineListQuery({
 });
 
 /**
- * Returns three IDs that a blocked reader needs, as decimal numbers: the stream's last ID, the ID of its newest entry, and the last ID
- * delivered to `group`. The third is null if there is no such group. The result is null if the key is absent.
+ * Returns three IDs that a blocked reader needs, as decimal numbers: the stream's last ID, the ID of its
+ * newest entry, and the last ID delivered to `group`. The third is null if there is no such group. The result
+ * is null if the key is absent.
  */
 const xcursor = defineQuery({
   op: 'xcursor',
@@ -285,7 +296,10 @@ function addEntry(stream: StreamDraft, command: AddFields, time: number): string
   return formatId(id);
 }
 
-/** `last` comes from the meta data and not from the newest entry, so the ID of a deleted entry is never used again. */
+/**
+ * `last` comes from the meta data and not from the newest entry, so the ID of a deleted entry is never used
+ * again.
+ */
 function nextId({ generate, id }: AddFields, last: StreamId, time: number): StreamId | KvError {
   if (last === MAX_STREAM_ID) return IDS_EXHAUSTED;
   if (generate === 'no') return id > last ? id : ID_TOO_SMALL;
@@ -295,9 +309,13 @@ function nextId({ generate, id }: AddFields, last: StreamId, time: number): Stre
   return generate === 'auto' || next >> 64n === milliseconds ? next : ID_TOO_SMALL;
 }
 
-/** The choice of entries to trim depends only on the stream's content, and not on the shape of the tree, which differs between replicas. */
+/**
+ * The choice of entries to trim depends only on the stream's content, and not on the shape of the tree, which
+ * differs between replicas.
+ */
 function selectTrimmed(stream: Stream, { 0: by, 1: threshold, 2: unit, 3: limit }: StreamTrim): RankRange {
-  // Most approximate trims remove nothing, which the size shows without a search: at least one member is not an entry.
+  // Most approximate trims remove nothing, which the size shows without a search: at least one member is not
+  // an entry.
   if (by === 'maxlen' && threshold > 0n && stream.size - 1 - Number(threshold) < unit)
     return { start: 0, end: 0 };
   const all = stream.entryRanks();

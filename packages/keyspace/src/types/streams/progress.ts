@@ -2,8 +2,8 @@ import type { StreamId } from './id.ts';
 import type { Group, Meta, Stream } from './stream.ts';
 
 /**
- * Computes how far consumer groups have read, as Redis 7.0 reports it. Deleting an entry from the middle of a stream makes the number of entries
- * before an ID unknown.
+ * Computes how far consumer groups have read, as Redis 7.0 reports it. Deleting an entry from the middle of a
+ * stream makes the number of entries before an ID unknown.
  */
 export class GroupProgress {
   readonly #meta: Meta;
@@ -29,7 +29,10 @@ export class GroupProgress {
     return done === null ? null : this.#meta.added - done;
   }
 
-  /** Returns true if the stream has a gap at or after `id`: an entry was deleted between the first and the last entry. */
+  /**
+   * Returns true if the stream has a gap at or after `id`: an entry was deleted between the first and the
+   * last entry.
+   */
   #hasGapFrom(id: StreamId): boolean {
     const { maxDeletedId } = this.#meta;
     return this.#length > 0n && maxDeletedId > 0n && maxDeletedId >= this.#firstId && maxDeletedId >= id;

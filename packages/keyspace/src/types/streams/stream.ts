@@ -189,7 +189,8 @@ export class StreamDraft extends Stream {
   constructor(draft: Draft) {
     super(draft);
     this.#draft = draft;
-    // The members of a stream's collection are an internal encoding, so watchers learn only that the key changed.
+    // The members of a stream's collection are an internal encoding, so watchers learn only that the key
+    // changed.
     draft.changeWhole();
   }
 
@@ -203,8 +204,9 @@ export class StreamDraft extends Stream {
   }
 
   /**
-   * Adds an entry with the ID that follows from `time`, and returns that ID as clients write it. This avoids the slow arithmetic of
-   * bigints. It returns null, and changes nothing, if the stream is new or if one of its numbers is not a safe integer.
+   * Adds an entry with the ID that follows from `time`, and returns that ID as clients write it. This avoids
+   * the slow arithmetic of bigints. It returns null, and changes nothing, if the stream is new or if one of
+   * its numbers is not a safe integer.
    */
   addNext(time: number, fields: string): string | null {
     const meta = this.#draft.get(META_MEMBER);

@@ -39,7 +39,10 @@ export function writeField(bytes: Uint8Array, [, width, offset]: BitField, value
     bytes[at] = ((bytes[at] as number) & ~Number(mask & 0xffn)) | Number(bits & 0xffn);
 }
 
-/** Returns the value that the field stores in place of `value`; null if `value` does not fit and `overflow` is `fail`. */
+/**
+ * Returns the value that the field stores in place of `value`; null if `value` does not fit and `overflow` is
+ * `fail`.
+ */
 export function fitToField(
   value: bigint,
   [signed, width]: BitField,

@@ -44,8 +44,9 @@ const actionField = tuple(oneOf(['get', 'set', 'incrby']), bitField, integer, on
 export type BitAction = ValueOf<typeof actionField>;
 
 /**
- * Reads and writes integers within a string, which is padded with zero bytes as needed and keeps its expiry. The result is a nested array: the old
- * value for `get` and `set`, the new one for `incrby`, and null for an overflow that failed.
+ * Reads and writes integers within a string, which is padded with zero bytes as needed and keeps its expiry.
+ * The result is a nested array: the old value for `get` and `set`, the new one for `incrby`, and null for an
+ * overflow that failed.
  */
 const bitfield = defineCommand({
   op: 'bitfield',
@@ -87,8 +88,8 @@ const bitfield = defineCommand({
 });
 
 /**
- * Replaces `to` by a bitwise combination of strings, or removes it if they are all empty. `not` uses only the first string. The result
- * is the length of the stored string.
+ * Replaces `to` by a bitwise combination of strings, or removes it if they are all empty. `not` uses only the
+ * first string. The result is the length of the stored string.
  */
 const bitop = defineCommand({
   op: 'bitop',
@@ -146,7 +147,10 @@ const bitget = defineListQuery({
 const rangeFields = { key: text, from: integer, to: optional(integer), unit: oneOf(['byte', 'bit']) };
 type Range = { readonly [Name in keyof typeof rangeFields]: ValueOf<(typeof rangeFields)[Name]> };
 
-/** Counts the bits that are set in a range. The result is nested, so that a long string is examined in time slices. */
+/**
+ * Counts the bits that are set in a range. The result is nested, so that a long string is examined in time
+ * slices.
+ */
 const bitcount = defineListQuery({
   op: 'bitcount',
   number: 193,
@@ -165,8 +169,8 @@ const bitcount = defineListQuery({
 });
 
 /**
- * Finds the first bit with the value `bit` in a range, or -1. Without `to`, the string is treated as if zero bits followed it. The
- * result is nested.
+ * Finds the first bit with the value `bit` in a range, or -1. Without `to`, the string is treated as if zero
+ * bits followed it. The result is nested.
  */
 const bitpos = defineListQuery({
   op: 'bitpos',

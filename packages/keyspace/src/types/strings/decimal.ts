@@ -28,8 +28,8 @@ export function parseDecimal(text: string): Decimal | 'infinite' | null {
 }
 
 /**
- * Adds two results of {@link parseDecimal} exactly, and rounds half to even at 17 decimal places. The text has no exponent and no trailing
- * zeros. Returns null if the sum is infinite.
+ * Adds two results of {@link parseDecimal} exactly, and rounds half to even at 17 decimal places. The text
+ * has no exponent and no trailing zeros. Returns null if the sum is infinite.
  */
 export function addDecimals(a: Decimal | 'infinite', b: Decimal | 'infinite'): string | null {
   if (a === 'infinite' || b === 'infinite') return null;

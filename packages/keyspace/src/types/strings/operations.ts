@@ -163,8 +163,8 @@ const mget = defineQuery({
   }),
   list(database, { keys }) {
     if (keys.length <= MAX_DIRECT_STEPS) {
-      // Long values are shared with the state, so a few of them can be returned without taking a state snapshot, which would slow down
-      // writes.
+      // Long values are shared with the state, so a few of them can be returned without taking a state
+      // snapshot, which would slow down writes.
       const values = keys.map((key) => textOrNull(database.item(key)));
       return valueListing(keys.length, () => values);
     }
@@ -206,7 +206,10 @@ const incrbyfloat = defineCommand({
   },
 });
 
-/** Overwrites part of the value, padding with zero bytes if it is too short. Keeps the expiry. The result is the new length. */
+/**
+ * Overwrites part of the value, padding with zero bytes if it is too short. Keeps the expiry. The result is
+ * the new length.
+ */
 const setrange = defineCommand({
   op: 'setrange',
   number: 65,
@@ -241,7 +244,10 @@ const setrange = defineCommand({
   },
 });
 
-/** Renames a key. With `nx`, the key is renamed only if `to` is absent, and the result is 1 if it was renamed and 0 otherwise. */
+/**
+ * Renames a key. With `nx`, the key is renamed only if `to` is absent, and the result is 1 if it was renamed
+ * and 0 otherwise.
+ */
 const rename = defineCommand({
   op: 'rename',
   number: 66,
@@ -259,8 +265,8 @@ const rename = defineCommand({
 });
 
 /**
- * Returns the value and sets its expiry: to the calendar time `at` if given, and otherwise to `expiry`, where `keep` changes nothing. A time
- * in the past removes the key.
+ * Returns the value and sets its expiry: to the calendar time `at` if given, and otherwise to `expiry`, where
+ * `keep` changes nothing. A time in the past removes the key.
  */
 const getex = defineCommand({
   op: 'getex',
@@ -327,7 +333,10 @@ const setat = defineCommand({
   },
 });
 
-/** Copies a key with its expiry; with `nx` only if `to` is absent. The result is 1, or 0 if nothing was copied. */
+/**
+ * Copies a key with its expiry; with `nx` only if `to` is absent. The result is 1, or 0 if nothing was
+ * copied.
+ */
 const copy = defineCommand({
   op: 'copy',
   number: 74,
@@ -391,7 +400,10 @@ const size = defineQuery({
   },
 });
 
-/** Returns at most `count` members of a collection in byte order, from the first one after `after`. The result is null if the key is absent. */
+/**
+ * Returns at most `count` members of a collection in byte order, from the first one after `after`. The result
+ * is null if the key is absent.
+ */
 const members = defineQuery({
   op: 'members',
   number: 26,

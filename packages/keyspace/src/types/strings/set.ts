@@ -26,9 +26,9 @@ const ExpiryKind = Object.freeze({ never: 0, keep: 1, in: 2 });
 const GET_BIT = 0x80;
 
 /**
- * Stores a string. With `get` the result is the previous value; otherwise it is `ok`, or null if the condition did not hold. This is the
- * most frequent command, so its options share one byte: the condition in the two low bits, then the kind of expiry, and `get` in the
- * highest bit.
+ * Stores a string. With `get` the result is the previous value; otherwise it is `ok`, or null if the
+ * condition did not hold. This is the most frequent command, so its options share one byte: the condition in
+ * the two low bits, then the kind of expiry, and `get` in the highest bit.
  */
 export const set = defineCommand({
   op: 'set',
@@ -84,7 +84,10 @@ export function lengthAt(database: Database, key: string): number {
   return textOf(database.item(key) ?? '').length;
 }
 
-/** Returns the string at the key as a result. In a transaction, the row's `answerBytes` has already counted its bytes. */
+/**
+ * Returns the string at the key as a result. In a transaction, the row's `answerBytes` has already counted
+ * its bytes.
+ */
 export function stringAt(database: Database, key: string): KvResult {
   return database.text(key, (item) => (item === undefined ? NONE : { kind: 'value', value: textOf(item) }));
 }

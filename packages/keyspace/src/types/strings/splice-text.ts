@@ -1,21 +1,27 @@
 import { allocatePooled, latin1Of, writeText } from '../../storage/values/latin1-bytes.ts';
 
 /*
- * V8 concatenates strings lazily, and allocates the result in the heap when it is first read. A node would then count too little memory,
- * accept more writes, and run out of memory during the next checkpoint. These functions allocate long results at once.
+ * V8 concatenates strings lazily, and allocates the result in the heap when it is first read. A node would
+ * then count too little memory, accept more writes, and run out of memory during the next checkpoint. These
+ * functions allocate long results at once.
  */
 
-/** When Node.js decodes a string of at least this length from bytes, it stores the string outside the heap. */
+/**
+ * When Node.js decodes a string of at least this length from bytes, it stores the string outside the heap.
+ */
 const MIN_OFF_HEAP_BYTES = 1_000_000;
 const MAX_REMEMBERED_LENGTHS = 256;
 
 /**
- * The lengths of long strings that {@link appendText} returned recently. Those strings are in the heap already, so they are not copied
- * again.
+ * The lengths of long strings that {@link appendText} returned recently. Those strings are in the heap
+ * already, so they are not copied again.
  */
 const appendedLengths = new Set<number>();
 
-/** Returns `before` with `value` written at `offset`. If `before` is shorter than `offset`, it is first padded with zero bytes. */
+/**
+ * Returns `before` with `value` written at `offset`. If `before` is shorter than `offset`, it is first padded
+ * with zero bytes.
+ */
 export function overwriteText(before: string, offset: number, value: string): string {
   const bytes = allocatePooled(Math.max(before.length, offset + value.length));
   bytes.fill(0, before.length);

@@ -1,4 +1,7 @@
-/** Log entries and checkpoint items of scripts at machine version 4, in hex. They may change only until that version is released. */
+/**
+ * Log entries and checkpoint items of scripts at machine version 4, in hex. They may change only until that
+ * version is released.
+ */
 export const SAMPLE = {
   log: [
     'ca0100000000000000e80300000000000000000000000000000001016107666c75736865640100043a310d0a00',

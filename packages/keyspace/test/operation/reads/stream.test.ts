@@ -27,7 +27,10 @@ const GROUP = { key: 'stream', group: 'm0' };
 const ALL_IDS = { from: 0n, to: 2n ** 128n - 1n };
 const ALL_BITS = { key: 'bits', from: 0, to: null, unit: 'byte' } as const;
 
-/** Makes a stream of 5,000 entries and 400 groups. The first group has 2,500 consumers, each with one pending entry. */
+/**
+ * Makes a stream of 5,000 entries and 400 groups. The first group has 2,500 consumers, each with one pending
+ * entry.
+ */
 function streamCommands(): KvCommand[] {
   const { key, group } = GROUP;
   const add = { op: 'xadd', key, generate: 'auto', id: 0n, create: true, trim: null } as const;
@@ -40,7 +43,10 @@ function streamCommands(): KvCommand[] {
   ];
 }
 
-/** In the hash `aging`, all fields but the last ten have expired, and almost none of the expired fields has been removed yet. */
+/**
+ * In the hash `aging`, all fields but the last ten have expired, and almost none of the expired fields has
+ * been removed yet.
+ */
 function filled(): KvMachine {
   const machine = new KvMachine();
   const commands: KvCommand[] = [
@@ -133,7 +139,10 @@ afterEach(() => {
   for (const each of restore.splice(0)) each();
 });
 
-/** Counts lookups and iteration steps in all trees. The returned function returns the count since its previous call. */
+/**
+ * Counts lookups and iteration steps in all trees. The returned function returns the count since its previous
+ * call.
+ */
 function countTreeAccesses(): () => number {
   let count = 0;
   const methods = [

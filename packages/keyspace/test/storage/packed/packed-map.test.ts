@@ -71,7 +71,10 @@ function formatItems(items: readonly SnapshotItem[]): string {
   return items.map(({ key, value }) => `${key.join()} ${value.join()}`).join('\n');
 }
 
-/** Returns a random key. Keys have long common prefixes or none, contain zero bytes and high bytes, and can be prefixes of each other. */
+/**
+ * Returns a random key. Keys have long common prefixes or none, contain zero bytes and high bytes, and can be
+ * prefixes of each other.
+ */
 function randomKey(random: SimRandom, max: number): string {
   const number = random.below(max);
   const kinds = [
@@ -169,7 +172,8 @@ it('yields the original items of a copy if a block is copied in the middle of a 
   const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
   const pair = new MapWithModel();
   for (const key of keys) pair.set(key, 'first');
-  // The clone shares the second block's buffer, so the following writes are held as pending writes and not applied to that buffer.
+  // The clone shares the second block's buffer, so the following writes are held as pending writes and not
+  // applied to that buffer.
   pair.clone();
   for (const key of keys.slice(64).filter((_, i) => i % 5 === 1)) pair.set(key, 'a longer one', 1e6);
   const { packed } = pair.clone();

@@ -10,7 +10,10 @@ import {
 import { NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { formatJobId } from '../../../src/types/jobs/job-record.ts';
 
-/** A command of machine version 5, and the checkpoint items that it leads to at time 1,000. Released bytes must never change. */
+/**
+ * A command of machine version 5, and the checkpoint items that it leads to at time 1,000. Released bytes
+ * must never change.
+ */
 const SAMPLE = {
   command:
     'e9017100000000000000000000000000000000000000000000000000000000000000000000000000000000020161016200000008fffefdfc00010203',

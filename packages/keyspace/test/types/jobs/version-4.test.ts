@@ -20,7 +20,8 @@ const take = { op: 'takejobs', name, terms: NO_TERMS, count: 9, suspect: false }
 const idOf = (place: number): string => jobId(1_200_000, place);
 
 /**
- * After this log is applied, every collection that the job operations write holds data. The entry at index `i` has the time `1_000 + 200
+ * After this log is applied, every collection that the job operations write holds data. The entry at index
+ * `i` has the time `1_000 + 200
  * * i`.
  */
 const LOG: readonly KvCommand[] = [

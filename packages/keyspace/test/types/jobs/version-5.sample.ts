@@ -1,4 +1,7 @@
-/** Queue commands of machine version 5, and the checkpoint items that they lead to. Released bytes must never change. */
+/**
+ * Queue commands of machine version 5, and the checkpoint items that they lead to. Released bytes must never
+ * change.
+ */
 export const QUEUES_SAMPLE = {
   log: [
     'f50171',

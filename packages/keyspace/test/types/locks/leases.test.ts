@@ -116,7 +116,8 @@ describe('a lock', () => {
     expect(machine.prepareScan(1_000)).toBe(true);
     expect([machine.size, machine.scan(0, 100).keys, [...machine.capture().keys()]]).toEqual([0, [], []]);
     expect(machine.query({ op: 'exists', keys: ['x', 'lx', 't'] })).toEqual({ kind: 'integer', value: 0 });
-    // Four items: a header and one entry for the lock, and the same for the hash that stores the last fencing token.
+    // Four items: a header and one entry for the lock, and the same for the hash that stores the last fencing
+    // token.
     expect([...machine.capture().collectionItems()]).toHaveLength(4);
     const other = new KvMachine();
     const [snapshot, copy] = [machine.createSnapshot(), other.emptySnapshot(3)];

@@ -1,4 +1,7 @@
-/** Log entries and checkpoint items of machine version 4, in hex. They may change only until that version is released. */
+/**
+ * Log entries and checkpoint items of machine version 4, in hex. They may change only until that version is
+ * released.
+ */
 export const SAMPLE = {
   log: [
     '7601710000000000000000026400000000000000000204646561640773757370656374',
@@ -44,7 +47,10 @@ export const SAMPLE = {
   ],
 };
 
-/** Log entries and checkpoint items for streams, bits, sorting and databases. An item is its key, a space and its value. */
+/**
+ * Log entries and checkpoint items for streams, bits, sorting and databases. An item is its key, a space and
+ * its value.
+ */
 export const DATA_SAMPLE = {
   log: [
     'a1',
@@ -96,7 +102,10 @@ export const DATA_SAMPLE = {
   ],
 };
 
-/** Log entries and checkpoint items for job queues (keys, limits, results and events), schedules and rate limiters. */
+/**
+ * Log entries and checkpoint items for job queues (keys, limits, results and events), schedules and rate
+ * limiters.
+ */
 export const JOBS_SAMPLE = {
   log: [
     'd80171010001010101010560ea000000000000',

@@ -17,8 +17,8 @@ const lock = { op: 'lock', name: 'l', ttl: 5_000, permits: 1, note: 'n', since: 
 const take = { op: 'takejobs', name: 'q', terms: worker, count: 2, suspect: false } as const;
 
 /**
- * This log leaves a lock holder, a lock waiter, and three jobs: one dead-lettered, one suspected of crashing its workers, and one
- * waiting. The entry at index `i` has the time `1_000 + 200 * i`.
+ * This log leaves a lock holder, a lock waiter, and three jobs: one dead-lettered, one suspected of crashing
+ * its workers, and one waiting. The entry at index `i` has the time `1_000 + 200 * i`.
  */
 const LOG: readonly KvCommand[] = [
   { op: 'putjobs', name: 'q', delay: 0, terms, payloads: ['dead', 'suspect'] },

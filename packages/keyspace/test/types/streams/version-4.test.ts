@@ -11,7 +11,9 @@ const bitRange = { key: 'b', from: 0, to: null, unit: 'bit' } as const;
 const sorting = { key: 'l', by: null, get: ['#'], offset: 0, count: 9, descending: true, alpha: false };
 const claim = { key, group, consumer, minIdleMs: 0, idsOnly: false };
 
-/** Uses every opcode of streams, bits, sorting and databases. The entry at index `i` has the time `1_000 + i`. */
+/**
+ * Uses every opcode of streams, bits, sorting and databases. The entry at index `i` has the time `1_000 + i`.
+ */
 const LOG: readonly KvCommand[] = [
   { op: 'flushdbs' },
   { op: 'xadd', ...add, generate: 'no', id: 1n, trim: null },

@@ -7,7 +7,10 @@ import { decodeCalendarOffset } from '../../engine/time/calendar.ts';
 import { decodeTimeJump } from '../../engine/time/time-jumps.ts';
 import type { Applier } from '../../machine/applier.ts';
 
-/** The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they are applied. */
+/**
+ * The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they
+ * are applied.
+ */
 const MAX_TAIL_BYTES = 16 * 1024;
 
 /** The parts of a replica that a fork is made from. */
@@ -83,8 +86,9 @@ export class LogEndFork {
 }
 
 /**
- * Returns the tick entries after the applied index, or null if any other unapplied entry changes the state machine. Ticks are replayed
- * on the fork rather than awaited, because a tick is nearly always in flight while keys expire.
+ * Returns the tick entries after the applied index, or null if any other unapplied entry changes the state
+ * machine. Ticks are replayed on the fork rather than awaited, because a tick is nearly always in flight
+ * while keys expire.
  */
 function unappliedTicks({ driver, applier }: ForkedReplica): readonly Entry[] | null {
   const [applied, last] = [applier.at.index, driver.last.index];

@@ -28,9 +28,10 @@ export interface ParkingChange {
 }
 
 /**
- * Holds the commands that must wait on a leader, and the later envelopes of their client sessions, so that other sessions need not wait for
- * them. An empty entry takes the place of each parked envelope in its proposal, so senders count entries as usual. Senders resend parked
- * envelopes to the next leader, as they do with all that are not applied.
+ * Holds the commands that must wait on a leader, and the later envelopes of their client sessions, so that
+ * other sessions need not wait for them. An empty entry takes the place of each parked envelope in its
+ * proposal, so senders count entries as usual. Senders resend parked envelopes to the next leader, as they do
+ * with all that are not applied.
  */
 export class ParkedSessions {
   readonly #now: () => number;
@@ -87,8 +88,8 @@ export class ParkedSessions {
   }
 
   /**
-   * Ends a proposal whose first `appended` drafts are in the log, and returns their changes. The other changes are undone: a sender
-   * offers its new envelopes again, but never one that was parked before.
+   * Ends a proposal whose first `appended` drafts are in the log, and returns their changes. The other
+   * changes are undone: a sender offers its new envelopes again, but never one that was parked before.
    */
   endProposal(appended: number): readonly ParkingChange[] {
     const changes = this.#changes;

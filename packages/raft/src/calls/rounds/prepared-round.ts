@@ -14,7 +14,10 @@ import { inlinePrepareLimitMs, prepareLimitMs } from '../../engine/timing.ts';
 import type { Capacity } from '../backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 
-/** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
+/**
+ * A preparation round starts no further command after this many milliseconds, so that heartbeats are not
+ * delayed.
+ */
 const MAX_ROUND_MS = 25;
 
 /** The parts of a group that a preparation round reads. */
@@ -71,8 +74,8 @@ export class PreparedRounds {
   }
 
   /**
-   * Returns null if nothing may be proposed yet, because the log holds commands that are not applied. The applier wakes the group once
-   * it has applied them.
+   * Returns null if nothing may be proposed yet, because the log holds commands that are not applied. The
+   * applier wakes the group once it has applied them.
    */
   open(capacity: Capacity): PreparedRound | null {
     const deps = this.#deps;
@@ -97,8 +100,8 @@ export interface PreparedRound {
   /** The proposal is valid only at this position; undefined if the proposal holds no prepared command. */
   readonly position?: ProposalPosition;
   /**
-   * Returns the payload to append for an envelope, or null if that envelope, and all later ones from its sender, must wait. Returns `slow`
-   * if the command must run again as a slow command.
+   * Returns the payload to append for an envelope, or null if that envelope, and all later ones from its
+   * sender, must wait. Returns `slow` if the command must run again as a slow command.
    */
   next(payload: Uint8Array): Uint8Array | null | 'slow';
   /** Records that the next entry of the proposal is empty. */
@@ -144,7 +147,8 @@ class ForkedRound implements PreparedRound {
     let appended = payload;
     if (envelope.type === 'close') sessions.close(envelope.session);
     else if (envelope.type === 'fill') sessions.take(envelope, index);
-    // Atomic runs (`executeMany`) are rare, so the fork does not apply them. After such a run, the fork no longer matches the replicas.
+    // Atomic runs (`executeMany`) are rare, so the fork does not apply them. After such a run, the fork no
+    // longer matches the replicas.
     else if (envelope.of > 1) this.#isForkInSync = false;
     else if (envelope.type === 'command' && this.#preparer.wants(envelope.command)) {
       if (!this.#applyDeferred()) return null;
@@ -215,7 +219,10 @@ class ForkedRound implements PreparedRound {
   }
 }
 
-/** @throws if the result is unreadable or too large for a message, because such an entry would block the group for good. */
+/**
+ * @throws if the result is unreadable or too large for a message, because such an entry would block the group
+ * for good.
+ */
 export function encodePrepared(codec: Codec<unknown>, prepared: unknown, maxBytes: number): Uint8Array {
   const command = codec.encode(prepared);
   if (command.length > maxBytes)

@@ -14,20 +14,26 @@ export interface QueuedCommands {
   isEmpty(): boolean;
   /** Returns true if one of the commands must be prepared. */
   hasUnprepared(): boolean;
-  /** Returns a function that returns true once the commands that are queued now have all left their queues. */
+  /**
+   * Returns a function that returns true once the commands that are queued now have all left their queues.
+   */
   watch(): () => boolean;
 }
 
 /**
- * Decides how a leader turns commands into log entries. A group chooses one implementation when it opens: {@link PLAIN_ROUNDS},
- * `ScriptRounds` if it has a preparer, or `ServiceRounds` if its state machine is a service.
+ * Decides how a leader turns commands into log entries. A group chooses one implementation when it opens:
+ * {@link PLAIN_ROUNDS}, `ScriptRounds` if it has a preparer, or `ServiceRounds` if its state machine is a
+ * service.
  */
 export interface Rounds {
   /** True while nothing may be proposed. */
   readonly holdsLog: boolean;
   /** Returns true if a forwarded envelope counts for {@link QueuedCommands.hasUnprepared}. */
   needsPreparation(envelope: Uint8Array): boolean;
-  /** Called on every node at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
+  /**
+   * Called on every node at the end of each event loop turn, before anything is proposed. `busy` is true
+   * while a proposal must wait.
+   */
   endTurn(busy: boolean, queued: QueuedCommands): void;
   /** Returns null if the commands must wait. The group is woken when that changes. */
   open(capacity: Capacity, queued: QueuedCommands): Round | null;
@@ -35,24 +41,29 @@ export interface Rounds {
 }
 
 /**
- * Builds the entries of one proposal. Its methods are called in this order. The effects of a command exist only in the drafts of its
- * round, so a command that is requeued or resent is prepared again.
+ * Builds the entries of one proposal. Its methods are called in this order. The effects of a command exist
+ * only in the drafts of its round, so a command that is requeued or resent is prepared again.
  */
 export interface Round {
   /** False if the round may leave envelopes to a later one. */
   readonly takesAll: boolean;
   /** The proposal is valid only at this position; undefined if it is valid at any. */
   readonly position?: ProposalPosition | undefined;
-  /** Adds the drafts of envelopes that earlier rounds have parked. Returns false if the round takes no new envelope. */
+  /**
+   * Adds the drafts of envelopes that earlier rounds have parked. Returns false if the round takes no new
+   * envelope.
+   */
   begin(drafts: EntryDraft[]): boolean;
   /**
-   * Adds one draft for a new envelope. Returns false instead if that envelope, and all later ones from its sender, must wait.
-   * @param hasBarriers true if the sender keeps its handles in order, whichever of its client sessions the leader parks.
+   * Adds one draft for a new envelope. Returns false instead if that envelope, and all later ones from its
+   * sender, must wait.
+   * @param hasBarriers true if the sender keeps its handles in order, whichever of its client sessions the
+   * leader parks.
    */
   add(drafts: EntryDraft[], envelope: Uint8Array, hasBarriers: boolean): boolean;
   /**
-   * Returns the drafts in their final form. The result may end with further parked envelopes, or lack the last drafts, which must then
-   * wait for a later round.
+   * Returns the drafts in their final form. The result may end with further parked envelopes, or lack the
+   * last drafts, which must then wait for a later round.
    */
   finish(drafts: readonly EntryDraft[]): readonly EntryDraft[];
   /** Ends the round. `empty` means that there was nothing to propose. */

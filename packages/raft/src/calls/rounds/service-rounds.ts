@@ -28,8 +28,9 @@ interface DraftedCall extends RoundCall {
 }
 
 /**
- * Opens the rounds in which a leader runs the handlers of a service, and replaces each call with its writes. Every command of a service
- * passes a round, so the calls wait whenever no round can open. {@link WaitingCalls} decides their order.
+ * Opens the rounds in which a leader runs the handlers of a service, and replaces each call with its writes.
+ * Every command of a service passes a round, so the calls wait whenever no round can open.
+ * {@link WaitingCalls} decides their order.
  */
 export class ServiceRounds implements Rounds {
   readonly holdsLog = false;
@@ -116,8 +117,8 @@ export class ServiceRounds implements Rounds {
   }
 
   /**
-   * Returns true, and logs a warning, if too many leaders were lost since a client first sent the command. A client resends through other
-   * nodes, so only the log has that count.
+   * Returns true, and logs a warning, if too many leaders were lost since a client first sent the command. A
+   * client resends through other nodes, so only the log has that count.
    */
   #abandons({ driver }: ForkedReplica, command: Uint8Array): boolean {
     const sentAtIndex = this.#service.sentAtIndex(command);
@@ -136,7 +137,8 @@ export class ServiceRounds implements Rounds {
     { bytes }: Capacity,
   ): readonly Uint8Array[] {
     try {
-      // Until the log carries writes, no command grows, and an older member may forward a `feed`, whose batch must stay in one piece.
+      // Until the log carries writes, no command grows, and an older member may forward a `feed`, whose batch
+      // must stay in one piece.
       const maxBytes = this.#service.logsWrites ? Math.min(MAX_BATCH_BYTES, bytes) : Number.POSITIVE_INFINITY;
       const commands = this.#service.prepare(calls, maxBytes);
       // A handler may have caught a failed read of a chunk, and written a fallback value.
@@ -172,8 +174,8 @@ export class ServiceRounds implements Rounds {
 }
 
 /**
- * Lists the commands among the drafts, and predicts which of them the client sessions will let take effect. The draft of an abandoned
- * command becomes a no-op (a fill).
+ * Lists the commands among the drafts, and predicts which of them the client sessions will let take effect.
+ * The draft of an abandoned command becomes a no-op (a fill).
  */
 function listCalls(
   { applier, driver }: ForkedReplica,

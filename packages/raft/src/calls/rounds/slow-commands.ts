@@ -18,15 +18,19 @@ import type { QueuedCommands } from './rounds.ts';
 import { SlowSessions } from './slow-sessions.ts';
 
 /**
- * A slow command always takes this many entries, and is applied at the last. Its index is therefore known before it runs. Followers receive
- * the entries in several messages, so they keep hearing from the leader on a slow link.
+ * A slow command always takes this many entries, and is applied at the last. Its index is therefore known
+ * before it runs. Followers receive the entries in several messages, so they keep hearing from the leader on
+ * a slow link.
  */
 const SPLIT_ENTRIES = 16;
 /** The time that a slow command needs besides waiting and running, mainly to commit. */
 const COMMIT_ALLOWANCE_MS = 500;
 /** A slow command may always wait this long for its turn. */
 const MIN_WAIT_MS = 1_000;
-/** After a slow command, the next one waits for this share of its duration, and at least long enough for a due tick to be proposed. */
+/**
+ * After a slow command, the next one waits for this share of its duration, and at least long enough for a due
+ * tick to be proposed.
+ */
 const COOLDOWN_SHARE = 1 / 4;
 const MIN_COOLDOWN_MS = 30;
 /** The pause between two time slices, in milliseconds. */
@@ -45,10 +49,12 @@ interface LogHold {
 }
 
 /**
- * Runs a leader's slow commands, one at a time and in time slices. Effects are valid only at the index and timestamp for which they were
- * computed, so the leader holds its log meanwhile. The hold only avoids wasted work: the engine refuses effects if the log has moved.
+ * Runs a leader's slow commands, one at a time and in time slices. Effects are valid only at the index and
+ * timestamp for which they were computed, so the leader holds its log meanwhile. The hold only avoids wasted
+ * work: the engine refuses effects if the log has moved.
  *
- * Between two slow commands, everything that was queued meanwhile is proposed, so that leases are renewed in time.
+ * Between two slow commands, everything that was queued meanwhile is proposed, so that leases are renewed in
+ * time.
  */
 export class SlowCommands {
   readonly parked: SlowSessions;
@@ -78,7 +84,10 @@ export class SlowCommands {
     return /* mark: holds-log */ this.#logHold !== null;
   }
 
-  /** True if no further envelope may be parked. Slow commands are then refused at once, until there is capacity again. */
+  /**
+   * True if no further envelope may be parked. Slow commands are then refused at once, until there is
+   * capacity again.
+   */
   get isFull(): boolean {
     const { bytes, nextSlow } = this.parked;
     return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
@@ -89,14 +98,18 @@ export class SlowCommands {
   }
 
   /**
-   * A slow command that has been parked for longer is refused, so that its caller gets a reply before the default timeout. The command may
-   * have been queued during one hold before it was parked, and needs another to run.
+   * A slow command that has been parked for longer is refused, so that its caller gets a reply before the
+   * default timeout. The command may have been queued during one hold before it was parked, and needs another
+   * to run.
    */
   get #maxWaitMs(): number {
     return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxRunMs - COMMIT_ALLOWANCE_MS);
   }
 
-  /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
+  /**
+   * Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal
+   * must wait.
+   */
   endTurn(busy: boolean, watchQueuedCommands: QueuedCommands['watch']): void {
     const { consensus, replica, platform } = this.#deps;
     if (!consensus.leads || consensus.term !== this.#term) {
@@ -145,7 +158,10 @@ export class SlowCommands {
     this.#runSlice(replica, fork, envelope, this.#prepare(fork, envelope, maxCommandBytes));
   }
 
-  /** Returns the bytes of the command to log. A duplicate, and a command that cannot be prepared, stay as they are. */
+  /**
+   * Returns the bytes of the command to log. A duplicate, and a command that cannot be prepared, stay as they
+   * are.
+   */
   *#prepare(fork: LogEndFork, envelope: SessionCommand, maxBytes: number): Generator<void, Uint8Array> {
     const { commands } = this.#deps.options.machine;
     const index = (fork.position.after + /* mark: split-index */ SPLIT_ENTRIES) as Index;

@@ -55,14 +55,18 @@ export class SlowSessions {
       drafts.push({ kind: EntryKind.command, payload: prepared });
       return true;
     }
-    // More slow commands may follow, and finding each takes a round. Commands that need no round must not wait behind them.
+    // More slow commands may follow, and finding each takes a round. Commands that need no round must not
+    // wait behind them.
     if (prepared === null && /* mark: queue-waits-for-round */ !this.#slow.size) return false;
     const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
     if (prepared === 'slow') this.#markSlow(session);
     return this.#park(drafts, session, payload, round);
   }
 
-  /** Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and `capacity` allow. */
+  /**
+   * Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and
+   * `capacity` allow.
+   */
   drain(drafts: EntryDraft[], round: PreparedRound, capacity: Capacity): void {
     if (!this.hasReleased) return;
     const parked = this.#parked;
@@ -82,8 +86,8 @@ export class SlowSessions {
   }
 
   /**
-   * Ends a proposal. If the proposal was refused, its envelopes are queued again, so they must not stay parked. Returns true if the
-   * proposal has found a slow command.
+   * Ends a proposal. If the proposal was refused, its envelopes are queued again, so they must not stay
+   * parked. Returns true if the proposal has found a slow command.
    */
   endProposal(isAppended: boolean): boolean {
     const found = this.#foundSlow.splice(0);

@@ -15,7 +15,9 @@ import type { Capacity } from '../backlog.ts';
 import type { Commands } from '../commands.ts';
 import { ParkedSessions } from './parked-sessions.ts';
 
-/** A round is offered at most this many parked envelopes of each class. Few costly calls fit into its time. */
+/**
+ * A round is offered at most this many parked envelopes of each class. Few costly calls fit into its time.
+ */
 const MAX_OFFERS = Object.freeze({ quick: 1_024, costly: 128 });
 
 export interface WaitingDeps extends Pick<GroupContext, 'platform' | 'limits'> {
@@ -109,7 +111,10 @@ export class WaitingCalls {
     return true;
   }
 
-  /** Adds the costly calls whose turn has come. If the round has quick calls, it leaves the costly ones to the next round. */
+  /**
+   * Adds the costly calls whose turn has come. If the round has quick calls, it leaves the costly ones to the
+   * next round.
+   */
   addCostly(drafts: EntryDraft[]): void {
     if (this.#sessions.size === 0 || this.#plan.hasCostly) return;
     const [due] = this.#turns.due();
@@ -125,7 +130,10 @@ export class WaitingCalls {
     return this.#plan.shed.has(at);
   }
 
-  /** Ends a round that has appended the first of its drafts. Returns the time until another round can make progress. */
+  /**
+   * Ends a round that has appended the first of its drafts. Returns the time until another round can make
+   * progress.
+   */
   end(appended: number, offered: number): number {
     this.#wasCut = appended < offered;
     const moved = new Set<SessionKey>();
@@ -148,7 +156,10 @@ export class WaitingCalls {
     return this.#parked.bytes >= this.#deps.limits.maxPendingBytes;
   }
 
-  /** Makes room before the calls of others time out. Without a pause, the parked calls run at full speed, and backpressure is enough. */
+  /**
+   * Makes room before the calls of others time out. Without a pause, the parked calls run at full speed, and
+   * backpressure is enough.
+   */
   #shedLargest(drafts: EntryDraft[]): void {
     const session = this.#parked.largest() as SessionKey;
     const waitedMs = this.#deps.platform.clock.now() - (this.#parked.first(session)?.since ?? 0);
@@ -159,7 +170,10 @@ export class WaitingCalls {
     });
   }
 
-  /** Adds the envelopes of each session for as long as `accepts` does. Returns false if the round has no room for all of them. */
+  /**
+   * Adds the envelopes of each session for as long as `accepts` does. Returns false if the round has no room
+   * for all of them.
+   */
   #release(
     drafts: EntryDraft[],
     sessions: Iterable<SessionKey>,
@@ -180,7 +194,10 @@ export class WaitingCalls {
     return true;
   }
 
-  /** Returns the next envelope of a session. A call whose caller is known to have given up becomes a no-op (a fill). */
+  /**
+   * Returns the next envelope of a session. A call whose caller is known to have given up becomes a no-op (a
+   * fill).
+   */
   #first(session: SessionKey): { envelope: CommandEnvelope; payload: Uint8Array } | undefined {
     const payload = this.#parked.first(session)?.payload;
     if (payload === undefined) return undefined;
@@ -223,7 +240,9 @@ function createPlan({ entries, bytes }: Capacity, isContended: boolean): Plan {
   };
 }
 
-/** No handler runs for an atomic run. Only a member without a service sends one, so it is never parked either. */
+/**
+ * No handler runs for an atomic run. Only a member without a service sends one, so it is never parked either.
+ */
 function isCall(envelope: CommandEnvelope): envelope is SessionCommand {
   return envelope.type === 'command' && envelope.of === 1;
 }

@@ -4,21 +4,33 @@
  * arrive.
  */
 
-/** The transfer begins with the first message of this size. Before it, a session waits for round trips, and not for bandwidth. */
+/**
+ * The transfer begins with the first message of this size. Before it, a session waits for round trips, and
+ * not for bandwidth.
+ */
 const MIN_FIRST_MESSAGE_BYTES = 32 * 1024;
-/** If that message is larger, the replies that are already requested would take a slow link too long without compression. */
+/**
+ * If that message is larger, the replies that are already requested would take a slow link too long without
+ * compression.
+ */
 const MAX_FIRST_MESSAGE_BYTES = 160 * 1024;
 /** The event loop may be idle for as long as the bytes take at 640 Mbit/s, plus a tolerance. */
 const IDLE_ALLOWANCE = { bytesPerMs: 80_000, toleranceMs: 30 };
-/** A busy application leaves no idle time, so the bytes must also arrive at 160 Mbit/s. This tolerance covers a cold start. */
+/**
+ * A busy application leaves no idle time, so the bytes must also arrive at 160 Mbit/s. This tolerance covers
+ * a cold start.
+ */
 const ELAPSED_ALLOWANCE = { bytesPerMs: 20_000, toleranceMs: 140 };
-/** Unused allowance is saved up to this limit, so that one pause of a provider does not count as a slow link. */
+/**
+ * Unused allowance is saved up to this limit, so that one pause of a provider does not count as a slow link.
+ */
 const MAX_CREDIT_MS = 500;
 /** Compression ends when both allowances have this much credit. A rate limiter's burst earns less. */
 const MIN_PLAIN_CREDIT_MS = 60;
 /**
- * A busy receiver never gets compressed bytes fast enough to earn that credit, even on a fast link. So it tries plain messages again after
- * this many bytes, counted before compression. Each trial doubles the interval.
+ * A busy receiver never gets compressed bytes fast enough to earn that credit, even on a fast link. So it
+ * tries plain messages again after this many bytes, counted before compression. Each trial doubles the
+ * interval.
  */
 const FIRST_TRIAL_BYTES = 128 * 1024 * 1024;
 
@@ -44,13 +56,17 @@ class TimeCredit {
 }
 
 /**
- * Decides whether one sync session asks its providers for compression, which it does while it has to wait for data. A provider cannot
- * decide that alone, because a busy receiver delays its receipts as a slow link does. A receiver in turn cannot tell a slow link from a
- * throttled provider, so the provider's `CompressionPolicy` may still send plain messages.
+ * Decides whether one sync session asks its providers for compression, which it does while it has to wait for
+ * data. A provider cannot decide that alone, because a busy receiver delays its receipts as a slow link does.
+ * A receiver in turn cannot tell a slow link from a throttled provider, so the provider's `CompressionPolicy`
+ * may still send plain messages.
  */
 export class CompressionDemand {
   #isWanted = true;
-  /** One early pause of a provider would start compression until the next trial, which a small transfer never reaches. */
+  /**
+   * One early pause of a provider would start compression until the next trial, which a small transfer never
+   * reaches.
+   */
   #mayIgnorePause = true;
   #trialCount = 0;
   #bytesSinceTrial = 0;

@@ -2,29 +2,37 @@
 const MIN_COMPRESSED_BYTES = 1024;
 /** A compressed message is sent only if it has at most this fraction of its plain size. */
 const MAX_COMPRESSED_FRACTION = 0.9;
-/** After a message that did not shrink, this multiple of its size is sent uncompressed, including the message itself. */
+/**
+ * After a message that did not shrink, this multiple of its size is sent uncompressed, including the message
+ * itself.
+ */
 const INCOMPRESSIBLE_FACTOR = 4;
 /** The delay of a smaller message shows the link's latency, and not its rate. */
 const MIN_TIMED_BYTES = 32 * 1024;
 /**
- * A rate limiter lets a burst pass at full speed after an idle moment, and a slow CPU leaves the link idle before every message. The
- * policy allows for bursts of this size. A link with larger ones can be mistaken for a fast link.
+ * A rate limiter lets a burst pass at full speed after an idle moment, and a slow CPU leaves the link idle
+ * before every message. The policy allows for bursts of this size. A link with larger ones can be mistaken
+ * for a fast link.
  */
 const MAX_BURST_BYTES = 256 * 1024;
-/** From this rate, 320 Mbit/s, a link is about as fast as a node that decompresses, verifies and stores what it receives. */
+/**
+ * From this rate, 320 Mbit/s, a link is about as fast as a node that decompresses, verifies and stores what
+ * it receives.
+ */
 const FAST_BYTES_PER_MS = 40_000;
 /** A burst can carry fewer bytes at that rate over a link of 100 Mbit/s. */
 const MIN_FAST_BYTES = 1.5 * MAX_BURST_BYTES;
 /**
- * After a message that arrived fast, this multiple of its size is sent uncompressed. A busy receiver delays most receipts, so one fast
- * message must outweigh many slow ones.
+ * After a message that arrived fast, this multiple of its size is sent uncompressed. A busy receiver delays
+ * most receipts, so one fast message must outweigh many slow ones.
  */
 const FAST_LINK_PAUSE_FACTOR = 32;
 /**
- * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES` have arrived at this rate,
- * 120 Mbit/s, plain messages are tried for `MIN_TRIAL_BYTES`. The trial extends to `MAX_TRIAL_BYTES` if the link keeps that rate beyond
- * a burst. The next trial follows after `MIN_TRIAL_EVERY_BYTES` on the wire. That distance doubles until a message arrives fast, because
- * each trial slows a link that is not.
+ * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES`
+ * have arrived at this rate, 120 Mbit/s, plain messages are tried for `MIN_TRIAL_BYTES`. The trial extends to
+ * `MAX_TRIAL_BYTES` if the link keeps that rate beyond a burst. The next trial follows after
+ * `MIN_TRIAL_EVERY_BYTES` on the wire. That distance doubles until a message arrives fast, because each trial
+ * slows a link that is not.
  */
 const PROMISING_BYTES_PER_MS = 15_000;
 const MIN_PROMISING_BYTES = 192 * 1024;
@@ -36,13 +44,17 @@ const MAX_TIMED_MESSAGES = 64;
 const MAX_RECEIPT_ID = 0xffff_ffff;
 
 /**
- * Decides which messages to one peer are compressed. All large messages are, unless recent ones did not shrink, or their receipts
- * showed that the link is fast. Both findings expire after a number of bytes, so the policy follows changes of the data and the link.
+ * Decides which messages to one peer are compressed. All large messages are, unless recent ones did not
+ * shrink, or their receipts showed that the link is fast. Both findings expire after a number of bytes, so
+ * the policy follows changes of the data and the link.
  */
 export class CompressionPolicy {
   /** The bytes that remain to be sent before compression resumes. */
   #bytesUntilResume = 0;
-  /** The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before each. */
+  /**
+   * The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before
+   * each.
+   */
   readonly #awaitingReceipt: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
   /** The value of `#sentBytes` up to which the last trial may extend. */
@@ -53,7 +65,10 @@ export class CompressionPolicy {
   #trialBytesPerMs = PROMISING_BYTES_PER_MS;
   #nextReceiptId = 1;
 
-  /** Records that the receiver has declined compression. It asks again if plain messages are too slow, so a trial needs more evidence. */
+  /**
+   * Records that the receiver has declined compression. It asks again if plain messages are too slow, so a
+   * trial needs more evidence.
+   */
   recordDeclined(): void {
     this.#trialBytesPerMs = FAST_BYTES_PER_MS;
   }

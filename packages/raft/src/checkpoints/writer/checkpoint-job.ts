@@ -13,14 +13,20 @@ import type { CapturedState } from '../capture.ts';
 import type { Pager } from '../pager.ts';
 import { ChunkBatches } from './chunk-batches.ts';
 
-/** Chunks are written once their batch reaches this size. One batch is filled while another is written, which bounds the memory used. */
+/**
+ * Chunks are written once their batch reaches this size. One batch is filled while another is written, which
+ * bounds the memory used.
+ */
 const BATCH_BYTES = 896 * 1024;
 /** An extended time slice fills a larger batch, and ends at this size. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 /** The bytes chunked between two clock readings, and the limit of a time slice. */
 const STEP_BYTES = 2 * 1024;
 const TURN_BYTES = 128 * 1024;
-/** The time limit of a slice, for state machines with expensive items. The current step and the store's own work add to it. */
+/**
+ * The time limit of a slice, for state machines with expensive items. The current step and the store's own
+ * work add to it.
+ */
 const TURN_MS = 1;
 const LEASE_MS = 120_000;
 const LEASE_RENEW_MS = 10_000;
@@ -28,10 +34,16 @@ const LEASE_RENEW_MS = 10_000;
 const DISK_FULL_RETRY_MS = 5_000;
 /** A pause for the rate cap ends within this many milliseconds once applying waits for the checkpoint. */
 const CAP_POLL_MS = 100;
-/** The shares of a job's progress that stand for its start, and for its last write and its commit. The pass has the rest. */
+/**
+ * The shares of a job's progress that stand for its start, and for its last write and its commit. The pass
+ * has the rest.
+ */
 const START_SHARE = 0.05;
 const FINISH_SHARE = 0.2;
-/** The length of a commit is unknown, so it counts as half done after this many milliseconds, and as hung after as many without a step. */
+/**
+ * The length of a commit is unknown, so it counts as half done after this many milliseconds, and as hung
+ * after as many without a step.
+ */
 const FINISH_MS = 4_000;
 
 /** The dependencies of {@link CheckpointJob}. */
@@ -54,7 +66,10 @@ export interface PassResult extends CutCheckpoint {
   readonly reusedBytes: number;
 }
 
-/** Reads one state snapshot in time slices, and writes its chunks and its manifest. It owns the snapshot, and a lease on the chunks. */
+/**
+ * Reads one state snapshot in time slices, and writes its chunks and its manifest. It owns the snapshot, and
+ * a lease on the chunks.
+ */
 export class CheckpointJob {
   readonly captured: CapturedState;
   /** When the job was created. */
@@ -97,7 +112,10 @@ export class CheckpointJob {
     return this.#timers.size > 0 && !this.#waitsForSpace;
   }
 
-  /** An estimate of the share of the job that is done. It stays below 1, and falls only when another pass starts. */
+  /**
+   * An estimate of the share of the job that is done. It stays below 1, and falls only when another pass
+   * starts.
+   */
   get progress(): number {
     const finish = this.#finish;
     const ms = finish === null ? 0 : Math.min(this.#now(), finish.steppedAt + FINISH_MS) - finish.since;
@@ -123,7 +141,10 @@ export class CheckpointJob {
     this.toCheck?.release();
   }
 
-  /** Replaces the lease with one on the tree of `root`, or on all chunks that are put from here on if `root` is null. */
+  /**
+   * Replaces the lease with one on the tree of `root`, or on all chunks that are put from here on if `root`
+   * is null.
+   */
   takeLease(root: ChunkName | null): void {
     const { store, pager } = this.#deps;
     this.#renewedAt = this.#now();
@@ -132,7 +153,10 @@ export class CheckpointJob {
     this.#lease = store.lease(root, pager === null ? this.#renewedAt + LEASE_MS : Number.MAX_SAFE_INTEGER);
   }
 
-  /** Stores the chunks that neither `base` nor a view has. Returns null if the job has ended. Throws if the machine's items are invalid. */
+  /**
+   * Stores the chunks that neither `base` nor a view has. Returns null if the job has ended. Throws if the
+   * machine's items are invalid.
+   */
   *storeChunks(base: CheckpointBase | null): Steps<PassResult | null> {
     const { store, pager } = this.#deps;
     const batches = new ChunkBatches((chunks) =>
@@ -155,7 +179,10 @@ export class CheckpointJob {
     return { ...result, base: cutter.base as CheckpointBase, viewTime, readBytes, reusedBytes };
   }
 
-  /** Computes the root from all items, and stores nothing. Returns null if the job has ended. Throws if the items are invalid. */
+  /**
+   * Computes the root from all items, and stores nothing. Returns null if the job has ended. Throws if the
+   * items are invalid.
+   */
   *hashAll(): Steps<ChunkName | null> {
     const cutter = guardSnapshotCall(
       () => new CheckpointCutter({ ...this.captured.checkpoint, ignoresViews: true }),

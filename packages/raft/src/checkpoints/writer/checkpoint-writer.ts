@@ -26,8 +26,8 @@ export interface CheckpointWriterDeps extends CheckpointJobDeps {
   /** Returns true if this root hash is already known to be agreed. */
   isAgreed(at: Cursor, root: ChunkName): boolean;
   /**
-   * Called when all chunks are stored, and this node may vote for the root. The manifest is committed too, unless the store has a
-   * different one at that position. The chunks are leased until this call returns.
+   * Called when all chunks are stored, and this node may vote for the root. The manifest is committed too,
+   * unless the store has a different one at that position. The chunks are leased until this call returns.
    */
   onStored(manifest: Manifest): void;
   /** Called when the checkpoint has failed, because of the state machine or the store. */
@@ -42,20 +42,27 @@ export interface WriteProgress {
 }
 
 interface IncrementalBase {
-  /** The log position of the checkpoint. Its manifest prevents garbage collection of the chunks that the next checkpoint reuses. */
+  /**
+   * The log position of the checkpoint. Its manifest prevents garbage collection of the chunks that the next
+   * checkpoint reuses.
+   */
   readonly at: Cursor;
   readonly chunker: CheckpointBase;
-  /** Group time is divided into intervals of `fullEveryMs`. This is the ordinal of the interval in which the whole state was last read. */
+  /**
+   * Group time is divided into intervals of `fullEveryMs`. This is the ordinal of the interval in which the
+   * whole state was last read.
+   */
   readonly period: number;
 }
 
 /**
- * Splits state snapshots into chunks on disk, in the background. If the state machine's snapshots have spans (ranges of items
- * whose identity shows that they are unchanged), only the ranges that changed since the last checkpoint are read. One snapshot is
- * processed at a time. If several are waiting, only the newest is kept. Every snapshot is eventually released, whatever its result.
+ * Splits state snapshots into chunks on disk, in the background. If the state machine's snapshots have spans
+ * (ranges of items whose identity shows that they are unchanged), only the ranges that changed since the last
+ * checkpoint are read. One snapshot is processed at a time. If several are waiting, only the newest is kept.
+ * Every snapshot is eventually released, whatever its result.
  *
- * With paging, applying waits for checkpoints, so the periodic full pass runs beside them as a *check*. It only hashes a second snapshot
- * of the same state, and delays nothing but the vote.
+ * With paging, applying waits for checkpoints, so the periodic full pass runs beside them as a *check*. It
+ * only hashes a second snapshot of the same state, and delays nothing but the vote.
  */
 export class CheckpointWriter {
   readonly #deps: CheckpointWriterDeps;
@@ -109,7 +116,10 @@ export class CheckpointWriter {
     return this.#job?.isThrottled === true;
   }
 
-  /** A counter that grows whenever a checkpoint has read a part of the state, or a write has advanced. A check does not count. */
+  /**
+   * A counter that grows whenever a checkpoint has read a part of the state, or a write has advanced. A check
+   * does not count.
+   */
   get steps(): number {
     return this.#stepCount;
   }
@@ -138,7 +148,8 @@ export class CheckpointWriter {
   /**
    * Queues a state snapshot, replacing any queued one. Work starts at the next `startNext`.
    *
-   * @param toCheck a snapshot of the same state for a check. It must be the older one, because `stored` may move later snapshots to its view.
+   * @param toCheck a snapshot of the same state for a check. It must be the older one, because `stored` may
+   * move later snapshots to its view.
    */
   enqueue(captured: CapturedState, toCheck: CapturedState | null = null): void {
     this.#nextJob?.end();
@@ -161,7 +172,10 @@ export class CheckpointWriter {
     this.startNext();
   }
 
-  /** Cancels all checkpoints because the state is wrong or was replaced. The next checkpoint reads the whole state. */
+  /**
+   * Cancels all checkpoints because the state is wrong or was replaced. The next checkpoint reads the whole
+   * state.
+   */
   reset(): void {
     this.#incrementalBase = null;
     this.#trustsSpans = true;
@@ -169,7 +183,10 @@ export class CheckpointWriter {
     this.cancel();
   }
 
-  /** Releases all state snapshots to free memory, because data that changed after a snapshot was taken exists twice. */
+  /**
+   * Releases all state snapshots to free memory, because data that changed after a snapshot was taken exists
+   * twice.
+   */
   freeMemory(why: string): void {
     for (const job of this.#jobs()) {
       this.#endJob(job);
@@ -219,7 +236,9 @@ export class CheckpointWriter {
     else this.#deps.onFailed(captured.at, error.message);
   }
 
-  /** Hands the finished checkpoint to a paged state machine, while the job's lease still protects the chunks. */
+  /**
+   * Hands the finished checkpoint to a paged state machine, while the job's lease still protects the chunks.
+   */
   #notifyPager({ captured }: CheckpointJob, pass: PassResult, period: number): void {
     const { pager } = this.#deps;
     if (pager === null) return;
@@ -274,8 +293,8 @@ export class CheckpointWriter {
   *#runJob(job: CheckpointJob): Steps<void> {
     const { store, context, fullEveryMs, pager } = this.#deps;
     const { at, checkpoint } = job.captured;
-    // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all read their whole state for
-    // the same checkpoint, and vote on the results.
+    // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all
+    // read their whole state for the same checkpoint, and vote on the results.
     const period = Math.floor(checkpoint.header.time / fullEveryMs);
     for (let again = false; !job.isEnded; again = true) {
       const pass = yield* this.#storeChunks(job, period);
@@ -286,7 +305,8 @@ export class CheckpointWriter {
       const { name: root, bytes } = pass;
       const format = checkpoint.header.format.version;
       const manifest = { anchor: at, root, format, bytes, agreed: false };
-      // A checkpoint with another root stays: it is agreed, or comes from an earlier process, whose state may be the right one.
+      // A checkpoint with another root stays: it is agreed, or comes from an earlier process, whose state may
+      // be the right one.
       const stored = store.manifests().find(({ anchor }) => sameCursor(anchor, at));
       if (stored !== undefined && stored.root !== root) {
         this.#notifyPager(job, pass, period);
@@ -303,8 +323,9 @@ export class CheckpointWriter {
         this.#reportOrCheck(job, pass, manifest);
         return;
       } catch (error) {
-        // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
-        // full pass stores every chunk again, except those of a view, which are not in memory.
+        // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this
+        // process was suspended. A full pass stores every chunk again, except those of a view, which are not
+        // in memory.
         this.#incrementalBase = null;
         const { code, details } = error as SmaltiError;
         if (again && code === 'STORAGE_RANGE' && !job.isEnded) pager?.onChunkLost(details.part);
@@ -313,7 +334,10 @@ export class CheckpointWriter {
     }
   }
 
-  /** Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
+  /**
+   * Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state
+   * machine's items are invalid.
+   */
   *#storeChunks(job: CheckpointJob, period: number): Steps<PassResult | null> {
     const { context, pager } = this.#deps;
     const { isPrivate, machine } = job.captured;

@@ -2,7 +2,10 @@ import type { ChunkName } from '@smalti/core';
 import { type ChunkMemory, type CutChunk, ReusedChunkMemory } from '@smalti/core/checkpoint';
 import { run, type Steps } from '@smalti/core/steps';
 
-/** Collects new chunks in one batch while the previous batch is being written, so that hashing and disk writes overlap. */
+/**
+ * Collects new chunks in one batch while the previous batch is being written, so that hashing and disk writes
+ * overlap.
+ */
 export class ChunkBatches implements ChunkMemory {
   readonly #put: (chunks: ReadonlyMap<ChunkName, Uint8Array>) => Steps<void>;
   #chunks = new Map<ChunkName, Uint8Array>();

@@ -13,13 +13,17 @@ export interface ConversionSpaceDeps {
   readonly context: Pick<GroupContext, 'note' | 'wake'>;
   readonly store: Pick<SnapshotStore, 'manifests' | 'measureFreeSpace'>;
   readonly stepBytes: number;
-  /** True if this node asks for the conversion. Any other node cannot know whether one is due, so it warns only once that has begun. */
+  /**
+   * True if this node asks for the conversion. Any other node cannot know whether one is due, so it warns
+   * only once that has begun.
+   */
   readonly isRequested: boolean;
 }
 
 /**
- * Decides whether this node's disk has space for the conversion to checkpoint format 2. The start needs space for the whole state, because
- * it cannot be undone, and old chunks are freed only later. Each further step needs space for itself.
+ * Decides whether this node's disk has space for the conversion to checkpoint format 2. The start needs space
+ * for the whole state, because it cannot be undone, and old chunks are freed only later. Each further step
+ * needs space for itself.
  */
 export class ConversionSpace {
   /** A store that cannot measure its space counts as having enough. */
@@ -36,7 +40,8 @@ export class ConversionSpace {
   /**
    * Measures again if the last result is old, or precedes `checkpoint`, which is this node's newest.
    *
-   * @returns the milliseconds until the next call is needed. A node with enough space needs none, unless it expects a conversion.
+   * @returns the milliseconds until the next call is needed. A node with enough space needs none, unless it
+   * expects a conversion.
    */
   poll(now: number, checkpoint: Anchor | null, phase: 'before' | 'during'): number {
     const { store, context, stepBytes, isRequested } = this.#deps;

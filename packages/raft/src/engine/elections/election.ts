@@ -26,8 +26,9 @@ import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { isResponsive, rankSuccessors } from './transfer.ts';
 
 /**
- * How long an install that reads no chunk may keep a sole voter from campaigning, in milliseconds. It must end before the sync session's
- * own limit for an install (630 s), or each retry of a hung install would postpone the campaign again.
+ * How long an install that reads no chunk may keep a sole voter from campaigning, in milliseconds. It must
+ * end before the sync session's own limit for an install (630 s), or each retry of a hung install would
+ * postpone the campaign again.
  */
 const MAX_INSTALL_PAUSE_MS = 600_000;
 
@@ -45,7 +46,8 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     core.role = 'follower';
     core.leader = leader;
     core.ballot = core.preVotes = null;
-    // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has them.
+    // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has
+    // them.
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
     dropBufferedEntries(core);
@@ -75,7 +77,10 @@ export function suspend(core: Core, reason: string | null): void {
   if (reason !== null && core.role !== 'follower') stepDown(core, reason);
 }
 
-/** Records a member's stall, or its end. This node need not let others campaign first once its own stall is over. */
+/**
+ * Records a member's stall, or its end. This node need not let others campaign first once its own stall is
+ * over.
+ */
 export function handleStall(core: Core, member: MemberKey, stalled: boolean): void {
   if (stalled) {
     core.stalled.add(member);
@@ -91,7 +96,9 @@ function restartElectionTimer(core: Core): void {
   core.electionAt = Math.max(core.electionAt, core.now + core.electionTimeoutMs);
 }
 
-/** Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down. */
+/**
+ * Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down.
+ */
 export function postponeCampaign(core: Core, sessionNumber: number, isInstalling: boolean): void {
   if (core.session?.sessionNumber !== sessionNumber) return;
   core.session.busyUntil = core.now + (isInstalling ? MAX_INSTALL_PAUSE_MS : stepDownBackoffMs(core.options));
@@ -104,7 +111,10 @@ function isCampaignPostponed({ now, session, log, options }: Core): boolean {
   );
 }
 
-/** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
+/**
+ * Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when
+ * the whole group stops.
+ */
 export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
   const isExplained = hasQuorum(core.log.configuration, (key) => isResponsive(core, key) || hasDeparted(key));
@@ -113,8 +123,8 @@ export function loseQuorum(core: Core): void {
 }
 
 /**
- * Steps down immediately. If a voter has this node's whole log, that voter is asked to campaign at once, which saves an election
- * timeout.
+ * Steps down immediately. If a voter has this node's whole log, that voter is asked to campaign at once,
+ * which saves an election timeout.
  */
 export function handOver(core: Core, why: string): void {
   if (core.role === 'leader') {
@@ -125,7 +135,10 @@ export function handOver(core: Core, why: string): void {
   stepDown(core, why);
 }
 
-/** Handles an election timeout by starting a pre-vote, so that a node that cannot win disrupts no leader (Thesis §9.6). */
+/**
+ * Handles an election timeout by starting a pre-vote, so that a node that cannot win disrupts no leader
+ * (Thesis §9.6).
+ */
 export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || shouldCampaignAsStandIn(core);
@@ -177,8 +190,8 @@ function ownVote(core: Core): Votes {
 }
 
 /**
- * Called when the term and vote have reached the disk. The messages of this term leave only now, so the election timeout starts again.
- * A candidate's own vote counts from now on, like any other vote.
+ * Called when the term and vote have reached the disk. The messages of this term leave only now, so the
+ * election timeout starts again. A candidate's own vote counts from now on, like any other vote.
  */
 export function handleVoteStored(core: Core): void {
   core.voteStoredAt = core.now;
@@ -189,7 +202,9 @@ export function handleVoteStored(core: Core): void {
   countVotes(core, core.ballot.votes);
 }
 
-/** Returns the votes for this node in the current term, or null if it has no ballot or the ballot has expired. */
+/**
+ * Returns the votes for this node in the current term, or null if it has no ballot or the ballot has expired.
+ */
 function validVotes({ ballot, now }: Core): Votes | null {
   return ballot !== null && now < ballot.expiresAt ? ballot.votes : null;
 }
@@ -205,8 +220,8 @@ function isUpToDate(core: Core, last: Cursor): boolean {
 }
 
 /**
- * Returns true if the election of this term may still succeed, although another node has timed out. A slow vote would otherwise
- * always arrive after the next term has begun.
+ * Returns true if the election of this term may still succeed, although another node has timed out. A slow
+ * vote would otherwise always arrive after the next term has begun.
  */
 function isElectionPending(core: Core): boolean {
   const { vote, options } = core;
@@ -218,8 +233,8 @@ function isElectionPending(core: Core): boolean {
 }
 
 /**
- * Gives way to a pre-candidate with a lower key, because two pre-votes that cross would split the vote. A node does so once in a term,
- * or a candidate that cannot win would suppress all others.
+ * Gives way to a pre-candidate with a lower key, because two pre-votes that cross would split the vote. A
+ * node does so once in a term, or a candidate that cannot win would suppress all others.
  */
 function yieldTo(core: Core, rival: MemberKey): void {
   if (rival > core.options.self || core.yieldedIn === core.term) return;
@@ -239,7 +254,10 @@ export function handlePreVote(core: Core, from: MemberKey, message: PreVote): vo
   send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
 }
 
-/** Handles a vote request of our own term. The caller has already adopted a higher term, or rejected a lower one. */
+/**
+ * Handles a vote request of our own term. The caller has already adopted a higher term, or rejected a lower
+ * one.
+ */
 export function handleVote(core: Core, from: MemberKey, message: Vote): void {
   const free = core.vote === from || (core.vote === null && core.leader === null);
   // A leader that transfers leadership has given up its lease.
@@ -264,7 +282,10 @@ export function handlePreVoteReply(core: Core, from: MemberKey, message: VoteRep
   countPreVotes(core, preVotes);
 }
 
-/** Handles a vote of our own term. It also counts after the candidate has timed out, because a slow voter always answers late. */
+/**
+ * Handles a vote of our own term. It also counts after the candidate has timed out, because a slow voter
+ * always answers late.
+ */
 export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
   noteClock(core, from, message.clock);
   noteAppended(core, message);
@@ -302,9 +323,10 @@ function countVotes(core: Core, votes: Votes): void {
 }
 
 /**
- * A candidate wins with a quorum of votes that are not marked as doubtful, or with all votes. A unanimous election cannot miss a
- * committed entry that one of the nodes in `nodesAskedForVotes` still has. It can miss one that only other nodes have, if a loss of data spans a
- * change of the voters; docs/internals/quorums.md lists those cases.
+ * A candidate wins with a quorum of votes that are not marked as doubtful, or with all votes. A unanimous
+ * election cannot miss a committed entry that one of the nodes in `nodesAskedForVotes` still has. It can miss
+ * one that only other nodes have, if a loss of data spans a change of the voters; docs/internals/quorums.md
+ * lists those cases.
  */
 function hasWon(core: Core, votes: Votes): boolean {
   const isSure = (key: MemberKey): boolean => votes.get(key) === 'granted';

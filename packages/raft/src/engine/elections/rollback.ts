@@ -3,12 +3,13 @@ import { type Core, emitLogLine, isImplausibleTerm } from '../state/core.ts';
 import { becomeFollower, stepDown } from './election.ts';
 
 /**
- * Puts this node in doubt (it may have lost acknowledged entries) because a peer has shown that its data directory was rolled back. Queued
- * votes that are not marked as doubtful are dropped.
+ * Puts this node in doubt (it may have lost acknowledged entries) because a peer has shown that its data
+ * directory was rolled back. Queued votes that are not marked as doubtful are dropped.
  *
- * @param reporter the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
- * peer a voter.
- * @param term the peer's term. This node stops following earlier leaders, because it may have promised to do so before the rollback.
+ * @param reporter the peer, if it is in this group. An election then needs that peer's vote too, because the
+ * lost entries may have made that peer a voter.
+ * @param term the peer's term. This node stops following earlier leaders, because it may have promised to do
+ * so before the rollback.
  */
 export function handleRollback(core: Core, reporter: MemberKey | null, term: Term): void {
   if (!core.doubt) {

@@ -7,12 +7,14 @@ import { longPauseMs, relatedPausesMs, slowDelayMs, timingScale } from '../timin
 import { beginTransfer, isResponsive, recentPause } from './transfer.ts';
 
 /*
- * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
- * its followers over a window, from messages that it exchanges anyway. A needless transfer is worse than a late one, hence:
+ * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It
+ * measures itself and its followers over a window, from messages that it exchanges anyway. A needless
+ * transfer is worse than a late one, hence:
  * - the followers must have been fast in the same window, and must form a quorum without the leader;
  * - a node attempts a transfer at most once per cooldown;
- * - the slowness may come from the load of leading, which moves to the successor. So a successor does not transfer leadership for a slow
- * event loop until its loop has once been healthy while leading, or until it has led for a long time.
+ * - the slowness may come from the load of leading, which moves to the successor. So a successor does not
+ * transfer leadership for a slow event loop until its loop has once been healthy while leading, or until it
+ * has led for a long time.
  */
 
 /** The shortest windows over which the disk and the event loop are judged. */
@@ -24,12 +26,21 @@ const MIN_SLOW_SAMPLES = 5;
 const MIN_SPEEDUP = 4;
 /** A follower counts as fast only if it was fast in this share of the samples. */
 const MIN_FAST_SHARE = 0.8;
-/** An event loop is slow if it is blocked for this share of a window, and healthy below `MAX_HEALTHY_BLOCKED_SHARE`. */
+/**
+ * An event loop is slow if it is blocked for this share of a window, and healthy below
+ * `MAX_HEALTHY_BLOCKED_SHARE`.
+ */
 const MIN_SLOW_BLOCKED_SHARE = 1 / 3;
 const MAX_HEALTHY_BLOCKED_SHARE = 1 / 20;
-/** The minimum time between two leadership transfers by one node. The status shows the reason for the same length of time. */
+/**
+ * The minimum time between two leadership transfers by one node. The status shows the reason for the same
+ * length of time.
+ */
 const COOLDOWN_MS = 60_000;
-/** After a leadership transfer, the new leader keeps leading for this long even if its event loop has never been healthy. */
+/**
+ * After a leadership transfer, the new leader keeps leading for this long even if its event loop has never
+ * been healthy.
+ */
 const SUCCESSOR_HOLD_MS = 600_000;
 
 /** Scales one of the durations above to the election timeout. */
@@ -71,7 +82,10 @@ export function timeAck({ slowness: { write, ackMs }, now }: Core, from: MemberK
   if (write !== null && match >= write.index && !ackMs.has(from)) ackMs.set(from, now - write.at);
 }
 
-/** Called when a write of the leader has completed. Once a measurement window is complete, decides whether the disk is slow. */
+/**
+ * Called when a write of the leader has completed. Once a measurement window is complete, decides whether the
+ * disk is slow.
+ */
 export function checkDiskSpeed(core: Core): void {
   const { slowness, now } = core;
   const { write } = slowness;
@@ -113,8 +127,9 @@ export function timeRound(core: Core, lateMs: number): void {
 }
 
 /**
- * Records how late a follower first answered the round that is being timed. The time of arrival would include this node's own delay, so
- * the follower's clock is used. That clock's offset is unknown, but constant: only the differences between samples count.
+ * Records how late a follower first answered the round that is being timed. The time of arrival would include
+ * this node's own delay, so the follower's clock is used. That clock's offset is unknown, but constant: only
+ * the differences between samples count.
  */
 export function timeHeartbeatReply(
   { slowness: { loop } }: Core,
@@ -129,8 +144,8 @@ export function timeHeartbeatReply(
 }
 
 /**
- * Called when heartbeats are due, with the time by which they are late. Once a measurement window is complete, decides whether the event
- * loop is slow.
+ * Called when heartbeats are due, with the time by which they are late. Once a measurement window is
+ * complete, decides whether the event loop is slow.
  */
 export function checkEventLoop(core: Core, lateMs: number): void {
   const { slowness, now } = core;
@@ -152,8 +167,9 @@ export function checkEventLoop(core: Core, lateMs: number): void {
 }
 
 /**
- * Returns the followers that answered most heartbeats of this window about as quickly as they ever did. That must also hold for the late
- * heartbeats alone, or followers that became busy together with the leader would be judged by the time before.
+ * Returns the followers that answered most heartbeats of this window about as quickly as they ever did. That
+ * must also hold for the late heartbeats alone, or followers that became busy together with the leader would
+ * be judged by the time before.
  */
 function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
   const { replyDelays, rounds, lateRounds } = core.slowness.loop;
@@ -169,8 +185,8 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
 }
 
 /**
- * A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot wait for a whole
- * measurement window.
+ * A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot
+ * wait for a whole measurement window.
  */
 function checkRepeatedPause(core: Core, lateMs: number): void {
   const { slowness, options, now } = core;
@@ -183,8 +199,8 @@ function checkRepeatedPause(core: Core, lateMs: number): void {
 }
 
 /**
- * Records that a follower has kept running through this leader's pauses. After a pause of a whole election timeout, no follower counts as
- * responsive, so only these reports show that another node would do better.
+ * Records that a follower has kept running through this leader's pauses. After a pause of a whole election
+ * timeout, no follower counts as responsive, so only these reports show that another node would do better.
  */
 export function noteSteadyFollower(core: Core, from: MemberKey): void {
   const pause = recentPause(core);
@@ -205,8 +221,8 @@ function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
 // The decision
 
 /**
- * Transfers leadership to one of the `fast` followers if that is likely to help, and records the reason for the status.
- * The reason is in words that follow "its".
+ * Transfers leadership to one of the `fast` followers if that is likely to help, and records the reason for
+ * the status. The reason is in words that follow "its".
  *
  * @param mayBeLoad true if the slowness may be caused by the load of leading.
  */

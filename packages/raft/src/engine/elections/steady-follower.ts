@@ -3,9 +3,10 @@ import type { Core } from '../state/core.ts';
 import { longPauseMs, recurringSilenceMs, slowDelayMs } from '../timing.ts';
 
 /*
- * A leader cannot see whether its followers kept running while it was paused: followers that were paused with it also answer promptly
- * afterwards. So a follower whose leader has been silent for long watches its own event loop, for as long as such silences recur. It is
- * steady if it kept running through the latest silences, and reports that in its heartbeat replies.
+ * A leader cannot see whether its followers kept running while it was paused: followers that were paused with
+ * it also answer promptly afterwards. So a follower whose leader has been silent for long watches its own
+ * event loop, for as long as such silences recur. It is steady if it kept running through the latest
+ * silences, and reports that in its heartbeat replies.
  */
 
 /** A follower is steady after it has kept running through this many silences in a row. */
@@ -13,7 +14,10 @@ const MIN_STEADY_SILENCES = 2;
 /** A follower has kept running if its event loop was blocked for less than this share of the silence. */
 const MAX_BLOCKED_SHARE = 1 / 3;
 
-/** Starts or continues the watch if a message from the current leader ends a long silence. Call it before the contact is recorded. */
+/**
+ * Starts or continues the watch if a message from the current leader ends a long silence. Call it before the
+ * contact is recorded.
+ */
 export function judgeSilence(core: Core, term: Term): void {
   const { slowness, options, now } = core;
   const silenceMs = now - core.leaderContactAt;

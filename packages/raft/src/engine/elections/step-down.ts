@@ -10,11 +10,20 @@ import { isHealthy, isResponsive } from './transfer.ts';
  * stays unless another node could do better.
  */
 
-/** The other voters must have done better for this share of `diskStallMs`, because disks that hang together never resume at the same instant. */
+/**
+ * The other voters must have done better for this share of `diskStallMs`, because disks that hang together
+ * never resume at the same instant.
+ */
 const MIN_ADVANTAGE_SHARE = 3 / 4;
-/** A failover takes about as long as this many writes of the other voters, so a shorter delay does not justify one. */
+/**
+ * A failover takes about as long as this many writes of the other voters, so a shorter delay does not justify
+ * one.
+ */
 const FAILOVER_WRITES = 6;
-/** A disk counts as hung, and then as dead, when a write has been pending for these multiples of `diskStallMs`. */
+/**
+ * A disk counts as hung, and then as dead, when a write has been pending for these multiples of
+ * `diskStallMs`.
+ */
 const HUNG_DISK_FACTOR = 5;
 const DEAD_DISK_FACTOR = 30;
 
@@ -24,8 +33,9 @@ export function detectPause(core: Core): void {
 }
 
 /**
- * Returns when a leader that last heard from a quorum at `contactAt` steps down (check-quorum, Thesis §6.2). A paused leader has sent no
- * heartbeats, so its followers get a grace period to answer the next ones. That period changes no contact time, and so extends no lease.
+ * Returns when a leader that last heard from a quorum at `contactAt` steps down (check-quorum, Thesis §6.2).
+ * A paused leader has sent no heartbeats, so its followers get a grace period to answer the next ones. That
+ * period changes no contact time, and so extends no lease.
  */
 export function quorumDeadline({ resumedAt, options }: Core, contactAt: number): number {
   return Math.min(
@@ -34,7 +44,10 @@ export function quorumDeadline({ resumedAt, options }: Core, contactAt: number):
   );
 }
 
-/** Compares this leader's oldest pending write with the progress of the other voters. Returns true if it should hand over now. */
+/**
+ * Compares this leader's oldest pending write with the progress of the other voters. Returns true if it
+ * should hand over now.
+ */
 export function othersStoreBetter(core: Core): boolean {
   const { now, options, disk } = core;
   const write = disk.pending[0];
@@ -46,7 +59,10 @@ export function othersStoreBetter(core: Core): boolean {
   return write.outdoneAt !== null && now >= Math.max(dueAt, write.outdoneAt + advantageMs);
 }
 
-/** Returns how long the write may take. The weaker the evidence that the others would do better, the longer the leader waits. */
+/**
+ * Returns how long the write may take. The weaker the evidence that the others would do better, the longer
+ * the leader waits.
+ */
 function toleratedWriteMs(core: Core, write: PendingWrite): number {
   const { self, diskStallMs } = core.options;
   const { configuration } = core.log;

@@ -7,11 +7,15 @@ import type { LongPause } from '../state/substates.ts';
 import { transferLimitMs } from '../timing.ts';
 
 /*
- * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has the leader's whole log, and
- * asks the successor to campaign immediately. If that takes longer than `transferLimitMs`, the leader abandons the transfer.
+ * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has the
+ * leader's whole log, and asks the successor to campaign immediately. If that takes longer than
+ * `transferLimitMs`, the leader abandons the transfer.
  */
 
-/** Returns true if the member is this node, or is connected and has answered within the minimum election timeout. */
+/**
+ * Returns true if the member is this node, or is connected and has answered within the minimum election
+ * timeout.
+ */
 export function isResponsive(core: Core, key: MemberKey): boolean {
   if (key === core.options.self) return true;
   const progress = core.peers.get(key);
@@ -28,12 +32,18 @@ export function recentPause({ slowness: { pause }, options, now }: Core): LongPa
   return pause !== null && now < pause.endedAt + options.electionMinMs ? pause : null;
 }
 
-/** A stalled voter may succeed only a stalled leader, which may have to become a follower in order to repair its state. */
+/**
+ * A stalled voter may succeed only a stalled leader, which may have to become a follower in order to repair
+ * its state.
+ */
 function canBeSuccessor(core: Core, successor: MemberKey, leader: MemberKey): boolean {
   return !core.stalled.has(successor) || core.stalled.has(leader);
 }
 
-/** Returns the possible successors, best first: stalled ones last, those with preference `normal` before the others, then by match index. */
+/**
+ * Returns the possible successors, best first: stalled ones last, those with preference `normal` before the
+ * others, then by match index.
+ */
 export function rankSuccessors(core: Core, may: (key: MemberKey) => boolean): MemberKey[] {
   const { voters } = core.log.configuration;
   return voters
@@ -58,7 +68,10 @@ export function rankSuccessors(core: Core, may: (key: MemberKey) => boolean): Me
     .map(({ key }) => key);
 }
 
-/** Starts a transfer to the voter with this id or key, or to the best one if null. Returns the reason for a refusal, or null. */
+/**
+ * Starts a transfer to the voter with this id or key, or to the best one if null. Returns the reason for a
+ * refusal, or null.
+ */
 export function beginTransfer(
   core: Core,
   node: string | null,
@@ -101,7 +114,9 @@ export function advanceTransfer(core: Core): void {
   send(core, transfer.to, { type: 'timeout-now', term: core.term });
 }
 
-/** Abandons a transfer that has timed out. The successor may still campaign, which is an ordinary election. */
+/**
+ * Abandons a transfer that has timed out. The successor may still campaign, which is an ordinary election.
+ */
 export function expireTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || core.now < transfer.until) return;

@@ -4,8 +4,8 @@ import { FrameQueue } from './frame-queue.ts';
 /** The memory that an entry needs in addition to its frame: the object and the typed array. */
 const OVERHEAD_BYTES = 256;
 /**
- * The newest entries stay objects, and are not packed into slabs, even if committed, up to this share of the window and at most
- * `MAX_UNPACKED_BYTES`.
+ * The newest entries stay objects, and are not packed into slabs, even if committed, up to this share of the
+ * window and at most `MAX_UNPACKED_BYTES`.
  */
 const UNPACKED_SHARE = 1 / 128;
 const MAX_UNPACKED_BYTES = 256 * 1024;
@@ -19,8 +19,9 @@ export function entryMemoryBytes(entry: Entry): number {
 }
 
 /**
- * Holds the end of the log in memory, up to a byte limit. Older committed entries are rarely read, so they are packed into reusable slabs.
- * As objects they would reach V8's old generation, and only a full garbage collection, which delays commands, would free them.
+ * Holds the end of the log in memory, up to a byte limit. Older committed entries are rarely read, so they
+ * are packed into reusable slabs. As objects they would reach V8's old generation, and only a full garbage
+ * collection, which delays commands, would free them.
  *
  * Positions are relative to the first entry in the window.
  */
@@ -54,8 +55,8 @@ export class EntryWindow {
   }
 
   /**
-   * Packs older entries up to `commit`. Committed entries can never be truncated. Entries are packed in batches, because removing them
-   * moves all the others.
+   * Packs older entries up to `commit`. Committed entries can never be truncated. Entries are packed in
+   * batches, because removing them moves all the others.
    */
   pack(commit: Index): void {
     if (this.#unpackedBytes < this.#maxUnpackedBytes * PACK_THRESHOLD_FACTOR) return;
@@ -78,7 +79,10 @@ export class EntryWindow {
       : this.#unpackedEntries[position - packed];
   }
 
-  /** Returns the entries from position `from` up to but excluding `to`, limited to `maxBytes` of frames but at least one. */
+  /**
+   * Returns the entries from position `from` up to but excluding `to`, limited to `maxBytes` of frames but at
+   * least one.
+   */
   slice(from: number, to: number, maxBytes: number): Entry[] {
     const max = Math.min(to, this.length);
     let end = from;
@@ -105,7 +109,10 @@ export class EntryWindow {
     this.#packedFrames.shrink();
   }
 
-  /** Evicts down to half the limit, so that the amortized cost per entry is constant. The last entry always stays. */
+  /**
+   * Evicts down to half the limit, so that the amortized cost per entry is constant. The last entry always
+   * stays.
+   */
   #trim(): void {
     let count = 0;
     for (let bytes = this.#bytes; bytes > this.#maxBytes / 2 && count < this.length - 1; count++) {

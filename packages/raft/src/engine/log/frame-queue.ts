@@ -1,6 +1,6 @@
 /**
- * A queue of frames in slabs of memory that are reused, so that it produces no garbage. Views of a slab must therefore never escape, and
- * reads return copies.
+ * A queue of frames in slabs of memory that are reused, so that it produces no garbage. Views of a slab must
+ * therefore never escape, and reads return copies.
  */
 export class FrameQueue {
   readonly #slabBytes: number;

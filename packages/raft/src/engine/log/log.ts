@@ -30,8 +30,8 @@ export function decodeEntryConfiguration(entry: Entry): Configuration | null {
 }
 
 /**
- * The engine's view of the log. It holds a table of terms (short, because terms rarely change), every configuration, and a window of
- * recent entries. Other entries are read from the store on demand.
+ * The engine's view of the log. It holds a table of terms (short, because terms rarely change), every
+ * configuration, and a window of recent entries. Other entries are read from the store on demand.
  */
 export class EngineLog {
   readonly #logIndex: LogIndex<ConfigurationAt>;
@@ -66,7 +66,10 @@ export class EngineLog {
     return this.#logIndex.configurations.at(-1)?.index ?? (0 as Index);
   }
 
-  /** Returns the members of the newest configuration and, while that configuration is uncommitted, also the members of the previous one. */
+  /**
+   * Returns the members of the newest configuration and, while that configuration is uncommitted, also the
+   * members of the previous one.
+   */
   membersSince(commit: Index): Member[] {
     const all = this.#logIndex.configurations;
     const newest = all.at(-1);
@@ -88,8 +91,9 @@ export class EngineLog {
   }
 
   /**
-   * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base always count as committed.
-   * Older configurations are lost with compaction, which is safe because a removed member receives no further entries.
+   * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base
+   * always count as committed. Older configurations are lost with compaction, which is safe because a removed
+   * member receives no further entries.
    */
   wasEverMember(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
@@ -111,7 +115,10 @@ export class EngineLog {
     return this.#logIndex.termAt(index);
   }
 
-  /** Returns the last entry at or before `from` whose term is at most `term`. That is the last entry at which two logs may still match. */
+  /**
+   * Returns the last entry at or before `from` whose term is at most `term`. That is the last entry at which
+   * two logs may still match.
+   */
   lastWithTermAtMost(from: Index, term: Term): Cursor {
     let index = Math.min(from, this.last.index) as Index;
     while (index > this.base.index) {
@@ -123,7 +130,10 @@ export class EngineLog {
     return this.base;
   }
 
-  /** Returns the first index of each term from `from` on, up to `max` rows. `through` is the last index covered if rows were left out. */
+  /**
+   * Returns the first index of each term from `from` on, up to `max` rows. `through` is the last index
+   * covered if rows were left out.
+   */
   termRows(from: Index, max: number): { readonly rows: TermStart[]; readonly through: Index | null } {
     const rows: TermStart[] = [];
     const term = this.termAt(from);
@@ -162,7 +172,8 @@ export class EngineLog {
   }
 
   /**
-   * Makes `base` the log's base, with the configuration that is active there. Later entries stay only if the log holds exactly that entry.
+   * Makes `base` the log's base, with the configuration that is active there. Later entries stay only if the
+   * log holds exactly that entry.
    *
    * @returns whether the log held that entry.
    */
@@ -182,7 +193,10 @@ export class EngineLog {
     return this.#window.at(index - this.windowFirst);
   }
 
-  /** Returns entries from `first` to `last`, limited to `maxBytes` but at least one; null if `first` is not in memory. */
+  /**
+   * Returns entries from `first` to `last`, limited to `maxBytes` but at least one; null if `first` is not in
+   * memory.
+   */
   slice(first: Index, last: Index, maxBytes: number): Entry[] | null {
     const { windowFirst } = this;
     if (first < windowFirst) return null;

@@ -4,8 +4,8 @@ import type { Cursor, Index, Term, TermStart } from '@smalti/core';
 export const MAX_TERM_ROWS = 4096;
 
 /**
- * The terms of committed entries, as announced by a leader. An index and a term identify one entry, so the table distinguishes committed
- * entries from those of a deposed leader, whichever peer sends them.
+ * The terms of committed entries, as announced by a leader. An index and a term identify one entry, so the
+ * table distinguishes committed entries from those of a deposed leader, whichever peer sends them.
  */
 export class TermTable {
   /** The entry just before the first one that the table covers. */
@@ -20,7 +20,10 @@ export class TermTable {
     this.through = through;
   }
 
-  /** True if the last row is open-ended: every entry that the announcing leader commits later has that row's term. */
+  /**
+   * True if the last row is open-ended: every entry that the announcing leader commits later has that row's
+   * term.
+   */
   get isOpen(): boolean {
     return this.through === Number.POSITIVE_INFINITY;
   }
@@ -45,7 +48,10 @@ export class TermTable {
     return next === undefined ? this.through : next.first - 1;
   }
 
-  /** Returns this table cut off at `through`. If that index is committed, the result is valid under any leader. */
+  /**
+   * Returns this table cut off at `through`. If that index is committed, the result is valid under any
+   * leader.
+   */
   truncatedTo(through: Index): TermTable {
     if (through >= this.through) return this;
     return new TermTable(

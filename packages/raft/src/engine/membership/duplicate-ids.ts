@@ -6,8 +6,9 @@ import { isVoter } from '../state/quorum.ts';
 import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
 
 /*
- * Detects duplicate node ids. A node that lost its disk returns as a new incarnation and replaces the old one, which stays silent. If two
- * incarnations of one id both respond, they are two nodes, and one has the wrong id.
+ * Detects duplicate node ids. A node that lost its disk returns as a new incarnation and replaces the old
+ * one, which stays silent. If two incarnations of one id both respond, they are two nodes, and one has the
+ * wrong id.
  */
 
 /** Returns the members with this id that have recently answered this leader. */

@@ -4,13 +4,17 @@ import type { EngineLog } from '../log/log.ts';
 import type { ChangeRefusal } from './membership.ts';
 
 /*
- * A node's request to be added may be delayed, duplicated or retried, and an operator may remove the node in the meantime. The request
- * therefore carries the configuration index at which the node knew that it was not a member. The request is accepted only if no later
- * configuration has changed the membership of that node id. A refusal carries the current index, with which the node can ask again. A
- * stale request was sent before that refusal, so it cannot contain that index.
+ * A node's request to be added may be delayed, duplicated or retried, and an operator may remove the node in
+ * the meantime. The request therefore carries the configuration index at which the node knew that it was not
+ * a member. The request is accepted only if no later configuration has changed the membership of that node
+ * id. A refusal carries the current index, with which the node can ask again. A stale request was sent before
+ * that refusal, so it cannot contain that index.
  */
 
-/** Returns why a node's request to be added is refused, or null. The request is based on the configuration at index `asOf`. */
+/**
+ * Returns why a node's request to be added is refused, or null. The request is based on the configuration at
+ * index `asOf`.
+ */
 export function refuseOutdatedJoin(log: EngineLog, member: Member, asOf: Index): ChangeRefusal | null {
   const { id } = member;
   const key = keyOf(member);

@@ -2,8 +2,9 @@ import type { Configuration, ConfigurationExtension, Index, Member, MemberKey, P
 import { keyOf, MAX_MEMBERS } from '@smalti/core/internal';
 
 /**
- * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an id. Several members can
- * share a bare id. It then means the learner when promoting, the voter when demoting, and all of them when removing.
+ * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an
+ * id. Several members can share a bare id. It then means the learner when promoting, the voter when demoting,
+ * and all of them when removing.
  */
 export type MemberChange =
   /** Adds a learner. An existing member keeps its role, and gets the new address and preference. */
@@ -24,7 +25,9 @@ export type ConfigurationChange =
 export interface ChangeRefusal {
   readonly reason: ChangeRefusalReason | JoinRefusalReason;
   readonly text: string;
-  /** For a node's request to be added: the index of the committed configuration on which the refusal is based. */
+  /**
+   * For a node's request to be added: the index of the committed configuration on which the refusal is based.
+   */
   readonly at?: Index;
 }
 
@@ -38,8 +41,8 @@ export interface ChangeRefusal {
 export type JoinRefusalReason = 'removed' | 'outdated' | 'running';
 
 /**
- * The reason why a membership change was refused. The first six reasons are temporary, so the request is retried until its timeout. The
- * others are returned to the caller immediately.
+ * The reason why a membership change was refused. The first six reasons are temporary, so the request is
+ * retried until its timeout. The others are returned to the caller immediately.
  */
 export type ChangeRefusalReason =
   /** This node is not the leader. */
@@ -54,11 +57,14 @@ export type ChangeRefusalReason =
   | 'leader-leaves'
   /** A new voter, or one that the new quorum needs, is still too far behind. */
   | 'not-caught-up'
-  /** The change would remove the leader's vote, and no other voter is ready to lead. Wait until one has caught up. */
+  /**
+   * The change would remove the leader's vote, and no other voter is ready to lead. Wait until one has caught
+   * up.
+   */
   | 'no-successor'
   /**
-   * Too few of the new voters respond and make progress, so the group could not commit afterwards. Start those that are down, or remove them first.
-   * Use `--force` (`force: true`) only if they are sure to return.
+   * Too few of the new voters respond and make progress, so the group could not commit afterwards. Start
+   * those that are down, or remove them first. Use `--force` (`force: true`) only if they are sure to return.
    */
   | 'quorum-at-risk'
   /** The group would have no voter. */
@@ -67,22 +73,34 @@ export type ChangeRefusalReason =
   | 'not-a-member'
   /** The node was started as an observer, which never votes. */
   | 'observer'
-  /** Two running nodes have that id. Specify one as `ID@INCARNATION`, or use `--force` (`force: true`) to remove both. */
+  /**
+   * Two running nodes have that id. Specify one as `ID@INCARNATION`, or use `--force` (`force: true`) to
+   * remove both.
+   */
   | 'ambiguous'
-  /** The leader requires a ticket to join. The node's ticket is missing or invalid, or does not allow joining under the node's id. */
+  /**
+   * The leader requires a ticket to join. The node's ticket is missing or invalid, or does not allow joining
+   * under the node's id.
+   */
   | 'ticket'
   /** The group would exceed the maximum number of members. */
   | 'too-many'
-  /** A voter is leaving, and no caught-up learner can replace it as a voter. Start a replacement first, or lower `voters`. */
+  /**
+   * A voter is leaving, and no caught-up learner can replace it as a voter. Start a replacement first, or
+   * lower `voters`.
+   */
   | 'no-replacement'
-  /** A member runs release 0.2.0 or older, or has not been connected to this leader. Upgrade it, start it or remove it. */
+  /**
+   * A member runs release 0.2.0 or older, or has not been connected to this leader. Upgrade it, start it or
+   * remove it.
+   */
   | 'older-member'
   /** The resulting configuration is invalid. The message gives the reason. */
   | 'invalid';
 
 /**
- * Returns the configuration that results from the changes, or a refusal. The function is pure, and `outgoing` is empty in its result. Every
- * list is sorted by key, so equal memberships give equal configurations.
+ * Returns the configuration that results from the changes, or a refusal. The function is pure, and `outgoing`
+ * is empty in its result. Every list is sorted by key, so equal memberships give equal configurations.
  */
 export function computeTargetConfiguration(
   from: Configuration,
@@ -174,12 +192,17 @@ export function sameVoters(a: Configuration, b: Configuration): boolean {
   return keys.size === b.voters.length && b.voters.every((member) => keys.has(keyOf(member)));
 }
 
-/** Returns true for a joint configuration, in which the old and the new voters both need a majority (Raft §6). */
+/**
+ * Returns true for a joint configuration, in which the old and the new voters both need a majority (Raft §6).
+ */
 export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0;
 }
 
-/** Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target configuration itself. */
+/**
+ * Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target
+ * configuration itself.
+ */
 export function enterJoint(from: Configuration, target: Configuration): Configuration {
   return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };
 }
@@ -189,7 +212,10 @@ export function leaveJoint(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] };
 }
 
-/** Returns true if both configurations have the same members, with the same roles, addresses and preferences, and the same extension. */
+/**
+ * Returns true if both configurations have the same members, with the same roles, addresses and preferences,
+ * and the same extension.
+ */
 export function sameMembership(a: Configuration, b: Configuration): boolean {
   const same = (one: readonly Member[], other: readonly Member[]): boolean => {
     const known = new Map(one.map((member) => [keyOf(member), member]));

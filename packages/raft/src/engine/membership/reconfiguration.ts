@@ -20,17 +20,19 @@ import {
 } from './membership.ts';
 
 /*
- * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader
- * automatically replaces with the final one once the joint configuration is committed. Only one change is in progress at a time, and
- * none starts before the leader has committed an entry of its own term.
+ * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint
+ * configuration, which the leader automatically replaces with the final one once the joint configuration is
+ * committed. Only one change is in progress at a time, and none starts before the leader has committed an
+ * entry of its own term.
  */
 
 /** The maximum number of entries by which a learner may trail the commit index when it is promoted. */
 const MAX_LAG = 1_000;
 
 /**
- * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current configuration's index if
- * nothing changes. `asOf` is set if a node asks for its own addition; see `join-request.ts`.
+ * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current
+ * configuration's index if nothing changes. `asOf` is set if a node asks for its own addition; see
+ * `join-request.ts`.
  */
 export function beginChange(
   core: Core,
@@ -70,7 +72,9 @@ export function beginChange(
   return core.log.configurationIndex;
 }
 
-/** Refuses a node's request to be added if the request is outdated, or if a running member has the same id. */
+/**
+ * Refuses a node's request to be added if the request is outdated, or if a running member has the same id.
+ */
 function refuseStaleJoin(
   core: Core,
   changes: readonly ConfigurationChange[],
@@ -90,8 +94,8 @@ function refuseInvalidChange(from: Configuration, target: Configuration): Change
   const known = new Set(membersOf(from).map(keyOf));
   const stranger = target.voters.find((member) => !known.has(keyOf(member)));
   if (stranger !== undefined) {
-    // A new voter must be a learner first. Otherwise an existing voter that lost this configuration entry would not know that it needs
-    // the new voter's vote.
+    // A new voter must be a learner first. Otherwise an existing voter that lost this configuration entry
+    // would not know that it needs the new voter's vote.
     return { reason: 'not-a-member', text: `${stranger.id} must be a learner before it becomes a voter` };
   }
   try {
@@ -115,7 +119,8 @@ function refuseRiskyChange(core: Core, from: Configuration, target: Configuratio
       return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
     }
   }
-  // A group without a healthy quorum may need a change to end its stall, and loses nothing if its healthy voters stay.
+  // A group without a healthy quorum may need a change to end its stall, and loses nothing if its healthy
+  // voters stay.
   const needsHealthyQuorum =
     hasQuorum(from, (key) => isHealthy(core, key)) ||
     from.voters.map(keyOf).some((key) => isHealthy(core, key) && !isVoter(target, key));
@@ -128,14 +133,15 @@ function refuseRiskyChange(core: Core, from: Configuration, target: Configuratio
 }
 
 /**
- * Delays a change whose quorum needs a voter that has stopped acknowledging entries. That voter may not have reported its stall yet, or may
- * run a release that never does.
+ * Delays a change whose quorum needs a voter that has stopped acknowledging entries. That voter may not have
+ * reported its stall yet, or may run a release that never does.
  */
 function refuseIfQuorumStalls(core: Core, target: Configuration): ChangeRefusal | null {
   const hasStopped = (key: MemberKey): boolean => {
     const progress = core.peers.get(key);
     if (progress === undefined || progress.match >= core.commit) return false;
-    // A rising match index proves nothing in these cases: a catch-up holds new entries back, and a new leader also learns of old ones.
+    // A rising match index proves nothing in these cases: a catch-up holds new entries back, and a new leader
+    // also learns of old ones.
     if (progress.mode === 'catch-up' || progress.match < core.termStart) return true;
     return core.now >= progress.matchedAt + core.options.electionMinMs;
   };
@@ -145,7 +151,10 @@ function refuseIfQuorumStalls(core: Core, target: Configuration): ChangeRefusal 
   return { reason: 'not-caught-up', text };
 }
 
-/** If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the new leader. */
+/**
+ * If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the
+ * new leader.
+ */
 function transferIfDemoted(core: Core, target: Configuration): ChangeRefusal | null {
   if (isVoter(target, core.options.self)) return null;
   const stays = (key: MemberKey): boolean => isVoter(target, key);
@@ -164,7 +173,10 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
   broadcastAppends(core);
 }
 
-/** Starts replicating to every member of the new configuration. Removed members are dropped once that configuration is committed. */
+/**
+ * Starts replicating to every member of the new configuration. Removed members are dropped once that
+ * configuration is committed.
+ */
 function trackNewMembers(core: Core): void {
   for (const key of trackedPeers(core)) if (!core.peers.has(key)) trackPeer(core, key);
   for (const [key, progress] of core.peers) progress.isObserver = isObserver(core.log.configuration, key);
@@ -189,12 +201,15 @@ export function handleConfigurationCommit(core: Core): void {
     if (core.bonded.has(key)) sendRemoval(core, key);
   }
   if (isSelfVoter(core)) return;
-  // Announce the commit index before this leader steps down, so that the next leader need not commit the change again.
+  // Announce the commit index before this leader steps down, so that the next leader need not commit the
+  // change again.
   broadcastCommit(core, true);
   handOver(core, 'it is no longer a voter');
 }
 
-/** Sends a removal notice to connected non-members, which may have missed their removal. Called periodically. */
+/**
+ * Sends a removal notice to connected non-members, which may have missed their removal. Called periodically.
+ */
 export function notifyRemoved(core: Core): void {
   if (core.handledConfigurationIndex !== core.log.configurationIndex) return;
   for (const key of core.bonded.keys()) if (!core.peers.has(key)) sendRemoval(core, key);
@@ -205,13 +220,15 @@ function sendRemoval(core: Core, to: MemberKey): void {
 }
 
 /**
- * Handles a removal notice. A node accepts it only if its own addition was committed. Any other node is asking to be added, and could be
- * added after it has stopped, so it relies on the leader's reply to that request instead.
+ * Handles a removal notice. A node accepts it only if its own addition was committed. Any other node is
+ * asking to be added, and could be added after it has stopped, so it relies on the leader's reply to that
+ * request instead.
  */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
   const { log, options } = core;
   core.removalNoticeIndex = at;
-  // A restart can lower the commit index, but a leader appends a configuration only after the previous one is committed.
+  // A restart can lower the commit index, but a leader appends a configuration only after the previous one is
+  // committed.
   const committed = Math.min(at, Math.max(core.commit, log.configurationIndex - 1)) as Index;
   if (!removalOverridesLog({ at, term }, log) || !log.wasEverMember(options.self, committed)) return;
   const known = isRemoved(core);

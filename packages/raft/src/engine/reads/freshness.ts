@@ -7,25 +7,26 @@ import { type Freshness, newFreshness } from '../state/substates.ts';
 import { renewLease } from './lease.ts';
 
 /*
- * Bounds the staleness of a state by this node's clock alone. A bound is a time and an index: every write acknowledged anywhere before that
- * time is at or before that index.
+ * Bounds the staleness of a state by this node's clock alone. A bound is a time and an index: every write
+ * acknowledged anywhere before that time is at or before that index.
  *
- * A leader gets a bound from each heartbeat round that a quorum answers. The answers prove that it was the leader when the round began, so
- * its commit index was current then (Thesis §6.4). A follower cannot use the time at which it received the heartbeat, because the round
- * began earlier. It uses the time of one of its own replies instead: if the leader received that reply before it began a round, then
- * the round began after the reply was sent, on any clock. Each heartbeat therefore names the receiver's last reply before the round,
- * and the newest confirmed round.
+ * A leader gets a bound from each heartbeat round that a quorum answers. The answers prove that it was the
+ * leader when the round began, so its commit index was current then (Thesis §6.4). A follower cannot use the
+ * time at which it received the heartbeat, because the round began earlier. It uses the time of one of its
+ * own replies instead: if the leader received that reply before it began a round, then the round began after
+ * the reply was sent, on any clock. Each heartbeat therefore names the receiver's last reply before the
+ * round, and the newest confirmed round.
  */
 
 /**
- * The maximum number of heartbeat rounds kept in each list. More rounds are pending only if replies stop, and the oldest round is then
- * the least useful.
+ * The maximum number of heartbeat rounds kept in each list. More rounds are pending only if replies stop, and
+ * the oldest round is then the least useful.
  */
 const MAX_KEPT_ROUNDS = 64;
 
 /**
- * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise mistake its
- * second reply to a round for its first, and underestimate its staleness.
+ * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects
+ * could otherwise mistake its second reply to a round for its first, and underestimate its staleness.
  */
 function freshnessInTerm(core: Core): Freshness {
   if (core.freshness.term !== core.term) {
@@ -39,7 +40,10 @@ export function recordStalenessBound(core: Core, at: number, index: Index): void
   if (newest === null || at > newest.at) core.freshness.newest = { at, index };
 }
 
-/** Records the start of a heartbeat round. The commit index may be stale until an entry of this term is committed (Raft §8). */
+/**
+ * Records the start of a heartbeat round. The commit index may be stale until an entry of this term is
+ * committed (Raft §8).
+ */
 export function beginRound(core: Core): void {
   for (const progress of core.peers.values()) progress.roundBefore = progress.round;
   if (core.commit < core.termStart) return;
@@ -87,7 +91,8 @@ export function recordRound(core: Core, message: Heartbeat): void {
     // The leader's current commit index is at least what it was when the confirmed heartbeat round began.
     recordStalenessBound(core, known.at, message.leaderCommit);
   }
-  // Record only the first reply to a heartbeat round, because that may be the reply that the leader has counted.
+  // Record only the first reply to a heartbeat round, because that may be the reply that the leader has
+  // counted.
   if (message.round > (answered.at(-1)?.round ?? 0))
     appendBounded(answered, { round: message.round, at: core.now });
 }

@@ -6,9 +6,10 @@ import { recordStalenessBound } from './freshness.ts';
 import { holdsLease } from './lease.ts';
 
 /*
- * Linearizable reads by ReadIndex (Thesis §6.4). A read waits until a quorum answers a heartbeat round that began after the read
- * arrived. That proves that this node was still the leader, so its commit index was current. Clocks are not involved unless leases are
- * on. One round is in flight at a time, and reads that arrive meanwhile share the next round.
+ * Linearizable reads by ReadIndex (Thesis §6.4). A read waits until a quorum answers a heartbeat round that
+ * began after the read arrived. That proves that this node was still the leader, so its commit index was
+ * current. Clocks are not involved unless leases are on. One round is in flight at a time, and reads that
+ * arrive meanwhile share the next round.
  */
 
 /** The number of election timeouts for which a follower waits for the ReadIndex reply of a slow leader. */
@@ -38,7 +39,8 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
   core.reads.isSlow = asked === undefined || core.now >= asked + core.options.electionMinMs;
   if (asked === undefined) return;
   recordStalenessBound(core, asked, message.index);
-  // The reply also covers earlier requests, because the answered request may have replaced them in the send queue.
+  // The reply also covers earlier requests, because the answered request may have replaced them in the send
+  // queue.
   for (const id of core.reads.remote.keys()) {
     core.reads.remote.delete(id);
     core.effects.push({ type: 'read-ready', id, index: message.index, stamp: message.stamp });
@@ -47,8 +49,9 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
 }
 
 /**
- * Assigns the waiting reads to the next heartbeat round. Returns true if heartbeats must be sent for that round. Reads wait until an
- * entry of this term is committed, because the commit index may be stale before then (Raft §8).
+ * Assigns the waiting reads to the next heartbeat round. Returns true if heartbeats must be sent for that
+ * round. Reads wait until an entry of this term is committed, because the commit index may be stale before
+ * then (Raft §8).
  */
 export function startRound(core: Core): boolean {
   const { reads } = core;
@@ -101,8 +104,8 @@ export function forgetReads(core: Core): void {
 }
 
 /**
- * Drops a follower's reads when its connection ends. Read ids restart with each process, so a late reply could be mistaken for the reply
- * to a newer read, and miss later commits.
+ * Drops a follower's reads when its connection ends. Read ids restart with each process, so a late reply
+ * could be mistaken for the reply to a newer read, and miss later commits.
  */
 export function forgetReadsOf(core: Core, peer: MemberKey): void {
   const { reads } = core;
@@ -118,8 +121,9 @@ export function forgetRemoteReads(core: Core): void {
 }
 
 /**
- * Returns how long a follower waits for a ReadIndex reply. A leader holds a read until a due tick is committed, which can take longer than
- * an election timeout. With a fixed timeout, every retry would then expire before its reply.
+ * Returns how long a follower waits for a ReadIndex reply. A leader holds a read until a due tick is
+ * committed, which can take longer than an election timeout. With a fixed timeout, every retry would then
+ * expire before its reply.
  */
 export function replyTimeoutMs({ reads, options }: Core): number {
   return (reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1) * options.electionMinMs;

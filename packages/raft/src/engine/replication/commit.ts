@@ -4,8 +4,8 @@ import type { Core } from '../state/core.ts';
 import { quorumIndex } from '../state/quorum.ts';
 
 /**
- * Raft §5.4.2: a leader commits the index that a quorum has on disk, if that entry is of its own term. It never commits beyond its own
- * disk, so every applied entry is in the local log. Only leaders call this.
+ * Raft §5.4.2: a leader commits the index that a quorum has on disk, if that entry is of its own term. It
+ * never commits beyond its own disk, so every applied entry is in the local log. Only leaders call this.
  */
 export function advanceCommit(core: Core): void {
   const { self } = core.options;
@@ -15,15 +15,19 @@ export function advanceCommit(core: Core): void {
   const reached = Math.min(quorumIndex(core.log.configuration, matchOf), durable) as Index;
   if (reached < core.termStart || reached <= core.commit) return;
   setCommit(core, reached);
-  // An entry of this term is committed, so our log holds every committed entry, including any that this node lost earlier. The node is
-  // therefore no longer in doubt.
+  // An entry of this term is committed, so our log holds every committed entry, including any that this node
+  // lost earlier. The node is therefore no longer in doubt.
   if (core.doubt) endDoubt(core);
 }
 
-/** Advances a follower's commit index towards the leader's, as far as the follower's log is verified and on disk. */
+/**
+ * Advances a follower's commit index towards the leader's, as far as the follower's log is verified and on
+ * disk.
+ */
 export function followCommit(core: Core): void {
   const index = Math.min(core.matchedCommit, core.verified, core.disk.durable) as Index;
-  // An entry before the base has no known term. The install that removed it raises the commit index once its write is durable.
+  // An entry before the base has no known term. The install that removed it raises the commit index once its
+  // write is durable.
   if (index >= core.log.base.index) raiseCommit(core, index);
   const ends = core.doubtEnds;
   if (

@@ -74,7 +74,10 @@ function hasConsecutiveEntries(message: Pick<Append, 'prev' | 'entries' | 'term'
   return message.prev.term <= message.term;
 }
 
-/** Returns null if `prev` is in our log. Otherwise returns the last position at which the logs may match, as a hint for the leader. */
+/**
+ * Returns null if `prev` is in our log. Otherwise returns the last position at which the logs may match, as a
+ * hint for the leader.
+ */
 function findConflictHint(core: Core, prev: Cursor): Cursor | null {
   if (prev.index < core.log.base.index) return null;
   if (prev.index > core.log.last.index) return core.log.last;
@@ -86,7 +89,10 @@ function findConflictHint(core: Core, prev: Cursor): Cursor | null {
   return core.log.lastWithTermAtMost((prev.index - 1) as Index, prev.term);
 }
 
-/** Returns false if the first new entry does not follow ours. A `prev` entry that is compacted here could not be checked earlier. */
+/**
+ * Returns false if the first new entry does not follow ours. A `prev` entry that is compacted here could not
+ * be checked earlier.
+ */
 function appendNewEntries(core: Core, { prev, entries }: Pick<Append, 'prev' | 'entries'>): boolean {
   const { log } = core;
   for (const [i, entry] of entries.entries()) {
@@ -130,8 +136,8 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
 }
 
 /**
- * Returns true if the announced checkpoint lies between the term table's start and the catch-up target, so that installing it can close
- * the gap in the log.
+ * Returns true if the announced checkpoint lies between the term table's start and the catch-up target, so
+ * that installing it can close the gap in the log.
  */
 function checkpointBridgesGap({ anchor, since, position }: CatchUp): boolean {
   return anchor !== null && anchor.at.index >= since.index && anchor.at.index <= position.index;
@@ -139,7 +145,8 @@ function checkpointBridgesGap({ anchor, since, position }: CatchUp): boolean {
 
 function validateCatchUp(message: CatchUp, table: TermTable): string | null {
   const { since, position, leaderCommit, entries, term, anchor } = message;
-  // A follower that installs the checkpoint at the leader's base may have nothing to fetch after that checkpoint.
+  // A follower that installs the checkpoint at the leader's base may have nothing to fetch after that
+  // checkpoint.
   const min = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
   if (message.ticket === 0) return 'the catch-up message has no ticket';
   if (position.index < min || position.index > leaderCommit) {
@@ -183,7 +190,10 @@ export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat)
   });
 }
 
-/** Acknowledges durable entries at the end of a step, if the match index has grown or the leader awaits a reply. */
+/**
+ * Acknowledges durable entries at the end of a step, if the match index has grown or the leader awaits a
+ * reply.
+ */
 export function acknowledge(core: Core): void {
   if (core.role !== 'follower' || core.leader === null) return;
   const match = Math.min(core.verified, core.disk.durable) as Index;

@@ -3,9 +3,10 @@ import type { Core } from '../state/core.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * A group may have dozens of read-only observers. Sending each one a message per batch, and another per commit, would cost the leader
- * more than serving its voters does. Messages to observers are therefore delayed briefly and sent together, with the same bytes for all.
- * An observer that requests strong reads or forwards commands is served immediately for a while, because a caller is waiting there.
+ * A group may have dozens of read-only observers. Sending each one a message per batch, and another per
+ * commit, would cost the leader more than serving its voters does. Messages to observers are therefore
+ * delayed briefly and sent together, with the same bytes for all. An observer that requests strong reads or
+ * forwards commands is served immediately for a while, because a caller is waiting there.
  */
 
 /** The leader sends messages to observers at most this many times per heartbeat interval. */
@@ -26,8 +27,8 @@ export function suspendDelays(core: Core, peer: MemberKey): void {
 }
 
 /**
- * Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if the commit index must be
- * sent now.
+ * Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if
+ * the commit index must be sent now.
  */
 export function tryDelayCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;

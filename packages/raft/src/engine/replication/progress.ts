@@ -3,7 +3,10 @@ import { entryMemoryBytes } from '../log/entry-window.ts';
 
 /** The leader's replication state for one follower (`nextIndex` and `matchIndex` in Raft figure 2). */
 export interface Progress {
-  /** The follower has the leader's log on disk up to here. Valid only for this term and this run of the follower's process. */
+  /**
+   * The follower has the leader's log on disk up to here. Valid only for this term and this run of the
+   * follower's process.
+   */
   match: Index;
   /** When `match` last rose, or else when tracking began. */
   matchedAt: number;
@@ -12,12 +15,13 @@ export interface Progress {
   /**
    * - `probe`: the point where the logs match is unknown, so one append is in flight at a time.
    * - `replicate`: entries are pipelined, up to the in-flight limit.
-   * - `catch-up`: the follower fetches committed entries from peers, and later entries are pipelined as in `replicate`.
+   * - `catch-up`: the follower fetches committed entries from peers, and later entries are pipelined as in
+   *   `replicate`.
    */
   mode: 'probe' | 'replicate' | 'catch-up';
   /**
-   * In `catch-up`: the catch-up request's id (`ticket`) and target, the start of its term table, and whether the follower is behind our
-   * log's base. Invariant: it is null exactly in the other modes.
+   * In `catch-up`: the catch-up request's id (`ticket`) and target, the start of its term table, and whether
+   * the follower is behind our log's base. Invariant: it is null exactly in the other modes.
    */
   catchUp: {
     readonly ticket: number;
@@ -25,11 +29,14 @@ export interface Progress {
     readonly since: Index;
     readonly anchored: boolean;
   } | null;
-  /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. Invariant: it is null in the other modes. */
+  /**
+   * In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty.
+   * Invariant: it is null in the other modes.
+   */
   probeIndex: { readonly end: Index } | null;
   /**
-   * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only
-   * buffers these entries, and encoding them all at once would delay commands.
+   * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat
+   * reply. The follower only buffers these entries, and encoding them all at once would delay commands.
    */
   awaitsHeartbeat: boolean;
   /** The last index and the size of each unacknowledged append. */
@@ -53,9 +60,9 @@ export interface Progress {
   /** The commit index last sent to the peer. Invariant: `sentCommit <= commit`. */
   sentCommit: Index;
   /**
-   * The oldest unanswered heartbeat, and how far this leader had sent entries before that heartbeat. Those entries must have arrived by
-   * the time this heartbeat or a later one is answered. This record is kept until then, because on a slow link the next heartbeat leaves
-   * before the reply arrives.
+   * The oldest unanswered heartbeat, and how far this leader had sent entries before that heartbeat. Those
+   * entries must have arrived by the time this heartbeat or a later one is answered. This record is kept
+   * until then, because on a slow link the next heartbeat leaves before the reply arrives.
    */
   pendingHeartbeat: {
     readonly round: number;
@@ -122,8 +129,8 @@ export function streamFrom(progress: Progress, next: Index): void {
 }
 
 /**
- * Counts sent entries as in flight, including their memory overhead. Unacknowledged entries then always fit into the in-memory log
- * window, however small they are.
+ * Counts sent entries as in flight, including their memory overhead. Unacknowledged entries then always fit
+ * into the in-memory log window, however small they are.
  */
 export function noteInflight(progress: Progress, entries: readonly Entry[]): void {
   const last = entries.at(-1);

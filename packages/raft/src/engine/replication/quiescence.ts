@@ -5,10 +5,10 @@ import { keepaliveDurationMs, keepaliveIntervalMs, keepaliveTimeoutMs } from '..
 import type { Progress } from './progress.ts';
 
 /*
- * Quiescence. In an idle group, the peer connections' keepalives replace heartbeats and their replies. A keepalive means only "I
- * still lead in the agreed term", and its confirmation means "I still follow you in that term". Both stop when the term, role or leader
- * changes. A follower becomes quiescent only if it has the leader's whole log. Everything else needs messages: in particular, a
- * keepalive never confirms a read.
+ * Quiescence. In an idle group, the peer connections' keepalives replace heartbeats and their replies. A
+ * keepalive means only "I still lead in the agreed term", and its confirmation means "I still follow you in
+ * that term". Both stop when the term, role or leader changes. A follower becomes quiescent only if it has
+ * the leader's whole log. Everything else needs messages: in particular, a keepalive never confirms a read.
  */
 
 /** Returns true if the follower is fully up to date, so that a heartbeat would carry nothing new. */
@@ -31,10 +31,14 @@ export function mayQuiesce(core: Core, progress: Progress): boolean {
   return progress.hasKeepalives && core.options.leaseMs === 0 && isUpToDate(core, progress);
 }
 
-/** Returns true if keepalives replace the heartbeat that is due. If so, it also extends the period during which keepalives are sent. */
+/**
+ * Returns true if keepalives replace the heartbeat that is due. If so, it also extends the period during
+ * which keepalives are sent.
+ */
 export function extendQuiescence(core: Core, to: MemberKey, progress: Progress): boolean {
   if (!progress.isQuiescent) return false;
-  // If keepalives go unconfirmed, either they are being lost or the follower is stuck. Fall back to heartbeats to find out.
+  // If keepalives go unconfirmed, either they are being lost or the follower is stuck. Fall back to
+  // heartbeats to find out.
   const confirmed = core.now < progress.lastContactAt + keepaliveTimeoutMs(core.options);
   if (!confirmed || !isUpToDate(core, progress) || progress.pendingHeartbeat !== null) {
     progress.isQuiescent = false;
@@ -74,7 +78,8 @@ export function recordKeepalive(core: Core, peer: MemberKey, at: number): void {
     if (progress?.isQuiescent && at > progress.lastContactAt) progress.lastContactAt = at;
   } else if (core.role === 'follower' && core.leader === peer && at > core.leaderContactAt) {
     core.leaderContactAt = at;
-    // Keepalives are rarer than heartbeats. Allow for that, so that an idle group tolerates the same pauses as a busy one.
+    // Keepalives are rarer than heartbeats. Allow for that, so that an idle group tolerates the same pauses
+    // as a busy one.
     resetElectionTimer(core, at + keepaliveIntervalMs(core.options) - core.options.heartbeatMs);
   }
 }

@@ -19,8 +19,9 @@ import { freeInflight, newProgress, noteInflight, type Progress, probeFrom, stre
 import { beginQuiescence, extendQuiescence, mayQuiesce } from './quiescence.ts';
 
 /**
- * Returns the peers to which a leader replicates: all members, including those that an uncommitted change removes. It also returns
- * connected nodes with a member's id but a new incarnation. Such nodes have lost their disk, and count for no quorum.
+ * Returns the peers to which a leader replicates: all members, including those that an uncommitted change
+ * removes. It also returns connected nodes with a member's id but a new incarnation. Such nodes have lost
+ * their disk, and count for no quorum.
  */
 export function trackedPeers(core: Core): Set<MemberKey> {
   const members = core.log.membersSince(core.commit);
@@ -43,8 +44,8 @@ export function trackPeer(core: Core, key: MemberKey): Progress {
 }
 
 /**
- * Handles a new bond (peer connection). A new boot nonce means that the peer has restarted and may have lost entries, so its match index
- * is reset.
+ * Handles a new bond (peer connection). A new boot nonce means that the peer has restarted and may have lost
+ * entries, so its match index is reset.
  */
 export function handlePeerBonded(core: Core, peer: MemberKey, boot: string, hasKeepalives = false): void {
   core.bonded.set(peer, boot);
@@ -101,7 +102,10 @@ export function serveObservers(core: Core): void {
   for (const [key, progress] of core.peers) if (progress.isObserver) sendDelayed(core, key, progress);
 }
 
-/** Handles a peer's read request on the leader. An observer gets its delayed messages now, before the read's heartbeat round. */
+/**
+ * Handles a peer's read request on the leader. An observer gets its delayed messages now, before the read's
+ * heartbeat round.
+ */
 export function serveReader(core: Core, from: MemberKey): void {
   const progress = core.peers.get(from);
   if (core.role !== 'leader' || progress === undefined) return;
@@ -114,7 +118,10 @@ function sendDelayed(core: Core, to: MemberKey, progress: Progress): void {
   sendCommit(core, to, progress, true);
 }
 
-/** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit. */
+/**
+ * Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight
+ * limit.
+ */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   assertProgress(core, progress);
   if (!progress.bonded || progress.pendingReadTicket !== null) return;
@@ -147,7 +154,8 @@ function sendNextAppend(core: Core, to: MemberKey, progress: Progress): boolean 
   const entries = log.slice(next, log.last.index, options.maxAppendBytes);
   if (entries === null) {
     if (next <= core.commit) {
-      // Other peers can serve committed entries. Only uncommitted ones must come from the leader, even if that needs a disk read.
+      // Other peers can serve committed entries. Only uncommitted ones must come from the leader, even if
+      // that needs a disk read.
       if (progress.mode === 'catch-up') return false;
       sendCatchUp(core, to, progress);
       return true;
@@ -358,8 +366,9 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   } else if (progress.mode === 'probe') {
     const { probeIndex } = progress;
     if (probeIndex !== null && probeIndex === pendingHeartbeat.asked) {
-      // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be resent.
-      // The follower's figure only suggests where to go on, so an impossible one is limited to what is known.
+      // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be
+      // resent. The follower's figure only suggests where to go on, so an impossible one is limited to what
+      // is known.
       const received = Math.max(progress.match, Math.min(message.received, core.log.last.index));
       if (message.received >= probeIndex.end) streamFrom(progress, (received + 1) as Index);
       else progress.probeIndex = null;

@@ -3,9 +3,10 @@ import { type Core, resetElectionTimer } from '../state/core.ts';
 import { isVoter } from '../state/quorum.ts';
 
 /*
- * A large message on a slow link holds up the heartbeats, or their replies, behind it. If only the leader's link is slow, an election is
- * the remedy, so voters at first treat this as silence. If it happens again in a later term, elections do not help, and the message would
- * never be committed. Its bytes then count as contact. Like keepalives, they never confirm a read or extend a leader lease.
+ * A large message on a slow link holds up the heartbeats, or their replies, behind it. If only the leader's
+ * link is slow, an election is the remedy, so voters at first treat this as silence. If it happens again in a
+ * later term, elections do not help, and the message would never be committed. Its bytes then count as
+ * contact. Like keepalives, they never confirm a read or extend a leader lease.
  */
 
 /** For how many election timeouts a node remembers a slow message. */
@@ -33,7 +34,8 @@ function recordSlowMessage(core: Core, silentMs: number): boolean {
   const isRemembered = slowLink !== null && now < slowLink.until;
   if (!isRemembered && silentMs < electionMinMs / 2) return false;
   const term = isRemembered ? slowLink.term : core.term;
-  // Once bytes count as contact, `silentMs` does not show how long they have been arriving. A short delay must not renew the memory.
+  // Once bytes count as contact, `silentMs` does not show how long they have been arriving. A short delay
+  // must not renew the memory.
   const since =
     isRemembered && now < slowLink.arrivedAt + electionMinMs / 2 ? slowLink.since : now - silentMs;
   const isSlow = !isRemembered || now >= since + electionMinMs / 2;

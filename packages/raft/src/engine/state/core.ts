@@ -17,14 +17,19 @@ import {
   type TimeReference,
 } from './substates.ts';
 
-/** A leader logs these facts with its election, so that an archive can distinguish the copies of a cluster. */
+/**
+ * A leader logs these facts with its election, so that an archive can distinguish the copies of a cluster.
+ */
 export interface LeaderIdentity {
   readonly host: string;
   /** Returns unpredictable bytes. The engine's seed is too short to differ reliably among copies. */
   randomBytes(length: number): Uint8Array;
 }
 
-/** A calendar follows the clocks backwards too. Epochs need a calendar, and must also distinguish drift from steps. */
+/**
+ * A calendar follows the clocks backwards too. Epochs need a calendar, and must also distinguish drift from
+ * steps.
+ */
 export type ClockUse = 'none' | 'calendar' | 'epochs';
 
 /** The timeouts, in milliseconds, and limits of one engine. */
@@ -40,30 +45,42 @@ export interface EngineOptions {
   /** How long a leader lease lasts from the start of a confirmed heartbeat round; 0 disables leases. */
   readonly leaseMs: number;
   readonly maxAppendBytes: number;
-  /** Limits the unacknowledged bytes per follower, and the bytes that a follower buffers during a sync session. */
+  /**
+   * Limits the unacknowledged bytes per follower, and the bytes that a follower buffers during a sync
+   * session.
+   */
   readonly maxInflightBytes: number;
   readonly windowBytes: number;
   /**
-   * How long a leader delays a new commit index in order to piggyback it on the next entries. There is no delay if a caller on the
-   * follower is waiting. Default 0: the commit index is sent immediately.
+   * How long a leader delays a new commit index in order to piggyback it on the next entries. There is no
+   * delay if a caller on the follower is waiting. Default 0: the commit index is sent immediately.
    */
   readonly commitDelayMs?: number;
   /** Triples the election timeout. */
   readonly reluctant?: boolean;
   /**
-   * For this long after the start, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. Default
-   * 0.
+   * For this long after the start, this node's votes are marked as doubtful (see `doubt.ts`) while any voter
+   * is not connected. Default 0.
    */
   readonly awaitVotersMs?: number;
   /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
   readonly isAlone?: boolean;
-  /** True if the log is known to be current. The node then campaigns immediately if the log lists it as the only member. */
+  /**
+   * True if the log is known to be current. The node then campaigns immediately if the log lists it as the
+   * only member.
+   */
   readonly trustsLog?: boolean;
   /** True if the state machine has leases, in which case jumps of group time must be logged. */
   readonly logsTimeJumps?: boolean;
-  /** Returns what the log must record of the clocks, besides group time. A quiescent leader asks for clocks only as often as that needs. */
+  /**
+   * Returns what the log must record of the clocks, besides group time. A quiescent leader asks for clocks
+   * only as often as that needs.
+   */
   readonly clockUse?: () => ClockUse;
-  /** Returns true if the log has epochs. Unlike `clockUse`, it includes entries that a restarted node has not applied yet. */
+  /**
+   * Returns true if the log has epochs. Unlike `clockUse`, it includes entries that a restarted node has not
+   * applied yet.
+   */
   readonly logHasEpochs?: () => boolean;
   readonly identity: LeaderIdentity;
   /** True if no holder of a lease in the recovered state is still running. */
@@ -84,14 +101,17 @@ export interface PendingWrite {
   /** The index of the write's last entry, or 0. */
   readonly last: Index;
   /**
-   * The write's completion proves durability only up to this index. If the log is truncated while the write is pending, this index is
-   * lowered.
+   * The write's completion proves durability only up to this index. If the log is truncated while the write
+   * is pending, this index is lowered.
    */
   provesDurableThrough: Index;
   readonly at: number;
   /** If this write installs a checkpoint: the committed index that becomes the log's base. Otherwise 0. */
   readonly installs: Index;
-  /** Leader only: the time since which the other voters could have done better than this write, or null. See `step-down.ts`. */
+  /**
+   * Leader only: the time since which the other voters could have done better than this write, or null. See
+   * `step-down.ts`.
+   */
   outdoneAt: number | null;
   /** Leader only: how long a quorum of the other voters took to get ahead of this write, or null. */
   othersTookMs: number | null;
@@ -107,8 +127,8 @@ export interface WaitingRead {
 }
 
 /**
- * The state of an engine, shared by the modules in this folder. Only they change it, and only during a step. The invariants of the fields
- * hold between two steps, and `invariants.ts` asserts them.
+ * The state of an engine, shared by the modules in this folder. Only they change it, and only during a step.
+ * The invariants of the fields hold between two steps, and `invariants.ts` asserts them.
  */
 export interface Core {
   readonly options: EngineOptions;
@@ -123,31 +143,45 @@ export interface Core {
   anchor: Anchor | null;
   /** Invariant: the term never decreases. */
   term: Term;
-  /** The vote in this term. Invariant: once set, it changes only with the term. A candidate and the leader have voted for themselves. */
+  /**
+   * The vote in this term. Invariant: once set, it changes only with the term. A candidate and the leader
+   * have voted for themselves.
+   */
   vote: MemberKey | null;
   /** True while this node may have lost entries that it acknowledged. */
   doubt: boolean;
-  /** While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of its data directory. */
+  /**
+   * While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of
+   * its data directory.
+   */
   readonly rollbackReporters: Set<MemberKey>;
-  /** Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. */
+  /**
+   * Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not
+   * connected.
+   */
   readonly awaitsVotersUntil: number;
   /** Invariant: the commit index never decreases, and `commit <= disk.durable`. */
   commit: Index;
   lastStamp: number;
   timeReference: TimeReference;
   /**
-   * The highest timestamp that the next entry may have without logging a time jump, as of the given monotonic time. The limit rises as
-   * time passes.
+   * The highest timestamp that the next entry may have without logging a time jump, as of the given monotonic
+   * time. The limit rises as time passes.
    */
   stampCeiling: TimeReference;
   /** Starts as the option of the same name, and is false once this node has won an election. */
   leasesAreOrphaned: boolean;
   readonly clocks: Clocks;
-  /** Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed. */
+  /**
+   * Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed.
+   */
   committedStamp: number;
 
   role: EngineRole;
-  /** The leader of this term, if known. Invariant: it is this node exactly if `role` is `leader`, and null during a campaign. */
+  /**
+   * The leader of this term, if known. Invariant: it is this node exactly if `role` is `leader`, and null
+   * during a campaign.
+   */
   leader: MemberKey | null;
   /** When a follower or candidate campaigns next. */
   electionAt: number;
@@ -180,15 +214,24 @@ export interface Core {
     durableSeq: number;
     /** How long the last completed write took. */
     lastWriteMs: number;
-    /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. Invariant: `hardSeq <= seq`. */
+    /**
+     * The sequence number of the write that holds the newest term and vote. No message is sent before that
+     * write is on disk. Invariant: `hardSeq <= seq`.
+     */
     hardSeq: number;
     hardDirty: boolean;
-    /** True if the doubt flag (possible log loss) or the commit index has changed and needs a separate disk write. */
+    /**
+     * True if the doubt flag (possible log loss) or the commit index has changed and needs a separate disk
+     * write.
+     */
     softDirty: boolean;
     /** The changes of the log that this step will write. Invariant: there are none between steps. */
     staged: { truncateFrom: Index | null; entries: import('@smalti/core').Entry[] };
     full: boolean;
-    /** The newest term that is known to be on disk. Invariant: it is at most the current term, and on the leader equal to it. */
+    /**
+     * The newest term that is known to be on disk. Invariant: it is at most the current term, and on the
+     * leader equal to it.
+     */
     term: Term;
     /** Completions of writes up to this sequence number are ignored. */
     void: number;
@@ -196,13 +239,20 @@ export interface Core {
   outbox: { needs: number; to: MemberKey; message: Message }[];
 
   /**
-   * The votes for this node in the current term, which count until `expiresAt`. The ballot opens when a candidate's own vote is on
-   * disk, and survives only the step to pre-candidate. Invariant: it is null on a follower and on the leader.
+   * The votes for this node in the current term, which count until `expiresAt`. The ballot opens when a
+   * candidate's own vote is on disk, and survives only the step to pre-candidate. Invariant: it is null on a
+   * follower and on the leader.
    */
   ballot: { readonly votes: Votes; readonly expiresAt: number } | null;
-  /** The pre-votes for the next term, or null if this node has abandoned them. They never count as votes. Invariant: only a pre-candidate has any. */
+  /**
+   * The pre-votes for the next term, or null if this node has abandoned them. They never count as votes.
+   * Invariant: only a pre-candidate has any.
+   */
   preVotes: Votes | null;
-  /** The voters that granted the pre-vote for this node's latest election. They were alive then, so their votes are worth waiting for. */
+  /**
+   * The voters that granted the pre-vote for this node's latest election. They were alive then, so their
+   * votes are worth waiting for.
+   */
   supporters: Set<MemberKey>;
   /** When the newest term and vote reached the disk. */
   voteStoredAt: number;
@@ -226,8 +276,8 @@ export interface Core {
   /** The replication progress of each peer. Invariant: it is empty except on the leader. */
   peers: Map<MemberKey, Progress>;
   /**
-   * The index of our first entry in this term. Older entries are not committed by counting replicas, and reads wait until this first
-   * entry is committed. Invariant: on the leader, `termStart <= log.last.index`.
+   * The index of our first entry in this term. Older entries are not committed by counting replicas, and
+   * reads wait until this first entry is committed. Invariant: on the leader, `termStart <= log.last.index`.
    */
   termStart: Index;
   heartbeatAt: number;
@@ -235,7 +285,10 @@ export interface Core {
   resumedAt: number;
   /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
-  /** Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the followers already have it. */
+  /**
+   * Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the
+   * followers already have it.
+   */
   commitAt: number;
   round: number;
   cachedAppend: { next: Index; message: Append } | null;
@@ -243,7 +296,10 @@ export interface Core {
   reads: {
     /** The reads that wait for the next heartbeat round. Invariant: only the leader has any. */
     waiting: WaitingRead[];
-    /** The heartbeat round in flight, and the read index for the reads that it confirms. Invariant: only the leader has one, and `index >= termStart`. */
+    /**
+     * The heartbeat round in flight, and the read index for the reads that it confirms. Invariant: only the
+     * leader has one, and `index >= termStart`.
+     */
     asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
     /** The unanswered ReadIndex requests, with the time of each. Invariant: the leader has none. */
     remote: Map<number, number>;
@@ -257,13 +313,21 @@ export interface Core {
   leaseEndedIn: Term;
   /** True if this node would be a poor leader, in which case it waits longer before it campaigns. */
   reluctant: boolean;
-  /** True from a `lasting` step-down until its cause has ended. The node then declines a leadership transfer. */
+  /**
+   * True from a `lasting` step-down until its cause has ended. The node then declines a leadership transfer.
+   */
   declinesLeadership: boolean;
-  /** The members that make no progress, among this node and its connected peers. They still count for commits, reads and votes. */
+  /**
+   * The members that make no progress, among this node and its connected peers. They still count for commits,
+   * reads and votes.
+   */
   readonly stalled: Set<MemberKey>;
   /** True while this node must not campaign. */
   suspended: boolean;
-  /** The leadership transfer in progress. Proposals are refused meanwhile. Invariant: only the leader has one, and `to` is another node. */
+  /**
+   * The leadership transfer in progress. Proposals are refused meanwhile. Invariant: only the leader has one,
+   * and `to` is another node.
+   */
   transfer: { readonly to: MemberKey; readonly until: number; isTimeoutNowSent: boolean } | null;
   readonly slowness: Slowness;
   /** Leader only: the index of the last configuration whose commit has been handled in this term. */
@@ -318,7 +382,8 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     electionAt: 0,
     electionTimeoutMs: 0,
     slowLink: null,
-    // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
+    // With leases on, assume that this node heard from a leader just before the restart, so that it honours
+    // that leader's lease.
     leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
@@ -405,9 +470,9 @@ export function emitLogLine(core: Core, level: 'info' | 'warn', text: string): v
 }
 
 /**
- * Returns true if the removal notice overrides the newest configuration in our log. The notice wins if our configuration is no later
- * than the one in the notice, or is from an earlier term. In the second case our configuration cannot be valid, or the leader would have
- * it too.
+ * Returns true if the removal notice overrides the newest configuration in our log. The notice wins if our
+ * configuration is no later than the one in the notice, or is from an earlier term. In the second case our
+ * configuration cannot be valid, or the leader would have it too.
  */
 export function removalOverridesLog({ at, term }: Removal, log: EngineLog): boolean {
   const { configurationIndex } = log;
@@ -420,8 +485,8 @@ export function isRemoved({ removed, log }: Core): boolean {
 }
 
 /**
- * Returns true if this node, with its current incarnation, is a voter and has not been removed. A voter that an uncommitted
- * configuration drops may still be needed to commit that configuration (Thesis §4.2.2).
+ * Returns true if this node, with its current incarnation, is a voter and has not been removed. A voter that
+ * an uncommitted configuration drops may still be needed to commit that configuration (Thesis §4.2.2).
  */
 export function isSelfVoter(core: Core): boolean {
   if (isRemoved(core)) return false;
@@ -430,7 +495,10 @@ export function isSelfVoter(core: Core): boolean {
     .some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
-/** Picks a random election timeout within the configured range, tripled for a node that should let others lead. */
+/**
+ * Picks a random election timeout within the configured range, tripled for a node that should let others
+ * lead.
+ */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
   const timeoutMs = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
@@ -439,7 +507,10 @@ export function resetElectionTimer(core: Core, since = core.now): void {
   core.electionAt = since + core.electionTimeoutMs;
 }
 
-/** Returns true if a connected voter without a stall could succeed the leader, and no candidate has turned out to lack entries. */
+/**
+ * Returns true if a connected voter without a stall could succeed the leader, and no candidate has turned out
+ * to lack entries.
+ */
 function healthyVoterCouldWin(core: Core): boolean {
   if (core.rejectedPreVoteAt > core.leaderContactAt) return false;
   return votersOf(core.log.configuration).some(
@@ -453,8 +524,8 @@ export function isVoteStored({ disk }: Core): boolean {
 }
 
 /*
- * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could otherwise fire the timer for
- * a deadline that never counts as passed.
+ * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could
+ * otherwise fire the timer for a deadline that never counts as passed.
  */
 
 /** Returns true if the oldest write has been pending for `diskStallMs`. */

@@ -3,9 +3,10 @@ import type { Progress } from '../replication/progress.ts';
 import type { Core } from './core.ts';
 
 /*
- * Asserts the invariants of `Core` and `Progress` that take constant time, also in production. A violation is a bug of this engine, and
- * stops the node before it executes the step's effects. No message from a peer can cause one: the handlers reject or ignore such a
- * message. The simulator checks the invariants that span the log or several nodes.
+ * Asserts the invariants of `Core` and `Progress` that take constant time, also in production. A violation is
+ * a bug of this engine, and stops the node before it executes the step's effects. No message from a peer can
+ * cause one: the handlers reject or ignore such a message. The simulator checks the invariants that span the
+ * log or several nodes.
  */
 
 /** Holds the values from before a step that the step may only raise or keep. */

@@ -5,7 +5,10 @@ function majority(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The keys of each list of members. A key that is built anew must also be hashed anew by every map in which it is looked up. */
+/**
+ * The keys of each list of members. A key that is built anew must also be hashed anew by every map in which
+ * it is looked up.
+ */
 const keysByList = new WeakMap<readonly Member[], readonly MemberKey[]>();
 
 function keysOf(members: readonly Member[]): readonly MemberKey[] {
@@ -25,8 +28,8 @@ function holdsForMajority(members: readonly Member[], yes: (key: MemberKey) => b
 }
 
 /**
- * Returns true if `yes` holds for a majority of the configured voters; in a joint configuration, of both sets (Raft §6). The size of a
- * majority never depends on which nodes are reachable.
+ * Returns true if `yes` holds for a majority of the configured voters; in a joint configuration, of both sets
+ * (Raft §6). The size of a majority never depends on which nodes are reachable.
  */
 export function hasQuorum(configuration: Configuration, yes: (key: MemberKey) => boolean): boolean {
   return holdsForMajority(configuration.voters, yes) && holdsForMajority(configuration.outgoing, yes);
@@ -54,7 +57,10 @@ function majorityValue(members: readonly Member[], reachedBy: (key: MemberKey) =
   return descending[majority(members.length) - 1] as number;
 }
 
-/** The highest value that a majority of the voters has reached. A joint configuration needs a majority of both voter sets. */
+/**
+ * The highest value that a majority of the voters has reached. A joint configuration needs a majority of both
+ * voter sets.
+ */
 export function quorumValue(configuration: Configuration, reachedBy: (key: MemberKey) => number): number {
   return Math.min(
     majorityValue(configuration.voters, reachedBy),
@@ -79,9 +85,10 @@ export function isObserver(configuration: Configuration, key: MemberKey): boolea
 }
 
 /**
- * Returns the members whose votes make an election unanimous. A node in doubt may have lost an entry that changed the voters. If there
- * were several voters before that change, another voter rejects the candidate, unless all of them lost the entry. But if there was a sole
- * voter, it may have been the only node to store the entry. In that case every learner that could have been promoted must be asked too.
+ * Returns the members whose votes make an election unanimous. A node in doubt may have lost an entry that
+ * changed the voters. If there were several voters before that change, another voter rejects the candidate,
+ * unless all of them lost the entry. But if there was a sole voter, it may have been the only node to store
+ * the entry. In that case every learner that could have been promoted must be asked too.
  */
 export function membersForUnanimity(configuration: Configuration): MemberKey[] {
   const voters = votersOf(configuration);

@@ -18,12 +18,15 @@ export interface SyncSessionState {
   /** The leader's id for its catch-up request; 0 once that leader is gone. */
   ticket: number;
   /**
-   * The term in which the term table was received. Only that term's leader can raise `ceiling`, the highest index that the session may
-   * append.
+   * The term in which the term table was received. Only that term's leader can raise `ceiling`, the highest
+   * index that the session may append.
    */
   term: Term;
   table: TermTable;
-  /** The index at which the newest leader's term table starts. That leader's log does not hold earlier entries. */
+  /**
+   * The index at which the newest leader's term table starts. That leader's log does not hold earlier
+   * entries.
+   */
   since: Index;
   ceiling: Index;
   position: Cursor;
@@ -32,14 +35,20 @@ export interface SyncSessionState {
   buffered: BufferedEntries | null;
   /** The checkpoints that may be installed, oldest first. */
   anchors: readonly Anchor[];
-  /** True while the state machine's state is damaged, even if the log is complete. Installing a checkpoint clears this flag. */
+  /**
+   * True while the state machine's state is damaged, even if the log is complete. Installing a checkpoint
+   * clears this flag.
+   */
   isRepair: boolean;
   /**
-   * True if a leader reported missing entries. Otherwise the session only repairs the state, and normal replication keeps appending to
-   * the log.
+   * True if a leader reported missing entries. Otherwise the session only repairs the state, and normal
+   * replication keeps appending to the log.
    */
   lacksEntries: boolean;
-  /** A sole voter does not campaign before this time, because its election would end a repair that makes progress. */
+  /**
+   * A sole voter does not campaign before this time, because its election would end a repair that makes
+   * progress.
+   */
   busyUntil?: number;
 }
 
@@ -57,9 +66,14 @@ export interface ClockBounds {
   readonly at: number;
 }
 
-/** The known wall clocks. Each is stored as an offset from this node's monotonic clock, so it advances without updates. */
+/**
+ * The known wall clocks. Each is stored as an offset from this node's monotonic clock, so it advances without
+ * updates.
+ */
 export interface Clocks {
-  /** The peers' clocks since this node's last election. Null for a peer that sends none, as older releases do. */
+  /**
+   * The peers' clocks since this node's last election. Null for a peer that sends none, as older releases do.
+   */
   readonly peers: Map<MemberKey, number | null>;
   /** The bounds of the peers' clocks, from which the leader derives calendar time. */
   readonly bounds: Map<MemberKey, ClockBounds>;
@@ -69,13 +83,22 @@ export interface Clocks {
   own: number;
   /** Leader only: group time's offset from the monotonic clock, without a step that has yet to be logged. */
   steady: number;
-  /** Leader only: the index of this term's last logged step, or of its term record if it has logged none since. */
+  /**
+   * Leader only: the index of this term's last logged step, or of its term record if it has logged none
+   * since.
+   */
   stepIndex: Index;
-  /** The last entry that this process has appended, and the offset of its timestamp from the monotonic clock at that moment. */
+  /**
+   * The last entry that this process has appended, and the offset of its timestamp from the monotonic clock
+   * at that moment.
+   */
   appended: (Cursor & { readonly offset: number }) | null;
   /** The highest such offset that a voter has reported for this node's last entry since `electionAt`. */
   votersOffset: number;
-  /** Caches the highest wall clock offset that a majority of the voters has reached, with the inputs from which that offset was computed. */
+  /**
+   * Caches the highest wall clock offset that a majority of the voters has reached, with the inputs from
+   * which that offset was computed.
+   */
   majority: { readonly ahead: number; readonly own: number; readonly of: Configuration } | null;
   /** When this node last requested the peers' clocks because its own clock differed from group time. */
   askedAt: number;
@@ -127,13 +150,16 @@ export interface Freshness {
   term: Term;
   /** Leader only: the heartbeat rounds that no quorum has answered yet. */
   begun: { readonly round: number; readonly at: number; readonly index: Index }[];
-  /** Leader only: the newest heartbeat round that a quorum has answered, or 0. Only rounds that began after a commit in this term count. */
+  /**
+   * Leader only: the newest heartbeat round that a quorum has answered, or 0. Only rounds that began after a
+   * commit in this term count.
+   */
   confirmed: number;
   /** Follower only: when this node first answered each recent heartbeat round. */
   answered: { readonly round: number; readonly at: number }[];
   /**
-   * Follower only: a lower bound on the start time of each heartbeat round. It is the time at which this node sent a reply that the
-   * leader received before the round began.
+   * Follower only: a lower bound on the start time of each heartbeat round. It is the time at which this node
+   * sent a reply that the leader received before the round began.
    */
   since: { readonly round: number; readonly at: number }[];
 }
@@ -143,15 +169,18 @@ export function newFreshness(): Freshness {
 }
 
 /**
- * A measurement window over a leader's disk writes, which starts with the first slow write. The window ends early if the mean write
- * duration is not slow.
+ * A measurement window over a leader's disk writes, which starts with the first slow write. The window ends
+ * early if the mean write duration is not slow.
  */
 export interface DiskWindow {
   readonly since: number;
   writes: number;
   totalMs: number;
   slowWrites: number;
-  /** For each follower: the number of slow writes that it acknowledged much sooner than the leader's disk completed them. */
+  /**
+   * For each follower: the number of slow writes that it acknowledged much sooner than the leader's disk
+   * completed them.
+   */
   readonly fastAcks: Map<MemberKey, number>;
 }
 
@@ -169,7 +198,10 @@ export interface LoopWindow {
   lateRounds: number;
   /** The latest heartbeat round that is being timed, when it was sent, and whether that was late. */
   round: { readonly number: number; readonly at: number; readonly isLate: boolean } | null;
-  /** For each follower: the follower's wall clock in each reply, minus the time at which the heartbeat was sent. */
+  /**
+   * For each follower: the follower's wall clock in each reply, minus the time at which the heartbeat was
+   * sent.
+   */
   readonly replyDelays: Map<MemberKey, { readonly ms: number; readonly isRoundLate: boolean }[]>;
 }
 
@@ -217,8 +249,8 @@ export interface Slowness {
   /** Set while this node, as a follower, watches its own event loop because its leader was silent. */
   watch: SilenceWatch | null;
   /**
-   * Set if this node became the leader of `term` by a leadership transfer. Cleared once the node's event loop has been healthy for a
-   * measurement window.
+   * Set if this node became the leader of `term` by a leadership transfer. Cleared once the node's event loop
+   * has been healthy for a measurement window.
    */
   successor: { readonly term: Term; readonly holdUntil: number } | null;
   /** This node starts no leadership transfer for slowness before this time, even in a later term. */

@@ -4,8 +4,8 @@ import type { Core } from '../state/core.ts';
 import { sendCatchUp } from './catch-up.ts';
 
 /*
- * Tracks this node's newest agreed checkpoint (its anchor). The anchor bounds log compaction, and a leader announces the anchor to
- * lagging followers.
+ * Tracks this node's newest agreed checkpoint (its anchor). The anchor bounds log compaction, and a leader
+ * announces the anchor to lagging followers.
  */
 
 /** Records the newest agreed checkpoint that is completely stored on this node. */
@@ -22,22 +22,23 @@ export function recordAnchor(core: Core, anchor: Anchor): void {
 }
 
 /**
- * Sends a new catch-up request to the selected followers, because the anchor (the newest agreed checkpoint) or the log's base has
- * changed.
+ * Sends a new catch-up request to the selected followers, because the anchor (the newest agreed checkpoint)
+ * or the log's base has changed.
  */
 function resendCatchUp(core: Core, whom: (match: Index) => boolean): void {
   if (core.role !== 'leader') return;
   for (const [key, progress] of core.peers) {
     const { catchUp, match } = progress;
-    // Skip a follower that has reached its catch-up target, because it is about to report that it has finished.
+    // Skip a follower that has reached its catch-up target, because it is about to report that it has
+    // finished.
     const isBusy = progress.mode === 'catch-up' && catchUp !== null && match < catchUp.position;
     if (isBusy && progress.bonded && whom(match)) sendCatchUp(core, key, progress, catchUp.anchored);
   }
 }
 
 /**
- * Compacts the log up to `through`, but never beyond the commit index or the newest agreed checkpoint. A follower that lacks earlier
- * entries can then install that checkpoint.
+ * Compacts the log up to `through`, but never beyond the commit index or the newest agreed checkpoint. A
+ * follower that lacks earlier entries can then install that checkpoint.
  */
 export function prune(core: Core, through: Index): void {
   const max = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;

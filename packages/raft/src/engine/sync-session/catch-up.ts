@@ -4,23 +4,26 @@ import { noteInflight, type Progress, probeFrom } from '../replication/progress.
 import { type Core, send } from '../state/core.ts';
 
 /*
- * The leader's side of catching up. A follower that lacks committed entries which are no longer in memory is asked to fetch them from any
- * peer. Later entries are replicated as usual, so a commit never waits for a sync session that is itself waiting for a commit. A follower
- * that is behind this log's base needs a checkpoint.
+ * The leader's side of catching up. A follower that lacks committed entries which are no longer in memory is
+ * asked to fetch them from any peer. Later entries are replicated as usual, so a commit never waits for a
+ * sync session that is itself waiting for a commit. A follower that is behind this log's base needs a
+ * checkpoint.
  */
 
 /**
- * Asks a follower to fetch committed entries. Called when the follower's next entry is committed and not in memory.
+ * Asks a follower to fetch committed entries. Called when the follower's next entry is committed and not in
+ * memory.
  *
- * @param anchored true if the follower is known to be behind our log's base. The term table then starts at the checkpoint.
+ * @param anchored true if the follower is known to be behind our log's base. The term table then starts at
+ * the checkpoint.
  */
 export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, anchored = false): void {
   const { log } = core;
   const anchor = announcedAnchor(core);
   const holdsBase = progress.match >= log.base.index;
   const bridge = anchored && !holdsBase ? anchor : null;
-  // The term table starts at the follower's match index, which is at least the follower's commit index. Terms below our base are
-  // unknown.
+  // The term table starts at the follower's match index, which is at least the follower's commit index. Terms
+  // below our base are unknown.
   const since = bridge?.at ?? cursorAt(core, Math.max(progress.match, log.base.index) as Index);
   const { rows, through } = log.termRows((since.index + 1) as Index, MAX_TERM_ROWS);
   // Any entry after the end of our log will be of this term.
@@ -53,7 +56,9 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   });
 }
 
-/** Returns the checkpoint to announce, which must be committed. Our log must hold the entries that follow it. */
+/**
+ * Returns the checkpoint to announce, which must be committed. Our log must hold the entries that follow it.
+ */
 function announcedAnchor(core: Core): Anchor | null {
   const { anchor } = core;
   if (anchor === null || anchor.at.index > core.commit) return null;
@@ -61,8 +66,9 @@ function announcedAnchor(core: Core): Anchor | null {
 }
 
 /**
- * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries can be appended to the
- * follower's log. Returns true only once per catch-up request; otherwise every reply would trigger a new request.
+ * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries
+ * can be appended to the follower's log. Returns true only once per catch-up request; otherwise every reply
+ * would trigger a new request.
  */
 export function isBehindLogBase(core: Core, progress: Progress, refused: Index, session: number): boolean {
   const { catchUp } = progress;
@@ -78,12 +84,16 @@ function cursorAt(core: Core, index: Index): Cursor {
   return { index, term };
 }
 
-/** Handles the ticket (the id of a catch-up request) in a follower's reply. Returns true while the follower is still catching up. */
+/**
+ * Handles the ticket (the id of a catch-up request) in a follower's reply. Returns true while the follower is
+ * still catching up.
+ */
 export function handleCatchUpTicket(progress: Progress, session: number): boolean {
   const { catchUp } = progress;
   if (progress.mode !== 'catch-up' || catchUp === null) return false;
   if (session === catchUp.ticket || progress.match < catchUp.position) return true;
-  // Either the follower has the entries that were streamed in the meantime, or a heartbeat reply will show that the follower lacks them.
+  // Either the follower has the entries that were streamed in the meantime, or a heartbeat reply will show
+  // that the follower lacks them.
   progress.mode = 'replicate';
   progress.catchUp = null;
   return false;

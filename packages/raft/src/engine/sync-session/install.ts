@@ -9,8 +9,9 @@ import { findOpenSession } from './session-requests.ts';
 import { addAnchor, endSession } from './session-state.ts';
 
 /*
- * Installs checkpoints, which replace the log up to their marker entry. This file decides whether an install is allowed, and updates the
- * log and the disk bookkeeping. The state machine's state is replaced by the group, not by the engine.
+ * Installs checkpoints, which replace the log up to their marker entry. This file decides whether an install
+ * is allowed, and updates the log and the disk bookkeeping. The state machine's state is replaced by the
+ * group, not by the engine.
  */
 
 /** Returns why no checkpoint can be written now, or null. */
@@ -37,7 +38,9 @@ export function installRefusal(core: Core, sessionNumber: number, anchor: Anchor
   return core.log.termAt(at.index) === at.term ? null : `the log starts after the checkpoint at ${at.index}`;
 }
 
-/** Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null. */
+/**
+ * Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null.
+ */
 export function install(
   core: Core,
   sessionNumber: number,
@@ -64,8 +67,9 @@ export function install(
 }
 
 /**
- * Opens a sync session to replace a damaged, diverged or lagging state, without a request from the leader. The session ends once a checkpoint is
- * installed. The log is intact, so replication continues. Returns the reason for a refusal, or null.
+ * Opens a sync session to replace a damaged, diverged or lagging state, without a request from the leader.
+ * The session ends once a checkpoint is installed. The log is intact, so replication continues. Returns the
+ * reason for a refusal, or null.
  */
 export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { log } = core;

@@ -4,7 +4,10 @@ import { followCommit, raiseCommit } from '../replication/commit.ts';
 import { type Core, emitLogLine } from '../state/core.ts';
 import type { SyncSessionState } from '../state/substates.ts';
 
-/* Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused request changes nothing. */
+/*
+ * Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused
+ * request changes nothing.
+ */
 
 /** Returns the open session with this number, or the reason why there is none. */
 export function findOpenSession(core: Core, sessionNumber: number): SyncSessionState | string {
@@ -73,7 +76,10 @@ export function commitInSession(core: Core, sessionNumber: number, at: Cursor): 
   return null;
 }
 
-/** Ends a session and appends the buffered entries from the leader, if they fit. Returns the reason for a refusal, or null. */
+/**
+ * Ends a session and appends the buffered entries from the leader, if they fit. Returns the reason for a
+ * refusal, or null.
+ */
 export function finishSession(core: Core, sessionNumber: number, at: Cursor): string | null {
   const session = findOpenSession(core, sessionNumber);
   if (typeof session === 'string') return session;

@@ -4,8 +4,8 @@ import type { Core } from '../state/core.ts';
 import type { SyncSessionState } from '../state/substates.ts';
 
 /**
- * The maximum number of announced checkpoints that a sync session may still install. Older ones stay installable so that a newer
- * checkpoint does not invalidate a download in progress.
+ * The maximum number of announced checkpoints that a sync session may still install. Older ones stay
+ * installable so that a newer checkpoint does not invalidate a download in progress.
  */
 const MAX_ANCHORS = 1_024;
 
@@ -22,8 +22,8 @@ export function mustInstall(session: SyncSessionState): boolean {
 }
 
 /**
- * Raises the session's ceiling (the highest index that it may append) to the leader's commit index, if the term table is open-ended and
- * comes from this leader.
+ * Raises the session's ceiling (the highest index that it may append) to the leader's commit index, if the
+ * term table is open-ended and comes from this leader.
  */
 export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void {
   const { session } = core;
@@ -33,14 +33,20 @@ export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void 
   core.effects.push({ type: 'session-moved', sessionNumber: session.sessionNumber });
 }
 
-/** Drops the buffered entries after a change of term or leader, because they may never be committed. The session continues. */
+/**
+ * Drops the buffered entries after a change of term or leader, because they may never be committed. The
+ * session continues.
+ */
 export function dropBufferedEntries(core: Core): void {
   if (core.session === null) return;
   core.session.buffered = null;
   core.session.ticket = 0;
 }
 
-/** Ends the sync session because replication has closed the gap in the log, unless the state still needs repair. */
+/**
+ * Ends the sync session because replication has closed the gap in the log, unless the state still needs
+ * repair.
+ */
 export function endSessionAfterGapClosed(core: Core): void {
   const { session } = core;
   if (session?.isRepair !== true) {

@@ -7,9 +7,10 @@ import type { SyncSessionState } from '../state/substates.ts';
 import { addAnchor, endSessionAfterGapClosed, raiseCeiling } from './session-state.ts';
 
 /*
- * The follower's side of catching up. A sync session is open while this node lacks committed entries that the leader does not have in
- * memory. The session then owns the end of the log: it appends committed entries from any peer, and the leader's appends are buffered. Only
- * the engine's session functions transfer that ownership.
+ * The follower's side of catching up. A sync session is open while this node lacks committed entries that the
+ * leader does not have in memory. The session then owns the end of the log: it appends committed entries from
+ * any peer, and the leader's appends are buffered. Only the engine's session functions transfer that
+ * ownership.
  */
 
 function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor): SyncSessionState {
@@ -35,10 +36,11 @@ function ceilingOf(message: CatchUp, table: TermTable): Index {
 }
 
 /**
- * Opens or updates a session for a catch-up request. Returns false if no entries are missing any more, in which case the request's entries
- * can be appended as usual.
+ * Opens or updates a session for a catch-up request. Returns false if no entries are missing any more, in
+ * which case the request's entries can be appended as usual.
  *
- * @param joins true if `since` is in our log. Otherwise the term table cannot show how far our log matches the leader's.
+ * @param joins true if `since` is in our log. Otherwise the term table cannot show how far our log matches
+ * the leader's.
  */
 export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, joins: boolean): boolean {
   const end = joins ? lastMatchingEntry(core, table, ceilingOf(message, table)) : lastCertainEntry(core);
@@ -47,7 +49,8 @@ export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, jo
   // The gap in the log may have been closed in the meantime.
   if (old?.lacksEntries !== true && end.index >= message.position.index) return false;
   if (old === null) {
-    // The disk is full, so fetched entries could not be stored anyway. The leader repeats its request until there is space.
+    // The disk is full, so fetched entries could not be stored anyway. The leader repeats its request until
+    // there is space.
     if (core.disk.full) return true;
     core.session = newSession(core, message, table, end);
   } else {
@@ -57,8 +60,8 @@ export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, jo
     old.since = message.since.index;
     old.lacksEntries = true;
     old.ceiling = Math.max(old.ceiling, ceilingOf(message, table)) as Index;
-    // If no term table covers the old catch-up target, the session cannot reach it, so adopt the new target. The leader will send
-    // another request from there.
+    // If no term table covers the old catch-up target, the session cannot reach it, so adopt the new target.
+    // The leader will send another request from there.
     const isCovered = old.table.termAt(old.position.index) !== undefined;
     if (message.position.index > old.position.index || !isCovered) old.position = message.position;
     if (end.index > old.end.index) old.end = end;
@@ -75,10 +78,14 @@ export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, jo
   return true;
 }
 
-/** Merges a new term table with the session's table. Entries that the older table showed as committed stay committed. */
+/**
+ * Merges a new term table with the session's table. Entries that the older table showed as committed stay
+ * committed.
+ */
 function mergeTermTables(session: SyncSessionState, table: TermTable): TermTable {
   const older = session.table.truncatedTo(session.ceiling);
-  // The new term table ends before the entries already fetched, so it does not cover the entries to fetch next.
+  // The new term table ends before the entries already fetched, so it does not cover the entries to fetch
+  // next.
   const isBehind = older.since.index > table.through && session.end.index > table.through;
   return isBehind ? older : table.mergedWith(older);
 }
@@ -91,8 +98,8 @@ function lastCertainEntry(core: Core): Cursor {
 }
 
 /**
- * Returns the last entry on which our log and the term table agree. A matching index and term proves that all earlier entries match too.
- * The caller has checked that `since` is in our log.
+ * Returns the last entry on which our log and the term table agree. A matching index and term proves that all
+ * earlier entries match too. The caller has checked that `since` is in our log.
  */
 function lastMatchingEntry(core: Core, table: TermTable, ceiling: Index): Cursor {
   const { log } = core;
@@ -129,8 +136,8 @@ function bufferEntries(core: Core, session: SyncSessionState, prev: Cursor, entr
 }
 
 /**
- * Handles an append during a session. Returns false if the append matches our log and must be processed as usual. If such an append also
- * adds entries, replication has closed the gap, and the session stops fetching.
+ * Handles an append during a session. Returns false if the append matches our log and must be processed as
+ * usual. If such an append also adds entries, replication has closed the gap, and the session stops fetching.
  */
 export function appendInSession(core: Core, from: MemberKey, message: Append, joins: boolean): boolean {
   const { session } = core;

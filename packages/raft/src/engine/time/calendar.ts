@@ -28,8 +28,8 @@ const MIN_WALL_MS = Date.UTC(2020, 0);
 const OFFSET_BYTES = 8;
 
 /**
- * Records a voter's wall clock, which the voter read between `askedAt` and now. The two bounds keep a delayed reply from looking like a
- * clock that is behind.
+ * Records a voter's wall clock, which the voter read between `askedAt` and now. The two bounds keep a delayed
+ * reply from looking like a clock that is behind.
  */
 export function recordClockBounds(
   { clocks, now }: Core,
@@ -55,7 +55,8 @@ export function dueCalendarOffset(core: Core, now: number, wall: number, leadMs:
   const boundsOf = (key: MemberKey): ClockBounds | undefined => {
     const bounds = key === core.options.self ? own : core.clocks.bounds.get(key);
     if (bounds === undefined || now - bounds.at > MAX_READING_AGE_MS) return undefined;
-    // Group time follows every reply, but only some replies give bounds. A clock that was set forward must not look as if it were behind.
+    // Group time follows every reply, but only some replies give bounds. A clock that was set forward must
+    // not look as if it were behind.
     return { ...bounds, max: Math.max(bounds.max, core.clocks.peers.get(key) ?? bounds.max) };
   };
   const { configuration } = core.log;
@@ -68,7 +69,10 @@ export function dueCalendarOffset(core: Core, now: number, wall: number, leadMs:
   return needed === 0 || needed <= leadMs - MIN_SHRINKAGE_MS ? needed : null;
 }
 
-/** Returns the smallest upper bound on a clock, as an offset from the monotonic clock. `own` is the offset of this node's clock. */
+/**
+ * Returns the smallest upper bound on a clock, as an offset from the monotonic clock. `own` is the offset of
+ * this node's clock.
+ */
 function slowestClockOffset({ clocks }: Core, own: number): number {
   let slowest = own;
   for (const { max } of clocks.bounds.values()) slowest = Math.min(slowest, max);
@@ -103,8 +107,8 @@ export function decodeCalendarOffset(payload: Uint8Array): number | null {
 }
 
 /**
- * Decodes the payload of a tick entry. Returns the change in how far group time is ahead of calendar time, or null if the tick records no
- * such change.
+ * Decodes the payload of a tick entry. Returns the change in how far group time is ahead of calendar time, or
+ * null if the tick records no such change.
  */
 export function decodeCalendarLeadChange(payload: Uint8Array): CalendarLeadChange | null {
   const [leadMs, previousMs] = [

@@ -5,16 +5,20 @@ import type { Core } from '../state/core.ts';
 import { groupTime, votersSendClocks } from './group-time.ts';
 
 /*
- * Group time can advance faster than real time: when clocks are corrected, or when a voter with a correct clock reconnects. A lease would
- * then end while its holder still relies on it. So a leader logs every such jump in a tick entry, and state machines do not count the jump
- * against their leases.
+ * Group time can advance faster than real time: when clocks are corrected, or when a voter with a correct
+ * clock reconnects. A lease would then end while its holder still relies on it. So a leader logs every such
+ * jump in a tick entry, and state machines do not count the jump against their leases.
  *
  * Invariant, for any two entries and any wall clocks:
- *   later stamp - earlier stamp - the jumps logged in between <= MAX_RATE * the real time between their creation + SLACK_MS
- * It holds across leaders because a node measures from the moment at which it appended an entry, which is after the entry was created.
+ *   later stamp - earlier stamp - the jumps logged in between <= MAX_RATE * the real time between their
+ * creation + SLACK_MS It holds across leaders because a node measures from the moment at which it appended an
+ * entry, which is after the entry was created.
  */
 
-/** The rate at which group time may advance, relative to the monotonic clock, without a logged jump. Lease holders allow for 10 %. */
+/**
+ * The rate at which group time may advance, relative to the monotonic clock, without a logged jump. Lease
+ * holders allow for 10 %.
+ */
 const MAX_RATE = 1 + 1 / 64;
 /** Absorbs the rounding of timestamps, and small corrections from the peers' clocks. */
 const SLACK_MS = 4;
@@ -26,7 +30,10 @@ export const JUMP_BYTES = 8;
 export const ELECTION_TICK_BYTES = 15;
 /** This bit of the first random byte is set if the clock has stepped. */
 const HAS_STEP_BIT = 1;
-/** A sudden change of the clock by this much is a step, which is logged for every state machine. Anything less counts as drift. */
+/**
+ * A sudden change of the clock by this much is a step, which is logged for every state machine. Anything less
+ * counts as drift.
+ */
 export const MIN_CLOCK_STEP_MS = 1_000;
 
 function maxStampWithoutJump({ stampCeiling: { time, at }, now }: Core): number {
@@ -35,15 +42,16 @@ function maxStampWithoutJump({ stampCeiling: { time, at }, now }: Core): number 
 
 /** Records the timestamp of the log's last entry, or a lower bound of it. */
 export function noteLastStamp(core: Core, stamp: number): void {
-  // A leader has already checked its own timestamps against `stampCeiling`, so the new ceiling keeps only the slack that those
-  // timestamps left unused.
+  // A leader has already checked its own timestamps against `stampCeiling`, so the new ceiling keeps only the
+  // slack that those timestamps left unused.
   const time = core.role === 'leader' ? Math.min(maxStampWithoutJump(core), stamp + SLACK_MS) : stamp;
   core.stampCeiling = { time, at: core.now };
 }
 
 /**
- * Called at each election that this node wins. If every lease holder stopped with this node, the time that the node was down counts against
- * their leases, and is not logged as a jump. That holds only at the first election, because later holders may still be running.
+ * Called at each election that this node wins. If every lease holder stopped with this node, the time that
+ * the node was down counts against their leases, and is not logged as a jump. That holds only at the first
+ * election, because later holders may still be running.
  */
 export function allowUnloggedDowntime(core: Core): void {
   if (
@@ -60,8 +68,8 @@ function allowUnloggedJump(core: Core, stamp: number): void {
 }
 
 /**
- * Leader only: returns the step that group time has taken to reach `time`, or 0. The excess over `stampCeiling` would not do, because
- * that ceiling gains almost a minute in an idle hour.
+ * Leader only: returns the step that group time has taken to reach `time`, or 0. The excess over
+ * `stampCeiling` would not do, because that ceiling gains almost a minute in an idle hour.
  */
 export function clockStepMs({ clocks, lastStamp }: Core, time: number, now: number): number {
   const stepMs = time - now - clocks.steady;
@@ -69,8 +77,9 @@ export function clockStepMs({ clocks, lastStamp }: Core, time: number, now: numb
 }
 
 /**
- * Leader only: returns true if this node and its followers may continue from the current group time. In a group with epochs, each step must
- * be committed first. A successor measures its own step from that time, so a step that its log lacks would never be recorded.
+ * Leader only: returns true if this node and its followers may continue from the current group time. In a
+ * group with epochs, each step must be committed first. A successor measures its own step from that time, so
+ * a step that its log lacks would never be recorded.
  */
 export function mayAnnounceTime(core: Core, now: number, wall: number): boolean {
   if (!votersSendClocks(core)) return false;
@@ -80,8 +89,8 @@ export function mayAnnounceTime(core: Core, now: number, wall: number): boolean 
 }
 
 /**
- * Returns how far the clock has run since this voter's last entry. Its estimate of group time would not do, because that may include a
- * step in an entry that the candidate lacks.
+ * Returns how far the clock has run since this voter's last entry. Its estimate of group time would not do,
+ * because that may include a step in an entry that the candidate lacks.
  */
 export function reportAppended(
   { clocks, options }: Core,
@@ -92,7 +101,10 @@ export function reportAppended(
   return { appendedIndex: index, appendedTerm: term, appendedTime: Math.floor(now + offset) };
 }
 
-/** Records a voter's report, so that a restarted candidate does not log its own downtime as a step of the group's clock. */
+/**
+ * Records a voter's report, so that a restarted candidate does not log its own downtime as a step of the
+ * group's clock.
+ */
 export function noteAppended({ clocks, log, now }: Core, vote: VoteReply): void {
   // A leader's announcement is more exact, because nothing corrects the drift of a report.
   if (Number.isFinite(clocks.announcedAt)) return;
@@ -107,9 +119,11 @@ export function absorbDrift(core: Core): void {
 }
 
 /**
- * Leader only: returns the tick that must precede an entry with this timestamp, or null if no lease could end early.
+ * Leader only: returns the tick that must precede an entry with this timestamp, or null if no lease could end
+ * early.
  *
- * @param stepMs the result of {@link clockStepMs}. The tick holds the whole step, so that one entry describes it.
+ * @param stepMs the result of {@link clockStepMs}. The tick holds the whole step, so that one entry describes
+ * it.
  */
 export function tickForTimeJump(core: Core, stamp: number, stepMs: number): EntryDraft | null {
   const ceiling = maxStampWithoutJump(core);
@@ -128,7 +142,10 @@ export function tickForTimeJump(core: Core, stamp: number, stepMs: number): Entr
   return { kind: EntryKind.tick, payload };
 }
 
-/** Returns an upper bound on the clock's step at an election's tick. It is 0 if the tick's jump covers only idle time. */
+/**
+ * Returns an upper bound on the clock's step at an election's tick. It is 0 if the tick's jump covers only
+ * idle time.
+ */
 export function decodeElectionStep(payload: Uint8Array): number {
   return (payload[JUMP_BYTES] as number) & HAS_STEP_BIT ? decodeTimeJump(payload) : 0;
 }

@@ -63,7 +63,9 @@ export class FakeLog implements LogView {
   }
 }
 
-/** A minimal fake that honours the `EngineSession` contract. The test decides when disk operations complete. */
+/**
+ * A minimal fake that honours the `EngineSession` contract. The test decides when disk operations complete.
+ */
 export class FakeEngineSession implements EngineSession {
   readonly sessionNumber: number;
   readonly log: FakeLog;

@@ -44,7 +44,9 @@ export interface WorldOptions extends SyncHostOptions {
   readonly tune?: (port: { -readonly [K in keyof SyncPort]: SyncPort[K] }) => void;
 }
 
-/** A simulated group around one sync host, on virtual time. The test plays the engine, the peers and the disk. */
+/**
+ * A simulated group around one sync host, on virtual time. The test plays the engine, the peers and the disk.
+ */
 export class World {
   readonly sim = new Simulation({ seed: 5 });
   readonly log: FakeLog;
@@ -136,7 +138,10 @@ export class World {
     this.host.unbonded(peer(name));
   }
 
-  /** Opens a sync session as the engine does. `terms` describes the committed entries, and `position` is the target index. */
+  /**
+   * Opens a sync session as the engine does. `terms` describes the committed entries, and `position` is the
+   * target index.
+   */
   open(terms: readonly number[] = [1, 1, 1, 2, 2, 2], position = terms.length): FakeEngineSession {
     this.sessionNumber += 1;
     const engineSession = new FakeEngineSession(this.sessionNumber, this.log, terms, position, () =>

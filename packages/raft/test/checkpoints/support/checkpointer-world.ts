@@ -64,7 +64,10 @@ export class CheckpointerNode {
   failure: SmaltiError | null = null;
   captures = 0;
   openSnapshots = 0;
-  /** The index up to which the node does not need its log. If null, the node answers as the log-replay strategy would. */
+  /**
+   * The index up to which the node does not need its log. If null, the node answers as the log-replay
+   * strategy would.
+   */
   safeToPrune: Index | null = null;
   /** Extra data that makes this node's state differ from the others'. */
   divergentData = '';
@@ -274,7 +277,10 @@ function keyOfIndex(index: Index): Uint8Array {
   return bytes;
 }
 
-/** Runs several checkpointers over one committed log, which each node applies. Messages take a millisecond or are lost. */
+/**
+ * Runs several checkpointers over one committed log, which each node applies. Messages take a millisecond or
+ * are lost.
+ */
 export class CheckpointerWorld {
   readonly sim = new Simulation();
   readonly nodes: CheckpointerNode[] = [];

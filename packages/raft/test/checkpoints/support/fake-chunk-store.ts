@@ -74,7 +74,9 @@ export class FakeChunkStore implements SnapshotStore {
     this.#scheduler.nextTurn(() => done(null));
   }
 
-  /** Splits the state snapshot into chunks and stores them. Commits the manifest unless `manifest` is null. */
+  /**
+   * Splits the state snapshot into chunks and stores them. Commits the manifest unless `manifest` is null.
+   */
   storeCheckpoint(
     captured: CapturedState,
     manifest: { readonly agreed: boolean } | null = { agreed: true },

@@ -5,7 +5,10 @@ import { type LoadDeps, type LoadedCheckpoint, loadSteps } from '../../../src/ch
 
 /** A load in progress. */
 export interface Loading {
-  /** Cancels the load and releases its resources; `done` is not called. Does nothing if `done` was already called. */
+  /**
+   * Cancels the load and releases its resources; `done` is not called. Does nothing if `done` was already
+   * called.
+   */
   cancel(): void;
 }
 

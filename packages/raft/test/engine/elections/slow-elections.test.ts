@@ -40,7 +40,9 @@ function candidate() {
   return harness;
 }
 
-/** Returns a candidate that has got the vote of b, has timed out, and asks for pre-votes. It lacks one vote. */
+/**
+ * Returns a candidate that has got the vote of b, has timed out, and asks for pre-votes. It lacks one vote.
+ */
 function timedOutCandidate() {
   const harness = candidate();
   harness.completeAllWrites();
@@ -189,7 +191,10 @@ describe('a candidate that has timed out', () => {
 });
 
 describe('when pre-votes cross', () => {
-  /** Lets a ask for pre-votes, receive the request of `rival`, and then get a quorum. Returns true if a starts an election. */
+  /**
+   * Lets a ask for pre-votes, receive the request of `rival`, and then get a quorum. Returns true if a starts
+   * an election.
+   */
   function campaignsBeside(harness: EngineHarness, rival: string, last = at(2, 1)) {
     harness.tick();
     harness.receive(rival, preVoteRequest(2, last));

@@ -4,8 +4,9 @@ import { type Crash, InterruptedChange } from '../support/interrupted-change.ts'
 import { formatTitle, type MemberCase, memberCases } from '../support/member-cases.ts';
 
 /**
- * The exhaustive run takes most of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with SMALTI_MEMBERS as the number of nodes.
- * The default run tries every change, but only a sample of the crashes.
+ * The exhaustive run takes most of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with
+ * SMALTI_MEMBERS as the number of nodes. The default run tries every change, but only a sample of the
+ * crashes.
  */
 const isExhaustive = process.env.npm_lifecycle_event === 'members:exhaustive';
 const members = process.env.SMALTI_MEMBERS ?? (isExhaustive ? '4' : undefined);

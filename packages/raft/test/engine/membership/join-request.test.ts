@@ -9,7 +9,10 @@ import { configuration, key, member } from '../support/members.ts';
 const without = configuration(['a', 'b', 'c']);
 const withD = configuration(['a', 'b', 'c'], ['d']);
 
-/** Returns a log of 100 entries that begins after `base`. `configurations` gives its configuration entries by index. */
+/**
+ * Returns a log of 100 entries that begins after `base`. `configurations` gives its configuration entries by
+ * index.
+ */
 function logWith(configurations: Readonly<Record<number, Configuration>>, base = 0): EngineLog {
   const all = Object.entries(configurations).map(([index, of]) => ({
     index: Number(index) as Index,

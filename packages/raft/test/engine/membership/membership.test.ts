@@ -149,7 +149,8 @@ describe('a bond that opens in the step in which a transfer expires', () => {
     harness.step({ type: 'change', changes: [{ type: 'promote', node: toPeerId('d') }], force: false });
     harness.completeAllWrites();
     harness.step({ type: 'transfer', to: toPeerId('b') });
-    // The joint configuration is committed. It ends once the leadership transfer has failed, which happens because b no longer responds.
+    // The joint configuration is committed. It ends once the leadership transfer has failed, which happens
+    // because b no longer responds.
     for (const peer of ['c', 'd']) harness.receive(peer, ack(2, 3));
     const received = (): void => {
       const sent = messages(harness.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');

@@ -23,7 +23,10 @@ function ready(effects: readonly Effect[]): number[] {
   return effects.flatMap((effect) => (effect.type === 'read-ready' ? [effect.id] : []));
 }
 
-/** Returns a leader that has made its first commit. Node b has just answered the first heartbeat round after that commit. */
+/**
+ * Returns a leader that has made its first commit. Node b has just answered the first heartbeat round after
+ * that commit.
+ */
 function leading(options: EngineHarnessOptions = LEASE): { harness: EngineHarness; begun: number } {
   const harness = new EngineHarness(options);
   harness.winElection();

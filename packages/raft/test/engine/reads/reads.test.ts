@@ -30,7 +30,8 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     harness.completeAllWrites();
     harness.step({ type: 'read', id: 1 });
     expect(readyIds(harness.step({ type: 'turn-end' }))).toEqual([]);
-    // An earlier leader's entries are on a majority, but that does not show which of them that leader had committed.
+    // An earlier leader's entries are on a majority, but that does not show which of them that leader had
+    // committed.
     harness.receive('b', ack(2, 3));
     expect(harness.engine.commit).toBe(1);
     const [early] = messagesTo(harness.step({ type: 'turn-end' }), 'b');
@@ -126,7 +127,8 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     cluster.deliveryDelays = (_from, _to, { type }) => (type === 'heartbeat-reply' ? [] : [1]);
     cluster.read('b');
     cluster.run(5);
-    // The leader has begun a heartbeat round for the read at commit index 3, and no follower has answered yet.
+    // The leader has begun a heartbeat round for the read at commit index 3, and no follower has answered
+    // yet.
     cluster.restart('b');
     cluster.propose('a', 'y');
     cluster.run(25);

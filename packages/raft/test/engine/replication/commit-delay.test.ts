@@ -5,7 +5,10 @@ import { command, key } from '../support/members.ts';
 
 const DELAY_MS = 3;
 
-/** Node a leads b and c, which know the commit index. The leader is allowed to delay sending a new commit index. */
+/**
+ * Node a leads b and c, which know the commit index. The leader is allowed to delay sending a new commit
+ * index.
+ */
 function createLeader(): EngineHarness {
   const harness = new EngineHarness({ tune: { commitDelayMs: DELAY_MS } });
   harness.winElection();

@@ -166,7 +166,8 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
         cases += 1;
       }
     }
-    // Each name is absent, or in one or both lists with one of 4 values. Subtract the configurations without voters.
+    // Each name is absent, or in one or both lists with one of 4 values. Subtract the configurations without
+    // voters.
     expect(cases).toBe((1 + 3 * 4) ** 4 - (1 + 4) ** 4);
   });
 

@@ -8,7 +8,10 @@ export interface ChaosOptions {
   readonly seed: number;
   /** The number of events before all faults heal. */
   readonly events?: number;
-  /** Adds heavy loss, duplication, delay and reordering, with small windows and slow sync sessions. Default: on for some seeds. */
+  /**
+   * Adds heavy loss, duplication, delay and reordering, with small windows and slow sync sessions. Default:
+   * on for some seeds.
+   */
   readonly rough?: boolean;
   /** The duration of the leader lease used for reads. Default: no lease. */
   readonly leaseMs?: number;
@@ -17,9 +20,10 @@ export interface ChaosOptions {
 }
 
 /**
- * Runs one random history of a cluster: drops, delays, duplicates, reordering, partitions, crashes, pauses, slow, hung and full disks,
- * lost connections, proposals and reads. Then all faults heal, and the cluster must elect a leader and commit an entry within ten
- * election timeouts. Throws if the checker or an engine throws, or if the cluster makes no progress.
+ * Runs one random history of a cluster: drops, delays, duplicates, reordering, partitions, crashes, pauses,
+ * slow, hung and full disks, lost connections, proposals and reads. Then all faults heal, and the cluster
+ * must elect a leader and commit an entry within ten election timeouts. Throws if the checker or an engine
+ * throws, or if the cluster makes no progress.
  */
 export class Chaos {
   readonly cluster: Cluster;

@@ -11,12 +11,15 @@ import type { Write } from './test-disk.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/** Checks the safety properties (Raft figure 3) after every step. It reads only effects, disks and the engines' public views. */
+/**
+ * Checks the safety properties (Raft figure 3) after every step. It reads only effects, disks and the
+ * engines' public views.
+ */
 export class Checker {
   readonly #leaderByTerm = new Map<number, MemberKey>();
   /**
-   * For each (index, term), the only entry seen there and the term of the preceding entry. If both are unique, all logs match by
-   * induction (Raft §5.3).
+   * For each (index, term), the only entry seen there and the term of the preceding entry. If both are
+   * unique, all logs match by induction (Raft §5.3).
    */
   readonly #seenEntries = new Map<string, { frame: Uint8Array; before: number }>();
   /** Entry `i` is at `i - 1`. */
@@ -26,18 +29,27 @@ export class Checker {
   readonly #nodes: ReadonlyMap<string, TestNode>;
   readonly #readsAskedAt = new Map<string, number>();
   /**
-   * For each boot of a node, and each time on that node's clock: how many entries were committed anywhere when the clock first showed
-   * that time.
+   * For each boot of a node, and each time on that node's clock: how many entries were committed anywhere
+   * when the clock first showed that time.
    */
   readonly #commitCountsByTime = new Map<string, Map<number, number>>();
   readonly #stalenessBounds = new Map<TestNode, StalenessBound>();
   /** The number of times that an engine reported a staleness bound. */
   stalenessBoundCount = 0;
-  /** The granted votes, by candidate and term. The value is true if the voter was not recovering from possible log loss. */
+  /**
+   * The granted votes, by candidate and term. The value is true if the voter was not recovering from possible
+   * log loss.
+   */
   readonly #votes = new Map<string, Map<MemberKey, boolean>>();
-  /** Nodes that have rejected a pre-vote. A node that rejected a candidate with missing entries may lead briefly, even as a non-voter. */
+  /**
+   * Nodes that have rejected a pre-vote. A node that rejected a candidate with missing entries may lead
+   * briefly, even as a non-voter.
+   */
   readonly #preVoteRejecters = new Set<MemberKey>();
-  /** The node's active configuration before the current step. This configuration decides the quorum for commits in that step. */
+  /**
+   * The node's active configuration before the current step. This configuration decides the quorum for
+   * commits in that step.
+   */
   #activeConfiguration: Configuration | null = null;
   /** True if the step changes the node's configuration. */
   #changesConfiguration = false;
@@ -180,7 +192,10 @@ export class Checker {
     must(!revoked, `${node.name} votes for ${hardState.vote} after ${there.vote} in term ${there.term}`);
   }
 
-  /** The term and vote must be durable before a message of that term is sent, and an entry before it is acknowledged. */
+  /**
+   * The term and vote must be durable before a message of that term is sent, and an entry before it is
+   * acknowledged.
+   */
   #checkSend(node: TestNode, to: MemberKey, message: Message): void {
     const { hardState, durable } = node.disk;
     if (message.type === 'pre-vote-reply' && !message.granted) this.#preVoteRejecters.add(node.key);
@@ -228,7 +243,8 @@ export class Checker {
         );
         continue;
       }
-      // Count the copies of the entry at the commit index: a disk that holds it also holds the earlier entries.
+      // Count the copies of the entry at the commit index: a disk that holds it also holds the earlier
+      // entries.
       const counted = node.disk.durable[index - 1] ?? entry;
       const held =
         this.#activeConfiguration !== null &&

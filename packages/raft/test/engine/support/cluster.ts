@@ -38,8 +38,8 @@ export type DeliveryPlan = (from: string, to: string, message: Message) => reado
 const LATENCY_MS = 1;
 
 /**
- * A network of engines on virtual time. Time advances only in `run` and its callers. Every effect passes through the {@link Checker}
- * first.
+ * A network of engines on virtual time. Time advances only in `run` and its callers. Every effect passes
+ * through the {@link Checker} first.
  */
 export class Cluster {
   now = 0;
@@ -97,7 +97,10 @@ export class Cluster {
     this.now = until;
   }
 
-  /** Runs the next event: a delivery, a completed write or a timer. Returns false if there is none up to `until`. */
+  /**
+   * Runs the next event: a delivery, a completed write or a timer. Returns false if there is none up to
+   * `until`.
+   */
   step(until: number): boolean {
     const due = this.#nextDue();
     const at = Math.min(this.#timeline.nextAt, due?.at ?? Number.POSITIVE_INFINITY);
@@ -118,8 +121,8 @@ export class Cluster {
   }
 
   /**
-   * Makes the node campaign first. The other nodes' clocks are frozen just before their election timeouts until the election ends. Does
-   * not check the outcome.
+   * Makes the node campaign first. The other nodes' clocks are frozen just before their election timeouts
+   * until the election ends. Does not check the outcome.
    */
   campaign(name: string): void {
     const others = this.liveNodes.filter((node) => node.name !== name && node.engine.role !== 'leader');

@@ -13,8 +13,8 @@ function formatMemberKeys(list: Configuration['voters']): string {
 }
 
 /**
- * Returns true if `next` may follow `before`. Voters change only through a joint configuration, which must end in its new voters (Raft
- * §6).
+ * Returns true if `next` may follow `before`. Voters change only through a joint configuration, which must
+ * end in its new voters (Raft §6).
  */
 function mayFollow(before: Configuration, next: Configuration): boolean {
   if (before.outgoing.length > 0)
@@ -32,8 +32,9 @@ function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration:
 }
 
 /**
- * Checks a configuration that a leader has appended. It must be a valid successor of the previous configuration. Both that previous
- * configuration and an entry of the leader's term must be durable on a majority.
+ * Checks a configuration that a leader has appended. It must be a valid successor of the previous
+ * configuration. Both that previous configuration and an entry of the leader's term must be durable on a
+ * majority.
  */
 export function checkChange(node: TestNode, added: Entry, holds: HasEntryOnDisk): void {
   const log = node.disk.visible;
@@ -56,7 +57,10 @@ export function checkChange(node: TestNode, added: Entry, holds: HasEntryOnDisk)
   }
 }
 
-/** True if the node votes in its newest configuration, or voted in the previous one and may not know that the change is committed. */
+/**
+ * True if the node votes in its newest configuration, or voted in the previous one and may not know that the
+ * change is committed.
+ */
 export function wasVoter({ key, committed, disk }: TestNode): boolean {
   const all = configurationsOf(disk.visible);
   const last = all.at(-1)?.entry.index ?? 0;

@@ -71,7 +71,10 @@ export class EngineHarness {
     return effects;
   }
 
-  /** Delivers a message and returns its effects. With a quick disk, the effects of the completed writes are included. */
+  /**
+   * Delivers a message and returns its effects. With a quick disk, the effects of the completed writes are
+   * included.
+   */
   receive(from: string, message: Message, disk: 'quick' | 'slow' = 'quick'): readonly Effect[] {
     const effects = this.step({ type: 'message', from: key(from), message });
     return disk === 'quick' ? [...effects, ...this.completeAllWrites()] : effects;

@@ -16,16 +16,19 @@ export interface FetcherPort {
 }
 
 /**
- * A naive sync strategy for engine tests. It offers any entries that a reachable disk holds or once held, including truncated ones, and
- * relies on the engine to reject them. It installs the announced checkpoint when it must, and sometimes when it need not. It finishes
- * when the engine allows.
+ * A naive sync strategy for engine tests. It offers any entries that a reachable disk holds or once held,
+ * including truncated ones, and relies on the engine to reject them. It installs the announced checkpoint
+ * when it must, and sometimes when it need not. It finishes when the engine allows.
  */
 export class Fetcher {
   readonly refusals: string[] = [];
   readonly #port: FetcherPort;
   readonly #random: SimRandom;
   readonly #sessionNumber: number;
-  /** The checkpoints that this fetcher began to fetch. They may be installed even if newer ones have been announced. */
+  /**
+   * The checkpoints that this fetcher began to fetch. They may be installed even if newer ones have been
+   * announced.
+   */
   readonly #anchors: Anchor[] = [];
   installs = 0;
 

@@ -3,8 +3,8 @@ import { Cluster } from './cluster.ts';
 import { hardState } from './members.ts';
 
 /**
- * Reproduces Raft figure 8. The leader of term 4 replicates an entry of term 2 to a majority, but no entry of its own term. It then
- * crashes, and a node with an entry of term 3 at that index becomes leader.
+ * Reproduces Raft figure 8. The leader of term 4 replicates an entry of term 2 to a majority, but no entry of
+ * its own term. It then crashes, and a node with an entry of term 3 at that index becomes leader.
  */
 export function figure8(): { afterCopying: Index; cluster: Cluster } {
   const cluster = new Cluster({

@@ -35,9 +35,10 @@ const TRANSIENT_REFUSALS: readonly ChangeRefusal['reason'][] = [
 const LIMIT_MS = 10 * TIMING.electionMaxMs;
 
 /**
- * Runs a membership change, retried until it begins and interrupted by at most one crash. Afterwards, acknowledged entries must survive,
- * either the old or the new configuration must be active, removed nodes must know of their removal, and all members must commit a new
- * command. Throws if the checker or one of these conditions fails.
+ * Runs a membership change, retried until it begins and interrupted by at most one crash. Afterwards,
+ * acknowledged entries must survive, either the old or the new configuration must be active, removed nodes
+ * must know of their removal, and all members must commit a new command. Throws if the checker or one of
+ * these conditions fails.
  */
 export class InterruptedChange {
   readonly cluster: Cluster;
@@ -128,7 +129,10 @@ export class InterruptedChange {
     must(text === 'before the change', `what was acknowledged at ${acknowledged} is ${text}`);
   }
 
-  /** True if one configuration is active, its members have all committed entries, and removed nodes know of their removal. */
+  /**
+   * True if one configuration is active, its members have all committed entries, and removed nodes know of
+   * their removal.
+   */
   #hasConverged(): boolean {
     const { leader, nodes, checker } = this.cluster;
     if (leader === undefined) return false;

@@ -24,7 +24,10 @@ function clusterWithLeader(seed: number): Cluster {
   return cluster;
 }
 
-/** The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a message from a, campaigns. */
+/**
+ * The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a
+ * message from a, campaigns.
+ */
 export function runRestartedVoter(seed: number): void {
   const cluster = clusterWithLeader(seed);
   cluster.isolate('c');
@@ -34,7 +37,10 @@ export function runRestartedVoter(seed: number): void {
   readDuringFailover(cluster);
 }
 
-/** Node a is paused until another leader has committed an entry. It then reads during its grace period, cut off from the others. */
+/**
+ * Node a is paused until another leader has committed an entry. It then reads during its grace period, cut
+ * off from the others.
+ */
 export function runPausedLeader(seed: number): void {
   const cluster = clusterWithLeader(seed);
   cluster.isolate('a');

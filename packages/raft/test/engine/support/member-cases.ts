@@ -19,8 +19,9 @@ const ROLE_TRANSITIONS = ROLES.flatMap((from) => ROLES.map((to) => ({ from, to }
 );
 
 /**
- * Returns every change between two configurations of at most `max` nodes, ignoring names. Each change appears once for each kind of
- * voter (by its role before and after), with that voter as the leader. The leader is always the first node, a.
+ * Returns every change between two configurations of at most `max` nodes, ignoring names. Each change appears
+ * once for each kind of voter (by its role before and after), with that voter as the leader. The leader is
+ * always the first node, a.
  */
 export function memberCases(max: number): MemberCase[] {
   const cases: MemberCase[] = [];
@@ -33,7 +34,10 @@ export function memberCases(max: number): MemberCase[] {
   return cases;
 }
 
-/** Returns one variant of the case for each kind of voter (by its role before and after the change), with that voter first. */
+/**
+ * Returns one variant of the case for each kind of voter (by its role before and after the change), with that
+ * voter first.
+ */
 function withEachLeader(chosen: readonly number[]): MemberCase[] {
   const fates = chosen.flatMap((i) => ROLE_TRANSITIONS[i] ?? []);
   if (!fates.some(({ to }) => to === 'voter')) return [];

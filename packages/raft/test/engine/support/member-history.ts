@@ -79,15 +79,19 @@ const weightedEvents = [
 
 export const arbitraryEvent: fc.Arbitrary<HistoryEvent> = fc.oneof(...weightedEvents);
 
-/** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to that checkpoint. */
+/**
+ * Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to that
+ * checkpoint.
+ */
 export const arbitraryEventWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...weightedEvents, {
   weight: 6,
   arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node: arbitraryNode }),
 });
 
 /**
- * Runs the events and then heals all faults. Within ten election timeouts there must be a leader, all members must have the committed
- * entries, and former members must know of their removal. Throws if the checker fails or the cluster makes no progress.
+ * Runs the events and then heals all faults. Within ten election timeouts there must be a leader, all members
+ * must have the committed entries, and former members must know of their removal. Throws if the checker fails
+ * or the cluster makes no progress.
  */
 export class MemberHistory {
   readonly cluster = new Cluster({ size: NAMES.length, genesis: configuration(['a', 'b', 'c']) });
@@ -195,8 +199,8 @@ export class MemberHistory {
     const { configuration: now, commit, wasEverMember } = leader.engine.view;
     const members = new Set(membersOf(now).map(keyOf));
     return [...nodes.values()].every(({ key, engine: { view } }) =>
-      // The entry that added a node can be lost together with the nodes that stored the entry. The added node is then not notified, and
-      // may ask again.
+      // The entry that added a node can be lost together with the nodes that stored the entry. The added node
+      // is then not notified, and may ask again.
       members.has(key)
         ? view.commit >= commit
         : view.removed || !(wasEverMember(key) && view.wasEverMember(key)),

@@ -69,7 +69,10 @@ export function command(text: string): { kind: typeof EntryKind.command; payload
   return { kind: EntryKind.command, payload: new TextEncoder().encode(text) };
 }
 
-/** Returns the genesis entry, followed by one command for each of `terms`. Entries with the same index and term are equal. */
+/**
+ * Returns the genesis entry, followed by one command for each of `terms`. Entries with the same index and
+ * term are equal.
+ */
 export function createLog(of: Configuration, terms: readonly number[]): Entry[] {
   const entries = [genesis(of)];
   for (const [i, term] of terms.entries()) {
@@ -120,7 +123,10 @@ export function createEngineOptions(
   };
 }
 
-/** Returns the anchor (checkpoint metadata) that every node computes for a checkpoint marker entry at that position. */
+/**
+ * Returns the anchor (checkpoint metadata) that every node computes for a checkpoint marker entry at that
+ * position.
+ */
 export function anchorAt(index: number, term: number): Anchor {
   const root = toChunkName(`${index}`.padStart(32, '0') + `${term}`.padStart(32, '0'));
   return { at: { index: index as Index, term: term as Term }, root };

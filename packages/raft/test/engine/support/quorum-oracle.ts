@@ -3,7 +3,10 @@ import { keyOf } from '@smalti/core/internal';
 
 /* A brute-force oracle for quorum.ts. It is slow, and follows the definitions closely. */
 
-/** True for a majority of the voters, or of each list in a joint configuration. An empty list is always satisfied. */
+/**
+ * True for a majority of the voters, or of each list in a joint configuration. An empty list is always
+ * satisfied.
+ */
 export function majorityOfEach(of: Configuration, has: (key: MemberKey) => boolean): boolean {
   return [of.voters, of.outgoing].every((list) => {
     const having = list.filter((member) => has(keyOf(member)));

@@ -21,8 +21,8 @@ export function checkVerified(
 }
 
 /**
- * Checks an open sync session's view: the committed entries up to the session's upper bound (`ceiling`), and how many of them are in the
- * log.
+ * Checks an open sync session's view: the committed entries up to the session's upper bound (`ceiling`), and
+ * how many of them are in the log.
  */
 export function checkSession(node: TestNode, committed: readonly Entry[]): void {
   const { session, view } = node.engine;

@@ -7,8 +7,8 @@ type Reset = Extract<Effect, { type: 'reset' }> & { readonly prefix: readonly En
 export type Write = Extract<Effect, { type: 'persist' }> | Reset;
 
 /**
- * A log, including the pruned entries, which stand in for the checkpointed state. Entry `i` is at `i - 1`; those up to `base` count as
- * pruned.
+ * A log, including the pruned entries, which stand in for the checkpointed state. Entry `i` is at `i - 1`;
+ * those up to `base` count as pruned.
  */
 interface StoredLog {
   readonly entries: readonly Entry[];
@@ -80,7 +80,9 @@ export class TestDisk {
     this.hardState = { ...this.hardState, commit, doubt: true };
   }
 
-  /** Prunes immediately. Does nothing while a reset is in flight, because the prune would have to follow it. */
+  /**
+   * Prunes immediately. Does nothing while a reset is in flight, because the prune would have to follow it.
+   */
   prune(through: number): void {
     if (this.pending.some((write) => write.type === 'reset')) return;
     this.base = Math.max(this.base, through);

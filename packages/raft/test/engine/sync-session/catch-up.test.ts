@@ -23,7 +23,10 @@ function createEntries(terms: readonly number[], first: number, last: number): E
   return createLog(voters, terms).slice(first - 1, last);
 }
 
-/** The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has entries 10 to 12 in memory. */
+/**
+ * The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has entries 10 to
+ * 12 in memory.
+ */
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
 function inSession(log: readonly number[] = []): EngineHarness {
@@ -270,8 +273,8 @@ describe('the catch-up gate, at a follower', () => {
     expect(harness.engine.session?.termAt(12 as Index)).toBe(3);
     harness.receive('b', reported(3, 8));
     expect(harness.engine.session?.ceiling).toBe(12);
-    // A new leader has its own term table (the terms of its log entries). Until that table arrives, the follower knows only what the
-    // previous leader announced.
+    // A new leader has its own term table (the terms of its log entries). Until that table arrives, the
+    // follower knows only what the previous leader announced.
     harness.receive('c', reported(4, 25));
     expect(harness.engine.session?.ceiling).toBe(12);
     expect(harness.engine.session?.termAt(13 as Index)).toBeUndefined();
@@ -367,7 +370,8 @@ describe('the catch-up gate, at a follower', () => {
     }
     expect(kept).toBeGreaterThan(1);
     expect(kept).toBeLessThan(8);
-    // An append that no longer continues the buffered entries is rejected, so that the leader learns of the gap.
+    // An append that no longer continues the buffered entries is rejected, so that the leader learns of the
+    // gap.
     const late = { ...append(3, at(25, 3), []), entries: all.slice(25, 26) };
     expect(messages(harness.receive('b', late))).toMatchObject([
       { refused: { prev: 25, hint: at(1, 1) }, session: 7 },

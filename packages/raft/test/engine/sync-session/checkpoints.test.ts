@@ -109,7 +109,8 @@ describe('checkpoints, at a leader', () => {
     harness.step({ type: 'anchor', anchor: anchorAt(13, 4) });
     prune(harness, 13);
     const [asked] = messagesTo(harness.receive('b', refusal(4, 13, at(3, 1))), 'b');
-    // The rejected probe was sent before the pruning, but the leader learns as much from it as from a newer probe.
+    // The rejected probe was sent before the pruning, but the leader learns as much from it as from a newer
+    // probe.
     expect(asked).toMatchObject({
       type: 'catch-up',
       since: at(13, 4),
@@ -167,7 +168,10 @@ describe('checkpoints, at a leader', () => {
 });
 
 describe('checkpoints, at a follower', () => {
-  /** The follower has entries 1 to 3 and two entries of a deposed leader. The leader of term 3 has no entries before index 9. */
+  /**
+   * The follower has entries 1 to 3 and two entries of a deposed leader. The leader of term 3 has no entries
+   * before index 9.
+   */
   function behind(log: readonly number[] = [1, 1, 2, 2], term?: number): EngineHarness {
     const harness = new EngineHarness({ log, commit: 3, ...(term === undefined ? {} : { term }) });
     harness.receive('b', asks());

@@ -13,7 +13,10 @@ function sliceLog(first: number, last: number): Entry[] {
   return createLog(voters, LOG).slice(first - 1, last);
 }
 
-/** The node has entries 1 to 9, of which 8 are committed, and its state is corrupt. Its newest checkpoint is at 6. */
+/**
+ * The node has entries 1 to 9, of which 8 are committed, and its state is corrupt. Its newest checkpoint is
+ * at 6.
+ */
 function damaged(): EngineHarness {
   const harness = new EngineHarness({ log: LOG.slice(0, 8), commit: 8, base: 4 });
   harness.receive('b', heartbeat(3, 0, 1, 12));

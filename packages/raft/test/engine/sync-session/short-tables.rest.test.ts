@@ -2,7 +2,8 @@ import { often } from '@smalti/config/thorough';
 import { describe, expect, it, vi } from 'vitest';
 import { Chaos } from '../support/chaos.ts';
 
-// Make term tables so short that nearly all are truncated, and an old table is kept for the entries beyond the end of a new table.
+// Make term tables so short that nearly all are truncated, and an old table is kept for the entries beyond
+// the end of a new table.
 vi.mock('../../../src/engine/log/term-table.ts', async (original) => ({
   ...(await original<object>()),
   MAX_TERM_ROWS: 2,

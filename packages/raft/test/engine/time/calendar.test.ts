@@ -36,7 +36,10 @@ class Leader extends EngineHarness {
     expect(this.engine.role).toBe('leader');
   }
 
-  /** Starts a round of heartbeats, and lets voters answer with their clocks. The answers arrive `delayMs` after the clocks were read. */
+  /**
+   * Starts a round of heartbeats, and lets voters answer with their clocks. The answers arrive `delayMs`
+   * after the clocks were read.
+   */
   report(aheadMs: Readonly<Record<string, number | null>>, delayMs = 0): void {
     for (const id of Object.keys(aheadMs)) if (this.#rounds.has(id)) this.#reply(id, undefined);
     this.#recordRounds(this.advanceBy(1_000));

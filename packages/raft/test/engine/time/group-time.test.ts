@@ -20,14 +20,20 @@ const HOUR_MS = 3_600_000;
 const DRAFT = { kind: EntryKind.command, payload: new Uint8Array(1) };
 const FIVE_VOTERS = { voters: ['a', 'b', 'c', 'd', 'e'] } as const;
 
-/** Delivers a vote reply to the candidate `a`. It includes the sender's clock, unless the sender runs an older release. */
+/**
+ * Delivers a vote reply to the candidate `a`. It includes the sender's clock, unless the sender runs an older
+ * release.
+ */
 function vote(harness: EngineHarness, type: 'vote-reply' | 'pre-vote-reply', ahead: number | null): Message {
   const term = 2 as Term;
   const clock = ahead === null ? {} : { clock: TRUE_WALL_MS + harness.now + ahead };
   return { type, term, granted: true, doubtful: false, ...clock };
 }
 
-/** Makes `a` win an election. `own` is how far a's clock is ahead, and `others` is how far the clock of each of its voters is ahead. */
+/**
+ * Makes `a` win an election. `own` is how far a's clock is ahead, and `others` is how far the clock of each
+ * of its voters is ahead.
+ */
 function elected(
   own: number,
   others: readonly (number | null)[],
@@ -163,7 +169,10 @@ describe('a jump of group time', () => {
     return entries.slice(0, -1).map((entry) => decodeTimeJump(payloadOf(entry)));
   }
 
-  /** The leader knows only its own clock and one voter's clock that is 7 s behind. Then the third voter reports the right time. */
+  /**
+   * The leader knows only its own clock and one voter's clock that is 7 s behind. Then the third voter
+   * reports the right time.
+   */
   function lagThenCatchUp(options: EngineHarnessOptions): EngineHarness {
     const harness = elected(0, [-7_000], options);
     expect(jumpsBefore(harness)).toEqual([]);
@@ -217,7 +226,10 @@ describe('a jump of group time', () => {
 describe('a voter’s report of the time since its last entry', () => {
   const STEP_MS = 30_000;
 
-  /** Elects `a` with wall clocks and a report that are both `STEP_MS` ahead, and returns the step in its term record. */
+  /**
+   * Elects `a` with wall clocks and a report that are both `STEP_MS` ahead, and returns the step in its term
+   * record.
+   */
   function loggedStepMs(hasHeardLeader: boolean): number | undefined {
     const tune = { clockUse: () => 'epochs' as const, logHasEpochs: () => true };
     const harness = new EngineHarness({ lastStamp: TRUE_WALL_MS, tune });

@@ -11,7 +11,10 @@ import { showCommitIndex, showVoteOutcome } from './quorum-tables.ts';
 import type { Command } from './script.ts';
 import { World } from './world.ts';
 
-/** Returns a function that runs one script's commands in a shared world. It returns each command's trace, and throws on failure. */
+/**
+ * Returns a function that runs one script's commands in a shared world. It returns each command's trace, and
+ * throws on failure.
+ */
 export function createRunner(): (command: Command) => readonly string[] {
   const state: { world?: World } = {};
   return (command) => {
@@ -82,8 +85,8 @@ function namedNodesOrAll(world: World, words: ArgumentReader): string[] {
 }
 
 /**
- * Selects messages in flight by `a->b`, where `*` is any node, and then either by message type or by a number `n`, which takes the
- * oldest `n`.
+ * Selects messages in flight by `a->b`, where `*` is any node, and then either by message type or by a number
+ * `n`, which takes the oldest `n`.
  */
 function selectMessages(
   world: World,
@@ -278,7 +281,10 @@ const COMMANDS: Readonly<Record<string, CommandHandler>> = {
     const node = world.alive(words.next('a node'));
     world.sendInput(node, { type: 'repair', anchor: parseAnchor(words) });
   },
-  /** `change a add=d promote=b,c remove=c` requests a single membership change, whose steps are ordered by kind of option. */
+  /**
+   * `change a add=d promote=b,c remove=c` requests a single membership change, whose steps are ordered by
+   * kind of option.
+   */
   change: (world, words) => {
     const node = world.alive(words.next('a node'));
     const force = words.option('force') === 'yes';

@@ -16,7 +16,10 @@ import type { SessionView } from '../../../src/engine/view.ts';
 import { nameOf } from '../../engine/support/members.ts';
 import type { TestNode } from '../../engine/support/test-node.ts';
 
-/* Formats traces. An entry is written `index.term`, as in `5.2`; two entries with the same name are identical. */
+/*
+ * Formats traces. An entry is written `index.term`, as in `5.2`; two entries with the same name are
+ * identical.
+ */
 
 const MAX_LISTED_ENTRIES = 4;
 const MAX_TEXT_LENGTH = 12;

@@ -1,6 +1,6 @@
 /**
- * A script is a list of commands, each followed by its indented golden trace. Empty lines and lines that begin with `#` are ignored. See
- * the README beside the scripts.
+ * A script is a list of commands, each followed by its indented golden trace. Empty lines and lines that
+ * begin with `#` are ignored. See the README beside the scripts.
  */
 export interface Command {
   /** The line number, counted from 1. */
@@ -26,8 +26,8 @@ function parseCommand(text: string, line: number): Command {
 }
 
 /**
- * Runs every command and returns the script with the actual traces, which equals the input if the golden traces are right. Throws if the
- * script has no description or no output, or if a command throws.
+ * Runs every command and returns the script with the actual traces, which equals the input if the golden
+ * traces are right. Throws if the script has no description or no output, or if a command throws.
  */
 export function replay(script: string, run: (command: Command) => readonly string[]): string {
   const lines = script.split(/\r?\n/);

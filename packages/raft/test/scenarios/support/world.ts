@@ -44,8 +44,8 @@ const WALL_OFFSET_MS = 1_000_000;
 const MAX_ROUNDS = 100;
 
 /**
- * A set of engines that only a script advances. Each message waits for delivery, each write waits for completion, and each node has its
- * own clock. Every effect passes through the {@link Checker} first.
+ * A set of engines that only a script advances. Each message waits for delivery, each write waits for
+ * completion, and each node has its own clock. Every effect passes through the {@link Checker} first.
  */
 export class World {
   readonly trace = new Trace();
@@ -92,7 +92,10 @@ export class World {
     return { configuration, stamp: prefix.at(-1)?.stamp ?? 0 };
   }
 
-  /** Delivers one input, ends the event loop turn, and completes the writes if disks are quick. Returns only the effects of the input. */
+  /**
+   * Delivers one input, ends the event loop turn, and completes the writes if disks are quick. Returns only
+   * the effects of the input.
+   */
   sendInput(node: TestNode, input: Input): readonly Effect[] {
     const effects = this.#step(node, input);
     this.#step(node, { type: 'turn-end' });

@@ -11,7 +11,10 @@ export interface Action {
 
 /** The timeout of an admin request. It is longer than the node's own timeout. */
 export const CHANGE_TIMEOUT_MS = 12_000;
-/** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
+/**
+ * The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last
+ * resort.
+ */
 const CHECKPOINT_TIMEOUT_MS = 3_600_000;
 
 const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string])[] = [

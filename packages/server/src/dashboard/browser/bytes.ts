@@ -13,14 +13,16 @@ export function decodeText(latin1: string): string | null {
 }
 
 /**
- * Matches characters that are invisible or look like a space. Also matches spaces that HTML would collapse, and spaces at the start or
- * end of the text.
+ * Matches characters that are invisible or look like a space. Also matches spaces that HTML would collapse,
+ * and spaces at the start or end of the text.
  */
 const INVISIBLE_CHARACTERS = /[\\\p{C}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Z} ]|^ | $|(?<= ) /gu;
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 const EMPTY_LABEL = '(empty)';
 
-/** Returns a key or an entry on one line, with escapes where different bytes would otherwise look the same. */
+/**
+ * Returns a key or an entry on one line, with escapes where different bytes would otherwise look the same.
+ */
 export function formatName(latin1: string): string {
   if (latin1 === '') return EMPTY_LABEL;
   if (latin1 === EMPTY_LABEL) return `\\x28${EMPTY_LABEL.slice(1)}`;
@@ -28,7 +30,8 @@ export function formatName(latin1: string): string {
   if (text === null)
     return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${toHexByte(each)}`);
   const visible = text.replaceAll(INVISIBLE_CHARACTERS, escapeCharacter);
-  // An accent can be part of its letter or a separate character, and both look the same. So escape text that is not normalized.
+  // An accent can be part of its letter or a separate character, and both look the same. So escape text that
+  // is not normalized.
   return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escapeCharacter);
 }
 
@@ -93,13 +96,16 @@ export function hexDump(latin1: string): string {
     .join('\n');
 }
 
-/** JSON nested deeper than this is shown as plain text, because the total indentation grows with the square of the depth. */
+/**
+ * JSON nested deeper than this is shown as plain text, because the total indentation grows with the square of
+ * the depth.
+ */
 const MAX_JSON_DEPTH = 64;
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 /**
- * Returns a JSON object or array with indentation, or null for any other text. Only white space changes: parsing and printing would round
- * numbers, reorder keys and drop duplicates.
+ * Returns a JSON object or array with indentation, or null for any other text. Only white space changes:
+ * parsing and printing would round numbers, reorder keys and drop duplicates.
  */
 export function formatJson(text: string): string | null {
   if (!/^\s*[[{]/.test(text)) return null;

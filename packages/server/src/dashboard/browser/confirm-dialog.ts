@@ -7,7 +7,10 @@ export interface DialogSpec {
   /** The label of the confirm button. */
   readonly confirmLabel: string;
   readonly fields?: readonly Field[];
-  /** Runs the action with the field values, in order. If it throws, the dialog shows the error and allows a retry. */
+  /**
+   * Runs the action with the field values, in order. If it throws, the dialog shows the error and allows a
+   * retry.
+   */
   act(values: readonly string[]): Promise<void>;
 }
 

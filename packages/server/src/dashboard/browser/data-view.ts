@@ -144,7 +144,8 @@ function renderRow({ name, value, bytes: size, score }: EntryView, type: string)
 }
 
 function keyActions({ key, type, value, size, expiresMs, etag }: KeyContent): Action[] {
-  // Browsers resolve `.` and `..` in a path even when they are encoded, so the request would reach another key.
+  // Browsers resolve `.` and `..` in a path even when they are encoded, so the request would reach another
+  // key.
   if (key === '.' || key === '..') return [];
   const name = formatName(key);
   const path = `kv/${percentEncode(key)}`;

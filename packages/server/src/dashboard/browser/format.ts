@@ -41,7 +41,10 @@ export function pluralize(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** Formats the amount that a sync strategy has fetched. A strategy with checkpoints reports one sum of their chunks and the later entries. */
+/**
+ * Formats the amount that a sync strategy has fetched. A strategy with checkpoints reports one sum of their
+ * chunks and the later entries.
+ */
 export function formatSyncAmount(number: number, strategy: string): string {
   const [chunks, entries] = number === 1 ? ['chunk', 'log entry'] : ['chunks', 'log entries'];
   return `${count(number)} ${strategy === 'log-replay' ? entries : `${chunks} or ${entries}`}`;

@@ -1,7 +1,9 @@
 import type { ClusterView, EventReport, NodeReport, QueueSummary } from '@smalti/node/view';
 import { milliseconds } from './format.ts';
 
-/** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
+/**
+ * Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly.
+ */
 const DEDUP_WINDOW_MS = 5_000;
 const MAX_EVENTS = 30;
 /** Nodes keep their latency samples for about as long as the page takes to measure this many rates. */
@@ -62,8 +64,9 @@ export class WriteRates {
 }
 
 /**
- * Returns the writes per log entry between two samples, on the node that was furthest ahead. The nodes' counters cannot be used directly,
- * because each starts with its process, and races while its node catches up. Without a counter, an entry counts as one write.
+ * Returns the writes per log entry between two samples, on the node that was furthest ahead. The nodes'
+ * counters cannot be used directly, because each starts with its process, and races while its node catches
+ * up. Without a counter, an entry counts as one write.
  */
 function writesPerEntry(earlier: readonly NodeReport[], later: readonly NodeReport[]): number {
   for (const before of [...earlier].sort((a, b) => b.applied - a.applied)) {
@@ -77,8 +80,8 @@ function writesPerEntry(earlier: readonly NodeReport[], later: readonly NodeRepo
 }
 
 /**
- * Describes the write latency of the node with the most samples. Nodes sample only while a dashboard is open, so only the rates can show
- * that there are no writes.
+ * Describes the write latency of the node with the most samples. Nodes sample only while a dashboard is open,
+ * so only the rates can show that there are no writes.
  */
 export function describeLatency({ members }: ClusterView, rates: readonly number[]): string {
   const [busiest] = members
@@ -95,8 +98,8 @@ export const MAX_SAMPLES = 60;
 /** The current rate is the average over this many samples. */
 const AVERAGED_SAMPLES = 5;
 /**
- * Samples that are closer together than the minimum would be noisy. A gap above the maximum means that the page was hidden, and the
- * history starts again.
+ * Samples that are closer together than the minimum would be noisy. A gap above the maximum means that the
+ * page was hidden, and the history starts again.
  */
 const MIN_INTERVAL_MS = 500;
 const MAX_INTERVAL_MS = 10_000;

@@ -28,7 +28,10 @@ export class JobItem {
   readonly #link: string | null;
   #shownTexts = '';
 
-  /** @param link the address of the job's own page, which has more of its data; null on that page, where the item starts open. */
+  /**
+   * @param link the address of the job's own page, which has more of its data; null on that page, where the
+   * item starts open.
+   */
   constructor(link: string | null) {
     this.#link = link;
     this.#details.open = link === null;
@@ -85,8 +88,8 @@ function titledBlock(title: string, text: string | null): Element[] {
 }
 
 /**
- * Returns the error text of a job. A stack normally starts with the error message, so the message is added only if the stack lacks it or
- * has only a truncated copy.
+ * Returns the error text of a job. A stack normally starts with the error message, so the message is added
+ * only if the stack lacks it or has only a truncated copy.
  */
 function formatError({ reason, stack }: JobSummary): string | null {
   if (reason === null || stack === null) return stack ?? reason;

@@ -184,7 +184,9 @@ export const attentionPager: Pager<QueueListing> = new Pager('attention', (page)
   setText(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
 });
 
-/** Shows why the queues on the first page are unknown, because an absent list would mean that there are none. */
+/**
+ * Shows why the queues on the first page are unknown, because an absent list would mean that there are none.
+ */
 export function showAttentionFailure(error: Error): void {
   attentionTable.show([]);
   byId('attention').hidden = false;

@@ -16,7 +16,10 @@ export interface Column<Row> {
   cell(row: Row): Cell;
 }
 
-/** A table that is updated in place, so that a poll disturbs neither the focus nor a selection. On a phone, each row becomes a card. */
+/**
+ * A table that is updated in place, so that a poll disturbs neither the focus nor a selection. On a phone,
+ * each row becomes a card.
+ */
 export class LiveTable<Row extends { readonly encodedName: string; readonly run?: number }> {
   readonly #columns: readonly Column<Row>[];
   readonly #body = make('tbody');

@@ -29,7 +29,10 @@ const nodeRows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
 let entriesPerSecond = 0;
 let isLoadingQueues = false;
-/** The cluster page is polled first, whatever the URL is, because the first cluster view shows whether the other pages exist. */
+/**
+ * The cluster page is polled first, whatever the URL is, because the first cluster view shows whether the
+ * other pages exist.
+ */
 let currentRoute: Route = { name: 'cluster' };
 
 function showCluster(seen: ClusterView): void {
@@ -159,13 +162,16 @@ function showNotice(...words: readonly (Node | string)[]): void {
 function navigate(): void {
   if (view === null) return;
   currentRoute = showCurrentRoute(view);
-  // The cluster page has the cluster's health as its title. The other pages do not poll the health, so they use their own name.
+  // The cluster page has the cluster's health as its title. The other pages do not poll the health, so they
+  // use their own name.
   if (currentRoute.name !== 'cluster')
     document.title = `${byId('views').querySelector('[aria-current]')?.textContent} – Smalti`;
   refresh();
 }
 
-/** Updates the page without waiting for the next poll. A failure is ignored, because the next poll reports it. */
+/**
+ * Updates the page without waiting for the next poll. A failure is ignored, because the next poll reports it.
+ */
 function refresh(): void {
   if (view !== null) showNodes(view);
   currentRoute.poll?.().catch(() => {});

@@ -83,7 +83,8 @@ export class NodeRow {
   /**
    * Updates the row.
    *
-   * @param rate entries per second. Nodes are sampled at different moments, so a lag of up to this many entries is not shown.
+   * @param rate entries per second. Nodes are sampled at different moments, so a lag of up to this many
+   * entries is not shown.
    * @param left is called when the node that serves this page is killed or paused.
    */
   show(view: ClusterView, member: MemberView, rate: number, left: () => void): void {
@@ -136,7 +137,9 @@ export class NodeRow {
   }
 }
 
-/** Renders action buttons. They are replaced only if their labels change, because a button may have the focus. */
+/**
+ * Renders action buttons. They are replaced only if their labels change, because a button may have the focus.
+ */
 export function showActions(place: HTMLElement, actions: readonly Action[], about: string): void {
   const words = [about, ...actions.map(({ label }) => label)].join('|');
   const acts = new Map(actions.map(({ label, act }) => [label, act]));
@@ -153,7 +156,10 @@ export function showActions(place: HTMLElement, actions: readonly Action[], abou
 /** The current handlers of each container's buttons, from the newest view. */
 const currentHandlers = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
 
-/** Returns the end of a node's log. For a node that does not respond, returns the match index that the leader has for the node. */
+/**
+ * Returns the end of a node's log. For a node that does not respond, returns the match index that the leader
+ * has for the node.
+ */
 function logEndOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
   if (report !== null) return Math.max(report.log.last, report.applied);
   const known = members.flatMap(({ report }) => report?.followers ?? []);

@@ -7,8 +7,8 @@ export interface DashboardLink {
 }
 
 /**
- * Returns the dashboards of the other running nodes. Outside demo mode, their URLs can be derived only if this page was reached
- * directly, at the node's own port and without a prefix.
+ * Returns the dashboards of the other running nodes. Outside demo mode, their URLs can be derived only if
+ * this page was reached directly, at the node's own port and without a prefix.
  *
  * @param here the `location` of this page.
  */

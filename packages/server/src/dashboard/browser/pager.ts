@@ -22,7 +22,10 @@ export class Pager<Page extends Listing> {
   #nextCursor: string | null = null;
   #lastRequestId = 0;
 
-  /** @param viewId the id of an element in `index.html`. The element must have a `.notices` child, and receives the buttons. */
+  /**
+   * @param viewId the id of an element in `index.html`. The element must have a `.notices` child, and
+   * receives the buttons.
+   */
   constructor(viewId: string, show: (page: Page) => void) {
     this.#view = byId(viewId);
     this.#showPage = show;
@@ -36,7 +39,8 @@ export class Pager<Page extends Listing> {
 
   /**
    * Loads and shows the current page.
-   * @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the first page.
+   * @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the first
+   * page.
    */
   async load(path = this.#path): Promise<void> {
     if (path !== this.#path) this.#cursors = [];

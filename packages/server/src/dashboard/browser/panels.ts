@@ -91,7 +91,10 @@ function describeBackupAge({ state, location, ageMs }: BackupReport): string {
     : `The last good backup in ${location} is ${duration(ageMs)} old.`;
 }
 
-/** Lists the plugins of all nodes. A plugin that only some nodes have, as during a rolling restart, is followed by their ids. */
+/**
+ * Lists the plugins of all nodes. A plugin that only some nodes have, as during a rolling restart, is
+ * followed by their ids.
+ */
 export function showPlugins({ members }: ClusterView): void {
   const reports = members.flatMap(({ report }) => (report?.plugins === undefined ? [] : [report]));
   const users = new Map<string, string[]>();

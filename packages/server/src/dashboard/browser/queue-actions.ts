@@ -16,7 +16,10 @@ import { fetchJson, knownToken } from './requests.ts';
 const CHANGE_TIMEOUT_MS = 30_000;
 const TIMEOUT_MARGIN_MS = 5_000;
 
-/** Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has unlocked changes. */
+/**
+ * Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has
+ * unlocked changes.
+ */
 export class QueueActions {
   readonly #queue: QueueSummary;
   readonly #reload: () => Promise<void>;

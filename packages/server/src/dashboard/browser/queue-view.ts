@@ -25,7 +25,10 @@ const JOB_ID_PATTERN = /^\d{1,16}-\d{1,10}$/;
 const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
 const pager = new Pager<JobListing>('queue-view', showQueue);
-/** The encoded name of the queue, and the selection: either the job state that is listed, or the id of the single job that is shown. */
+/**
+ * The encoded name of the queue, and the selection: either the job state that is listed, or the id of the
+ * single job that is shown.
+ */
 let target = { name: '', selection: '' };
 let jobItems = new Map<string, JobItem>();
 const scheduleItem = new ScheduleItem(null);

@@ -9,8 +9,8 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   /**
-   * If false, the admin token is not sent, so a stale token does no harm. Use it where the password is enough; the browser sends the
-   * password itself.
+   * If false, the admin token is not sent, so a stale token does no harm. Use it where the password is
+   * enough; the browser sends the password itself.
    */
   readonly token?: boolean;
 }
@@ -29,8 +29,8 @@ export function keepToken(given: string | null): void {
 }
 
 /**
- * Reads the admin token from the URL that `smalti start` prints, and removes the token from the browser history. The token is in the URL
- * fragment, which is never sent to a server.
+ * Reads the admin token from the URL that `smalti start` prints, and removes the token from the browser
+ * history. The token is in the URL fragment, which is never sent to a server.
  */
 export function takeTokenFromAddress(): void {
   const found = /^#token=([^&]+)$/.exec(location.hash)?.[1];

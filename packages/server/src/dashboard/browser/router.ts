@@ -15,7 +15,10 @@ export interface Route {
   readonly poll?: () => Promise<void>;
 }
 
-/** Shows the page that the URL selects, and returns it. The state machine decides which pages exist besides the cluster page. */
+/**
+ * Shows the page that the URL selects, and returns it. The state machine decides which pages exist besides
+ * the cluster page.
+ */
 export function showCurrentRoute({ machine, isService = false }: ClusterView): Route {
   const exists = (name: string): boolean =>
     name === 'service' ? isService : name === 'cluster' || machine === undefined;

@@ -16,7 +16,10 @@ const SKIP_REASONS: Readonly<Record<string, string>> = {
   overlap: 'an earlier run had not ended',
 };
 
-/** One declared or stored schedule: a summary line that expands to show its recent runs, its data and its actions. */
+/**
+ * One declared or stored schedule: a summary line that expands to show its recent runs, its data and its
+ * actions.
+ */
 export class ScheduleItem {
   readonly #nameLabel = make('span', { class: 'key' });
   readonly #nextRunLabel = make('span', { class: 'quiet' });
@@ -48,7 +51,10 @@ export class ScheduleItem {
   readonly #link: string | null;
   #shownData = '';
 
-  /** @param link the address of the schedule's own page, which has more of its data; null on that page, where the item starts open. */
+  /**
+   * @param link the address of the schedule's own page, which has more of its data; null on that page, where
+   * the item starts open.
+   */
   constructor(link: string | null) {
     this.#link = link;
     this.#details.open = link === null;

@@ -1,4 +1,7 @@
-/** The paged lists of a service: the rows of a map, at `#service/rows/MAP`, and the tasks, at `#service/tasks` and `#service/tasks/failed`. */
+/**
+ * The paged lists of a service: the rows of a map, at `#service/rows/MAP`, and the tasks, at `#service/tasks`
+ * and `#service/tasks/failed`.
+ */
 import type { RowListing, TaskHold, TaskListing } from '@smalti/node/view';
 import { type Action, sendChange } from './actions.ts';
 import { percentEncode, shownName, toLatin1 } from './bytes.ts';

@@ -157,7 +157,10 @@ async function sendCall(path: string, body: string): Promise<void> {
   }
 }
 
-/** Returns the headers with which a command is applied once. A browser resends a request by itself if its connection closes early. */
+/**
+ * Returns the headers with which a command is applied once. A browser resends a request by itself if its
+ * connection closes early.
+ */
 async function openSession(): Promise<Record<string, string>> {
   try {
     const { session } = await fetchJson<{ session: string }>('page/session', {

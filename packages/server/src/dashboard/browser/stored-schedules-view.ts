@@ -9,7 +9,10 @@ import { queueLink } from './queue-facts.ts';
 import { ScheduleItem } from './schedule-item.ts';
 
 const pager = new Pager<StoredScheduleListing>('stored-view', showSchedules);
-/** The encoded name of the queue, and the encoded id of the single schedule that is shown, which is empty for the list. */
+/**
+ * The encoded name of the queue, and the encoded id of the single schedule that is shown, which is empty for
+ * the list.
+ */
 let target = { name: '', id: '' };
 let scheduleItems = new Map<string, ScheduleItem>();
 

@@ -9,10 +9,15 @@ export interface AdminDeps {
   readonly maxBodyBytes: number;
 }
 
-/** A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow from this row. */
+/**
+ * A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow
+ * from this row.
+ */
 export interface AdminRoute<Service = NodeService> {
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** The path as the reference shows it. `handle` reads a segment `{name}` with `context.req.param('name')`. */
+  /**
+   * The path as the reference shows it. `handle` reads a segment `{name}` with `context.req.param('name')`.
+   */
   readonly path: string;
   /** Set this if the node's password is enough. By default, the route needs the admin token. */
   readonly needs?: 'password';

@@ -10,7 +10,9 @@ import type { AdminDeps, AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */
 const MAX_CHECKPOINT_MS = 3_600_000;
-/** How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election. */
+/**
+ * How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election.
+ */
 const QUORUM_WAIT_MS = 5_000;
 /** How long a backup may make no progress, while its checkpoint is taken or while the checkpoint is read. */
 const STALL_MS = 60_000;
@@ -29,8 +31,9 @@ export const BACKUP_ROUTE: AdminRoute = {
 };
 
 /**
- * Sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends the newest
- * existing one, with the headers `smalti-stale` and `smalti-age-ms`. `fresh=true` fails instead, and `fresh=false` takes no checkpoint.
+ * Sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends
+ * the newest existing one, with the headers `smalti-stale` and `smalti-age-ms`. `fresh=true` fails instead,
+ * and `fresh=false` takes no checkpoint.
  */
 async function sendBackup(
   context: Context<HttpEnv>,
@@ -83,7 +86,8 @@ async function sendBackup(
   return context.body(
     streamBackupFile(checkpoints, manifest, (error) => {
       logger.error('a backup was interrupted', { index: manifest.anchor.index, error });
-      // The headers are already sent, so breaking the connection is the only way to signal that the backup is incomplete.
+      // The headers are already sent, so breaking the connection is the only way to signal that the backup is
+      // incomplete.
       context.env.outgoing.destroy();
     }),
   );
@@ -128,7 +132,10 @@ function noCheckpointsError(service: NodeService): HttpError {
   );
 }
 
-/** Streams the backup file with backpressure. A lease keeps the checkpoint's chunks on disk until the stream ends, fails or is cancelled. */
+/**
+ * Streams the backup file with backpressure. A lease keeps the checkpoint's chunks on disk until the stream
+ * ends, fails or is cancelled.
+ */
 function streamBackupFile(
   checkpoints: KvCheckpoints,
   manifest: Manifest,

@@ -12,7 +12,9 @@ import { readNewMember, readSkipRequest } from './request-bodies.ts';
 
 /** The maximum number of nodes in one membership change. */
 const MAX_NODES = 256;
-/** How long the response to `init` may wait for the archive's listing. The cluster itself never waits for it. */
+/**
+ * How long the response to `init` may wait for the archive's listing. The cluster itself never waits for it.
+ */
 const ARCHIVE_LIST_TIMEOUT_MS = 3_000;
 
 /** The admin routes that work with any state machine. */

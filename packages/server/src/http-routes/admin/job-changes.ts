@@ -10,7 +10,10 @@ const JOBS_PER_ENTRY = 500;
 
 export type JobAction = 'retry' | 'delete' | 'cancel';
 
-/** The states of the jobs that each action applies to. Only `cancel` reaches a running job, through its worker. */
+/**
+ * The states of the jobs that each action applies to. Only `cancel` reaches a running job, through its
+ * worker.
+ */
 export const STATES_OF_ACTION = {
   retry: ['dead', 'delayed'],
   delete: ['dead', 'delayed', 'waiting'],
@@ -56,8 +59,8 @@ export class JobChanges {
   }
 
   /**
-   * Changes the jobs that are in a given state. It changes at most as many as were in that state at the start, because producers may
-   * keep adding jobs.
+   * Changes the jobs that are in a given state. It changes at most as many as were in that state at the
+   * start, because producers may keep adding jobs.
    */
   async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
     const name = this.#queueName;
@@ -73,7 +76,10 @@ export class JobChanges {
     return { changed: this.changed, done: true };
   }
 
-  /** Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep adding jobs. */
+  /**
+   * Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep
+   * adding jobs.
+   */
   async drain(shouldStop: () => boolean): Promise<JobsChanged> {
     for (let before: string | null = null; ; ) {
       const result = await this.#executeAndCount({ op: 'drainjobs', name: this.#queueName, before });

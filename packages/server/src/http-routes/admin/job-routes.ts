@@ -51,7 +51,8 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
     answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
     prepare: (context, service) => planQueuePause(context, service, 'pause'),
   },
-  // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So this is a route of its own.
+  // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So
+  // this is a route of its own.
   {
     path: '/admin/queues/pause-for',
     answer:
@@ -219,7 +220,8 @@ function planJobChange(context: Context<HttpEnv>, service: KvService, action: Jo
       `${action} ${formatJobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
     run() {
       checkQueueExists(service, name);
-      // The selection may be empty, and the request must not look like a success at a version that cannot cancel.
+      // The selection may be empty, and the request must not look like a success at a version that cannot
+      // cancel.
       if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
       return state === null ? changes.byId(ids ?? []) : changes.byState(state, shouldStop);
     },

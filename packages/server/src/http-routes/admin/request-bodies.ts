@@ -17,8 +17,8 @@ const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
 type MemberFields = Readonly<Record<string, string | undefined>>;
 
 /**
- * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and `preference` default to what
- * this node knows from the configuration and its peer connections.
+ * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and
+ * `preference` default to what this node knows from the configuration and its peer connections.
  *
  * @throws HttpError `BAD_REQUEST`.
  */

@@ -56,7 +56,10 @@ export function adminRoutes(service: NodeService, token: string | null, deps: Ad
   return app;
 }
 
-/** Lists the routes, and names a parent path only once and its deletion last: `POST /admin/schedules/run and /delete`. */
+/**
+ * Lists the routes, and names a parent path only once and its deletion last:
+ * `POST /admin/schedules/run and /delete`.
+ */
 function listRoutes(): string {
   const groups = new Map<string, string[]>();
   for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {

@@ -13,7 +13,10 @@ import { parseInput, READ_BARRIER, runCall, withReason } from '../../http-reques
 import { encodeTextKey, parseTextKey, requireService } from '../../http-requests/service-requests.ts';
 import type { AdminRoute } from './admin-route.ts';
 
-/** The admin routes that read the rows of a service and call its handlers. Their JSON has tags for the values that JSON lacks. */
+/**
+ * The admin routes that read the rows of a service and call its handlers. Their JSON has tags for the values
+ * that JSON lacks.
+ */
 export const SERVICE_ROUTES: readonly AdminRoute[] = [
   {
     method: 'GET',

@@ -5,7 +5,9 @@ import { NOT_AN_INTEGER } from './integers.ts';
 
 export const SYNTAX_ERROR = failure('ERR syntax error');
 
-/** Ends the parsing of a command with an error reply. It is not an `Error`, because it needs no stack trace. */
+/**
+ * Ends the parsing of a command with an error reply. It is not an `Error`, because it needs no stack trace.
+ */
 class Rejection {
   readonly reply: string;
 
@@ -14,12 +16,17 @@ class Rejection {
   }
 }
 
-/** Aborts the command that {@link withArgs} is running. The reply is `message`, or a syntax error by default. */
+/**
+ * Aborts the command that {@link withArgs} is running. The reply is `message`, or a syntax error by default.
+ */
 export function reject(message?: string): never {
   throw new Rejection(message === undefined ? SYNTAX_ERROR : failure(message));
 }
 
-/** Returns the `run` function of a command. The given function reads its arguments in order, and calls {@link reject} for an invalid one. */
+/**
+ * Returns the `run` function of a command. The given function reads its arguments in order, and calls
+ * {@link reject} for an invalid one.
+ */
 export function withArgs(run: (call: Call, args: Arguments) => string | null): (call: Call) => string | null {
   return (call) => {
     try {
@@ -70,8 +77,8 @@ export class Arguments {
   }
 
   /**
-   * Reads the next argument if it equals `name`, ignoring case, and at least `values` more arguments follow. `name` must be in lower
-   * case.
+   * Reads the next argument if it equals `name`, ignoring case, and at least `values` more arguments follow.
+   * `name` must be in lower case.
    */
   option(name: string, values = 0): boolean {
     const found =

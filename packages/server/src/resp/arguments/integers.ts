@@ -27,8 +27,8 @@ export function parseTtl(text: string, unit: Unit, command: string): KvInteger |
 }
 
 /**
- * Renders the result of a command that sets an expiry. It adds the command's name to an error, because the state machine does not know
- * that name.
+ * Renders the result of a command that sets an expiry. It adds the command's name to an error, because the
+ * state machine does not know that name.
  */
 export function expiryRenderer(command: string): Render {
   return (result, plain) => {
@@ -44,7 +44,10 @@ export function invalidExpiry(command: string): string {
 
 const MAX_NATURAL = 2 ** 32 - 1;
 
-/** Parses a non-negative count, or returns an error reply. The count is capped at 2^32 - 1, which in effect means all. */
+/**
+ * Parses a non-negative count, or returns an error reply. The count is capped at 2^32 - 1, which in effect
+ * means all.
+ */
 export function toNatural(
   text: string,
   problem = 'ERR value is out of range, must be positive',

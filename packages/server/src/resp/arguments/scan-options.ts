@@ -49,7 +49,10 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
   return { from, count, pattern, type };
 }
 
-/** Encodes the next hash as a cursor, or 0 at the end. Cursors stay small because some clients store them as doubles. */
+/**
+ * Encodes the next hash as a cursor, or 0 at the end. Cursors stay small because some clients store them as
+ * doubles.
+ */
 export function encodeCursor(next: number | null): string {
   return String(next === null ? 0 : next + 1);
 }
@@ -59,7 +62,10 @@ export function pageHead(next: number | null, length: number): string {
   return `*2\r\n${bulk(encodeCursor(next))}*${length}\r\n`;
 }
 
-/** Decodes a cursor. Returns null for a cursor that this server cannot have issued, so that no keys are silently skipped. */
+/**
+ * Decodes a cursor. Returns null for a cursor that this server cannot have issued, so that no keys are
+ * silently skipped.
+ */
 function decodeCursor(cursor: string): number | null {
   const hash = /^\d{1,20}$/.test(cursor) ? Math.max(0, Number(cursor) - 1) : MAX_HASH + 1;
   return hash > MAX_HASH ? null : hash;

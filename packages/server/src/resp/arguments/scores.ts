@@ -14,7 +14,10 @@ export function parseScore(text: string): number | null {
   return Number.isFinite(number) && (number !== 0 || !NON_ZERO_PATTERN.test(text)) ? number : null;
 }
 
-/** Reads a hexadecimal number such as `0x10` or `0x1.8p3`, which Redis accepts because C's `strtod` does. Returns null for anything else. */
+/**
+ * Reads a hexadecimal number such as `0x10` or `0x1.8p3`, which Redis accepts because C's `strtod` does.
+ * Returns null for anything else.
+ */
 function parseHexFloat(text: string): number | null {
   const found = HEX_FLOAT_PATTERN.exec(text);
   if (found === null) return null;

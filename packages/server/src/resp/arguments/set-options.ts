@@ -37,7 +37,10 @@ export class ExpiryParser {
     this.#valuelessOption = without;
   }
 
-  /** Consumes the option at index `at` and returns its number of words, or 0 if it is no expiry option or conflicts with another. */
+  /**
+   * Consumes the option at index `at` and returns its number of words, or 0 if it is no expiry option or
+   * conflicts with another.
+   */
   take(words: readonly string[], at: number): number {
     const option = (words[at] ?? '').toLowerCase();
     const next = words[at + 1];

@@ -23,7 +23,10 @@ export function toIdOrExtreme(text: string, missingSequence = 0n): StreamId {
   return text === '-' ? 0n : text === '+' ? MAX_STREAM_ID : toId(text, missingSequence);
 }
 
-/** Parses the start of a range, and returns the first ID in the range. A leading `(` makes the bound exclusive. */
+/**
+ * Parses the start of a range, and returns the first ID in the range. A leading `(` makes the bound
+ * exclusive.
+ */
 export function toStart(text: string): StreamId {
   if (!text.startsWith('(')) return toIdOrExtreme(text);
   const id = toId(text.slice(1));

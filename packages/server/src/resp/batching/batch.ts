@@ -6,8 +6,8 @@ export type OnResult = (error: unknown, result: KvResult | null) => void;
 /** A command that can be part of a batch. */
 export type Step = Exclude<KvCommand, { readonly op: 'transaction' }>;
 
-// These shared empty arrays are never appended to. They save memory: most clients send one command at a time, and the first `push` to an
-// array allocates 17 slots.
+// These shared empty arrays are never appended to. They save memory: most clients send one command at a time,
+// and the first `push` to an array allocates 17 slots.
 const NO_STEPS: Step[] = [];
 const NO_CALLBACKS: OnResult[] = [];
 
@@ -31,12 +31,16 @@ export class Batch {
     });
   }
 
-  /** The command to send. Several steps become a transaction without conditions, in which each succeeds or fails on its own. */
+  /**
+   * The command to send. Several steps become a transaction without conditions, in which each succeeds or
+   * fails on its own.
+   */
   get command(): KvCommand {
     const [only] = this.#steps;
     if (only !== undefined && this.size === 1) return only;
     const batch = { op: 'transaction', conditions: [], steps: this.#steps } as const;
-    // The log stores no limits for individual steps. So the whole batch uses the limits of the last step that has some.
+    // The log stores no limits for individual steps. So the whole batch uses the limits of the last step that
+    // has some.
     const limits = this.#steps.findLast((step) => step.limits !== undefined)?.limits;
     return limits === undefined ? batch : { ...batch, limits };
   }

@@ -2,7 +2,10 @@ import { isBatchable, type KvCommand } from '@smalti/keyspace';
 import { Batch, type OnResult } from './batch.ts';
 import type { LastSent, WriteBatcher } from './write-batcher.ts';
 
-/** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
+/**
+ * The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a
+ * separate log entry.
+ */
 const MAX_BATCH_BYTES = 64 * 1024;
 /** The state machine version that added transactions. */
 const TRANSACTIONS_MIN_VERSION = 2;
@@ -23,10 +26,12 @@ interface Server {
 }
 
 /**
- * Batches the commands that one connection sent together into one log entry, so that every node pays most of the per-command overhead only
- * once per batch. If the client waits for its replies, its batch is merged with those of other clients from the same event loop turn.
+ * Batches the commands that one connection sent together into one log entry, so that every node pays most of
+ * the per-command overhead only once per batch. If the client waits for its replies, its batch is merged with
+ * those of other clients from the same event loop turn.
  *
- * A shared batch is not ordered with the connection's other requests, so none of those requests starts until the batch is answered.
+ * A shared batch is not ordered with the connection's other requests, so none of those requests starts until
+ * the batch is answered.
  */
 export class ConnectionBatcher {
   readonly #server: Server;
@@ -36,7 +41,10 @@ export class ConnectionBatcher {
   #batch = new Batch();
   #isShared = false;
   readonly #lastShared: LastSent = { window: null };
-  /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
+  /**
+   * How many more times the client must wait for its replies before its batches are merged with those of
+   * other clients.
+   */
   #waitsUntilSharing = MIN_UNPIPELINED_WAITS;
 
   constructor(server: Server, send: (command: KvCommand, answered: OnResult) => void) {
@@ -50,7 +58,10 @@ export class ConnectionBatcher {
     return this.#batch.size;
   }
 
-  /** True while a batch shared with other clients is in flight. No other request of the connection may start then. */
+  /**
+   * True while a batch shared with other clients is in flight. No other request of the connection may start
+   * then.
+   */
   get isShared(): boolean {
     return this.#isShared;
   }
@@ -73,12 +84,18 @@ export class ConnectionBatcher {
     this.flush();
   }
 
-  /** Records that data has arrived. If a batch shared with other clients is still in flight, the client is pipelining. */
+  /**
+   * Records that data has arrived. If a batch shared with other clients is still in flight, the client is
+   * pipelining.
+   */
   onData(): void {
     if (this.#isShared) this.#waitsUntilSharing = MIN_UNPIPELINED_WAITS;
   }
 
-  /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
+  /**
+   * Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name
+   * and arguments.
+   */
   tryAdd(command: KvCommand, words: readonly string[], answered: OnResult): boolean {
     if (!this.#isCollecting || !isBatchable(command)) return false;
     let bytes = STEP_OVERHEAD_BYTES + (command.limits === undefined ? 0 : LIMITS_OVERHEAD_BYTES);
@@ -107,7 +124,9 @@ export class ConnectionBatcher {
     }
   }
 
-  /** Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone. */
+  /**
+   * Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone.
+   */
   #addToSharedBatch(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.

@@ -5,8 +5,8 @@ import type { RespLimits } from '../protocol/limits.ts';
 import { Batch } from './batch.ts';
 
 /**
- * Called before results are delivered. If the batch could not be encoded, the callback receives this client's commands, to be resent
- * separately.
+ * Called before results are delivered. If the batch could not be encoded, the callback receives this client's
+ * commands, to be resent separately.
  */
 type OnSettled = (refused: Batch | null) => void;
 
@@ -19,31 +19,36 @@ interface ClientBatch {
 const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
- * Once this many clients have commands in flight, new commands are held until those commands have their results. Larger batches pay off
- * because on every node the fixed cost of a log entry exceeds the cost of its contents. With fewer clients, batching would make each
- * client wait for another client's fsync while the CPU is idle.
+ * Once this many clients have commands in flight, new commands are held until those commands have their
+ * results. Larger batches pay off because on every node the fixed cost of a log entry exceeds the cost of its
+ * contents. With fewer clients, batching would make each client wait for another client's fsync while the CPU
+ * is idle.
  */
 const MIN_WAITING_CLIENTS = 8;
 /**
- * The maximum wait for the results of the commands in flight, in milliseconds. It is small compared with the latency of a slow disk or
- * network.
+ * The maximum wait for the results of the commands in flight, in milliseconds. It is small compared with the
+ * latency of a slow disk or network.
  */
 const GATHER_MS = 4;
 /**
- * While at least `MIN_OTHER_CLIENTS` other clients are likely to send soon, a batch waits for them until `SEND_INTERVAL_MS` after the last send or
- * result. Fewer, larger entries leave CPU time for other work.
+ * While at least `MIN_OTHER_CLIENTS` other clients are likely to send soon, a batch waits for them until
+ * `SEND_INTERVAL_MS` after the last send or result. Fewer, larger entries leave CPU time for other work.
  */
 const MIN_OTHER_CLIENTS = 16;
 const SEND_INTERVAL_MS = 2;
 /** A shorter wait is not worth a timer. */
 const MIN_WAIT_MS = 0.3;
 
-/** The length of a time window, in milliseconds. A client is active during the window of its last request and the next one. */
+/**
+ * The length of a time window, in milliseconds. A client is active during the window of its last request and
+ * the next one.
+ */
 const ACTIVITY_WINDOW_MS = 8;
 
 /**
- * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
- * group as one command, in order of arrival. If the outcome of that command is unknown, all the batched commands get that error.
+ * Group commit across connections. The commands that arrive in one turn of the event loop, or while many
+ * others are in flight, go to the group as one command, in order of arrival. If the outcome of that command
+ * is unknown, all the batched commands get that error.
  */
 export class WriteBatcher {
   readonly #service: Pick<KvService, 'group'>;
@@ -61,7 +66,9 @@ export class WriteBatcher {
   /** The timer that ends the wait for more commands, and its deadline. */
   #gatherTimer: Timer | null = null;
   #gatherDeadline = 0;
-  /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
+  /**
+   * True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch.
+   */
   #isCheckScheduled = false;
   /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
   #checkScheduledAt = 0;
@@ -80,8 +87,8 @@ export class WriteBatcher {
   }
 
   /**
-   * Returns false if the Raft group is not open, or if adding `bytes` would exceed the limits. The batcher has the same limits as a
-   * single connection.
+   * Returns false if the Raft group is not open, or if adding `bytes` would exceed the limits. The batcher
+   * has the same limits as a single connection.
    */
   canTake(bytes: number): boolean {
     const { maxOutstanding, maxOutstandingBytes } = this.#limits;
@@ -103,7 +110,10 @@ export class WriteBatcher {
     this.#bytes += batch.bytes;
   }
 
-  /** Sends the pending batch and closes the handle, after the last connection has closed. Commands in flight continue. */
+  /**
+   * Sends the pending batch and closes the handle, after the last connection has closed. Commands in flight
+   * continue.
+   */
   close(): void {
     this.#flush();
     this.#handle?.close().catch(() => {});

@@ -137,8 +137,8 @@ function bitfield(call: Call, args: Arguments, mayWrite: boolean): string | null
   }
   const writes = actions.some(([how]) => how !== 'get');
   if (writes && !mayWrite) reject('ERR BITFIELD_RO only supports the GET subcommand');
-  // A call with a sequence number goes through the log even if it only reads, because only a log entry uses up a session's sequence
-  // number.
+  // A call with a sequence number goes through the log even if it only reads, because only a log entry uses
+  // up a session's sequence number.
   if (writes || call.number !== undefined)
     return submit(call, { op: 'bitfield', key, actions }, shapeRenderer(call, NESTED));
   return askList(call, { op: 'bitget', key, bitFields: actions.map(([, field]) => field) }, NESTED);

@@ -110,7 +110,9 @@ export const blockingCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Parses a timeout in seconds to milliseconds, where 0 means none. Returns an error reply if it is invalid. */
+/**
+ * Parses a timeout in seconds to milliseconds, where 0 means none. Returns an error reply if it is invalid.
+ */
 function parseTimeout(text: string): number | string {
   const seconds = parseScore(text);
   if (seconds === null) return failure('ERR timeout is not a float or out of range');

@@ -21,7 +21,10 @@ const noEvictionSubcommand = {
   run: (call: Call) => (/^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX_ERROR),
 };
 
-/** `CLIENT REPLY`. The reply queue drops the replies. Published messages and the confirmations of subscriptions are always sent. */
+/**
+ * `CLIENT REPLY`. The reply queue drops the replies. Published messages and the confirmations of
+ * subscriptions are always sent.
+ */
 const replySubcommand: Subcommand = {
   arity: 3,
   help: '(ON|OFF|SKIP): Send replies, send none, or omit the reply to the next command.',
@@ -104,7 +107,10 @@ function setInfo(call: Call): string {
   return OK;
 }
 
-/** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are included, with the value 0. */
+/**
+ * Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are
+ * included, with the value 0.
+ */
 function describeClient(client: ConnectionState): string {
   const { link, transaction, subscriptions } = client;
   const secondsSince = (time: number): number => Math.floor((performance.now() - time) / 1_000);

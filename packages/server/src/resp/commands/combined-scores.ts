@@ -97,8 +97,8 @@ function defineStore(name: string, how: CombineArguments['how'], summary: string
 }
 
 /**
- * Parses `numkeys key [key …] [WEIGHTS weight …] [AGGREGATE SUM|MIN|MAX] [WITHSCORES] [LIMIT limit]` from index `from`, or returns
- * an error reply.
+ * Parses `numkeys key [key …] [WEIGHTS weight …] [AGGREGATE SUM|MIN|MAX] [WITHSCORES] [LIMIT limit]` from
+ * index `from`, or returns an error reply.
  */
 function parseCombined(
   call: Call,

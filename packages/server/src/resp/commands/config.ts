@@ -11,11 +11,14 @@ import { bulk, failure, map, OK } from '../protocol/reply.ts';
 /** A Redis setting. */
 interface Parameter {
   get(connection: ConnectionState): string | number;
-  /** Returns a function that stores the value, or the reason why the value is invalid. If absent, the setting cannot be changed. */
+  /**
+   * Returns a function that stores the value, or the reason why the value is invalid. If absent, the setting
+   * cannot be changed.
+   */
   parse?(value: string, connection: ConnectionState): (() => void) | string;
   /**
-   * Replaces `parse` for a setting of the whole cluster. Returns the command that stores the value, or the reason why the value is
-   * invalid.
+   * Replaces `parse` for a setting of the whole cluster. Returns the command that stores the value, or the
+   * reason why the value is invalid.
    */
   replicate?(value: string): KvPlainCommand | string;
 }
@@ -24,7 +27,9 @@ const IMMUTABLE_ERROR = "can't set immutable config";
 
 const fixedParameter = (value: string | number): Parameter => ({ get: () => value });
 
-/** The Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
+/**
+ * The Redis settings that describe this node. For example, every write is on disk before it is acknowledged.
+ */
 const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
   Object.entries<Parameter>({
     appendfsync: fixedParameter('always'),

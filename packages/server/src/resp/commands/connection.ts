@@ -122,7 +122,8 @@ function setReadonly({ connection }: Call, on: boolean): string {
 }
 
 /**
- * Authenticates the client, or returns an error reply. A failed attempt does not log out an authenticated client.
+ * Authenticates the client, or returns an error reply. A failed attempt does not log out an authenticated
+ * client.
  *
  * As in Redis, any password is accepted if none is required, so clients can be configured before the nodes.
  */

@@ -108,8 +108,8 @@ function flushAll(call: Call): string | null {
 }
 
 /**
- * Calls `run` once this node knows whether the group has several databases. A node that is still replaying its log reports an old state
- * machine version, so the check needs a read barrier.
+ * Calls `run` once this node knows whether the group has several databases. A node that is still replaying
+ * its log reports an old state machine version, so the check needs a read barrier.
  */
 function withCurrentVersion(call: Call, run: () => string | null): string | null {
   if (call.connection.server.machineVersion >= DATABASES_MIN_VERSION || call.collect !== undefined)

@@ -137,8 +137,8 @@ function parseConditions(
 }
 
 /**
- * The result carries the group time of the newest log entry, which may be old. So the time elapsed since that entry is also subtracted
- * from the TTL.
+ * The result carries the group time of the newest log entry, which may be old. So the time elapsed since that
+ * entry is also subtracted from the TTL.
  */
 function timeToLive(call: Call, unit: Unit): string | null {
   return queryExpiry(call, (at, time) => {

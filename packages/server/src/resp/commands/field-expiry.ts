@@ -95,7 +95,9 @@ function codesRenderer(call: Call): Render {
       : otherwise(result, plain);
 }
 
-/** Counts from the same times as `TTL` and `EXPIRETIME`. Unlike those, Redis rounds the seconds of fields up. */
+/**
+ * Counts from the same times as `TTL` and `EXPIRETIME`. Unlike those, Redis rounds the seconds of fields up.
+ */
 function queryExpiries(call: Call, args: Arguments, unit: Unit, from: 'in' | 'at'): string | null {
   const { service } = call.connection;
   return ask(call, { op: 'hexpiry', key: args.next(), fields: parseFields(args) }, (result, plain) => {

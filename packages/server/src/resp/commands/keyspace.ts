@@ -243,7 +243,8 @@ function copy(call: Call): string | null {
 function runKeys(call: Call): string | null {
   const pattern = word(call, 1);
   const { protocol, server } = call.connection;
-  // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such snapshot at a time.
+  // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such
+  // snapshot at a time.
   call.weigh(server.maxReplyBytes);
   return readMachine(call, (machine, db) => {
     const stream = machine.keys((key) => matchesKey(pattern, key), undefined, db);

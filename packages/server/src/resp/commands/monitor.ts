@@ -5,7 +5,9 @@ import type { SlowCommand } from '../context/slow-log.ts';
 import { subcommands } from '../execution/subcommands.ts';
 import { array, bulk, failure, integer, OK, simple } from '../protocol/reply.ts';
 
-/** A line of `MONITOR` shows about this many bytes of a request, so that a large one cannot stall the node. */
+/**
+ * A line of `MONITOR` shows about this many bytes of a request, so that a large one cannot stall the node.
+ */
 const MAX_SHOWN_BYTES = 16 * 1024;
 const DEFAULT_SLOW_COUNT = 10;
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -71,7 +73,10 @@ export const monitorCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Sends a request to the clients that have called `MONITOR`. As in Redis, administrative commands are left out. */
+/**
+ * Sends a request to the clients that have called `MONITOR`. As in Redis, administrative commands are left
+ * out.
+ */
 export function feedMonitors({ words, connection }: Call, { name, flags }: RespCommand): void {
   if (flags.includes('admin')) return;
   const seconds = (calendarTimeOf(connection.service) / 1_000).toFixed(3);

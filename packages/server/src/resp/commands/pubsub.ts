@@ -62,7 +62,10 @@ const runPubsubSubcommand = subcommands({
   },
 });
 
-/** The commands of publish and subscribe. Only the messages of scripts and transactions, and those right behind them, go through the log. */
+/**
+ * The commands of publish and subscribe. Only the messages of scripts and transactions, and those right
+ * behind them, go through the log.
+ */
 export const pubsubCommands: readonly RespCommand[] = [
   ...SUBSCRIPTION_KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
     {
@@ -108,7 +111,10 @@ export const pubsubCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Returns the error for a command that a RESP2 connection must not send while it has subscriptions; otherwise null. */
+/**
+ * Returns the error for a command that a RESP2 connection must not send while it has subscriptions; otherwise
+ * null.
+ */
 export function refuseWhileSubscribed({ connection }: Call, name: string): string | null {
   if (!connection.isSubscriberOnly || /^(?:[ps]?(?:un)?subscribe|ping|quit|reset)$/.test(name)) return null;
   return failure(
@@ -117,8 +123,10 @@ export function refuseWhileSubscribed({ connection }: Call, name: string): strin
 }
 
 /**
- * Runs a command once the connection's earlier writes have settled, so that a subscriber who reads a key finds what the publisher wrote.
- * @param weight the size in bytes that is charged to the request while it waits. `OVER_LIMIT_BYTES` holds later requests back.
+ * Runs a command once the connection's earlier writes have settled, so that a subscriber who reads a key
+ * finds what the publisher wrote.
+ * @param weight the size in bytes that is charged to the request while it waits. `OVER_LIMIT_BYTES` holds
+ * later requests back.
  */
 function afterWrites(call: Call, weight: number | null, run: () => string | null): null {
   const { batcher, weakReads } = call.connection;
@@ -131,7 +139,10 @@ function afterWrites(call: Call, weight: number | null, run: () => string | null
   return null;
 }
 
-/** Like {@link afterWrites}, and first waits until this node knows whether all members support publish/subscribe. */
+/**
+ * Like {@link afterWrites}, and first waits until this node knows whether all members support
+ * publish/subscribe.
+ */
 function whenReady(
   call: Call,
   run: () => string | null,
@@ -150,8 +161,8 @@ function whenReady(
 }
 
 /**
- * Runs a command once this node has applied the logged messages that were committed before the command arrived. One wait covers all requests
- * that have been received, so that a pipeline waits only once.
+ * Runs a command once this node has applied the logged messages that were committed before the command
+ * arrived. One wait covers all requests that have been received, so that a pipeline waits only once.
  */
 function whenCaughtUp(call: Call, run: () => string | null): string | null {
   const { connection } = call;
@@ -182,8 +193,8 @@ function subscribe(call: Call, kind: SubscriptionKind, command: string): string 
   }
   connection.server.broker.whenSubscribed((error) => {
     if (error === null) return call.reply(reply);
-    // The confirmations of later subscribe commands already include these failed subscriptions in their counts, so the client must start
-    // again on a new connection.
+    // The confirmations of later subscribe commands already include these failed subscriptions in their
+    // counts, so the client must start again on a new connection.
     subscriptions.clear();
     call.hangUp();
     call.reply(errorReply(error));
@@ -227,7 +238,8 @@ function publish(call: Call, kind: ChannelKind): string | null {
     );
   }
   if (call.collect !== undefined) {
-    // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has been applied.
+    // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has
+    // been applied.
     call.collect(READ_BARRIER, send);
     return null;
   }
@@ -244,9 +256,9 @@ function publish(call: Call, kind: ChannelKind): string | null {
 }
 
 /**
- * Returns true for a small message to another node that follows a command in flight which may publish or cause a keyspace notification. As a
- * direct message, it would wait for that command's commit, and the next such command would wait for the message's acknowledgement. The log
- * keeps the order without either wait.
+ * Returns true for a small message to another node that follows a command in flight which may publish or
+ * cause a keyspace notification. As a direct message, it would wait for that command's commit, and the next
+ * such command would wait for the message's acknowledgement. The log keeps the order without either wait.
  */
 function followsLoggedEvents(call: Call, kind: ChannelKind): boolean {
   const { publishingCommands, writingCommands, server } = call.connection;

@@ -45,7 +45,10 @@ export const randomMemberCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Parses `key [count [option]]`. `count` is null for a single result, and `more` is true if the client asked for values or scores. */
+/**
+ * Parses `key [count [option]]`. `count` is null for a single result, and `more` is true if the client asked
+ * for values or scores.
+ */
 function parseCountOptions(
   { words }: Call,
   option: string,

@@ -84,8 +84,8 @@ function scan(call: Call, type: Type): string | null {
 }
 
 /**
- * Returns the members of a small collection, or null if they are too long for one result. As in Redis, a sorted set's members are
- * ordered by score.
+ * Returns the members of a small collection, or null if they are too long for one result. As in Redis, a
+ * sorted set's members are ordered by score.
  */
 function allMembers(machine: KvMachine, key: string, type: Type, db: number): readonly string[] | null {
   const found = machine.query(
@@ -124,8 +124,8 @@ function pageReply(
   if (found.kind === 'error') return failure(found.message);
   if (found.kind !== 'stream') return encodePage(next, encodeEntries(found, type, members, 0));
   function* pieces(stream: KvStream): Generator<string, undefined> {
-    // The header must count only the members that still exist, so encode those first. The encoded pieces share their values with the
-    // state until they are written to the socket.
+    // The header must count only the members that still exist, so encode those first. The encoded pieces
+    // share their values with the state until they are written to the socket.
     const parts: string[] = [];
     let [from, length] = [0, 0];
     for (const each of stream.pages()) {

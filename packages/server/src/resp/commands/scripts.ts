@@ -14,7 +14,9 @@ const commonSpec = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_MIN_VER
 const evalSpec = { ...commonSpec, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
-/** The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`. */
+/**
+ * The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`.
+ */
 export const scriptCommands: readonly RespCommand[] = [
   {
     ...evalSpec,

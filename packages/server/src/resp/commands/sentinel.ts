@@ -10,7 +10,10 @@ const NO_QUORUM =
   'NOQUORUM this node cannot reach a majority of the voters, or knows no node that can serve: ask another node';
 /** Predis asks the next Sentinel only after an error with this code. */
 const UNKNOWN_MASTER = failure(`IDONTKNOW ${NO_QUORUM}`);
-/** The commands that StackExchange.Redis sends to a Sentinel. A connection for data starts with others, such as `CLIENT` and `CONFIG`. */
+/**
+ * The commands that StackExchange.Redis sends to a Sentinel. A connection for data starts with others, such
+ * as `CLIENT` and `CONFIG`.
+ */
 const SENTINEL_COMMANDS = /^(?:auth|hello|ping|info|role|sentinel|p?(?:un)?subscribe)$/;
 
 /** `names` holds the name in the request, or else all names of the master. */
@@ -74,8 +77,9 @@ export const sentinelCommand: RespCommand = {
 };
 
 /**
- * Records a connection's command. StackExchange.Redis demands that `INFO` reports the mode `sentinel` on its connections to Sentinels, and
- * on no others. Both kinds arrive on one port, so the commands that a connection has sent decide.
+ * Records a connection's command. StackExchange.Redis demands that `INFO` reports the mode `sentinel` on its
+ * connections to Sentinels, and on no others. Both kinds arrive on one port, so the commands that a
+ * connection has sent decide.
  */
 export function trackSentinelUse(connection: ConnectionState, name: string): void {
   if (connection.purpose === 'data') return;

@@ -111,12 +111,18 @@ function runWait({ connection }: Call, args: Arguments): string {
   return integer(othersInMajority(connection.service.group?.status().members ?? []));
 }
 
-/** During a change of members, only the new voters count. A majority of them has every write, but not one of both sets together. */
+/**
+ * During a change of members, only the new voters count. A majority of them has every write, but not one of
+ * both sets together.
+ */
 function othersInMajority(members: readonly MemberStatus[]): number {
   return Math.floor(members.filter(({ role }) => role === 'voter').length / 2);
 }
 
-/** A node applies only the entries that are in its own log store, and replies are sent in order, so there is nothing to wait for. */
+/**
+ * A node applies only the entries that are in its own log store, and replies are sent in order, so there is
+ * nothing to wait for.
+ */
 function runWaitAof({ connection }: Call, args: Arguments): string {
   const local = args.integer();
   if (local < 0 || local > 1) reject('ERR value is out of range, value must between 0 and 1');
@@ -135,7 +141,10 @@ function runWaitAof({ connection }: Call, args: Arguments): string {
 /** The group time that each node has last returned, in microseconds. */
 const lastTimes = new WeakMap<KvService, number>();
 
-/** Returns the calendar time. Group time counts milliseconds, but clients use the microseconds of `TIME` as unique values. */
+/**
+ * Returns the calendar time. Group time counts milliseconds, but clients use the microseconds of `TIME` as
+ * unique values.
+ */
 function nextMicroseconds(service: KvService): number {
   const now = timeOf(service) * 1_000;
   const last = lastTimes.get(service) ?? 0;
@@ -197,7 +206,9 @@ function getKeys(command: RespCommand | undefined, words: readonly string[]): st
   return array(keys?.map(bulk) ?? []);
 }
 
-/** Encodes an entry of `COMMAND INFO`: name, arity, flags, key positions, and four lists that are empty here. */
+/**
+ * Encodes an entry of `COMMAND INFO`: name, arity, flags, key positions, and four lists that are empty here.
+ */
 function encodeCommandInfo(each: RespCommand | undefined, protocol: Protocol): string {
   if (each === undefined) return nil(protocol);
   const [first, last, step] = each.keys;

@@ -201,7 +201,9 @@ function listPending(call: Call, args: Arguments): string | null {
   return askList(call, { op: 'xpendingrange', key, group, ...range, minIdleMs, now: nowOf(call) }, NESTED);
 }
 
-/** `XCLAIM key group consumer min-idle-time id … [IDLE ms] [TIME ms] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]` */
+/**
+ * `XCLAIM key group consumer min-idle-time id … [IDLE ms] [TIME ms] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]`
+ */
 function claim(call: Call, args: Arguments): string | null {
   const names = parseConsumer(args);
   const minIdleMs = args.integer('ERR Invalid min-idle-time argument for XCLAIM');

@@ -118,8 +118,9 @@ function cursorAt(machine: KvMachine, db: number, key: string): Cursor | null {
 }
 
 /**
- * Runs a blocking `XREAD`. `$` is resolved once, in a linearizable read. After that, this node's state only moves forward, so it is read
- * directly while the client waits. Nothing is written to the log, and a new entry wakes every reader of its key.
+ * Runs a blocking `XREAD`. `$` is resolved once, in a linearizable read. After that, this node's state only
+ * moves forward, so it is read directly while the client waits. Nothing is written to the log, and a new
+ * entry wakes every reader of its key.
  */
 function blockingRead(call: Call, { streams, count }: ReadArguments, timeoutMs: number): string | null {
   const nothing = nullArray(call.connection.protocol);

@@ -15,7 +15,10 @@ import { failure, nullArray, OK, simple } from '../protocol/reply.ts';
 const QUEUED = simple('QUEUED');
 const EXECABORT_REPLY = failure('EXECABORT Transaction discarded because of previous errors.');
 
-/** A transaction is refused at this share of `maxClientBytes`, because its connection would be closed at the whole. */
+/**
+ * A transaction is refused at this share of `maxClientBytes`, because its connection would be closed at the
+ * whole.
+ */
 const CLIENT_MEMORY_SHARE = 3 / 4;
 
 /** The first state machine version that has the `guard` command. */
@@ -162,7 +165,10 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   return changed ? nullArray(connection.protocol) : sendInTurn(watched.conditions);
 }
 
-/** Sends a large transaction once the connection's earlier commands are answered, because together they could exceed its handle's limit. */
+/**
+ * Sends a large transaction once the connection's earlier commands are answered, because together they could
+ * exceed its handle's limit.
+ */
 function sendWhenIdle(call: Call, send: () => string | null): string | null {
   const { connection } = call;
   const { handle } = connection;
@@ -178,10 +184,10 @@ function sendWhenIdle(call: Call, send: () => string | null): string | null {
 }
 
 /**
- * Sets guards (replicated change detectors) on the watched strings and absent keys. Then sends the transaction, unless this node has
- * seen a write to one of those keys. If the group refuses guards (before state machine version 4, or out of memory), a read barrier is
- * used instead, and the transaction compares values. This fallback misses only a change that is made and undone between the barrier and
- * the transaction.
+ * Sets guards (replicated change detectors) on the watched strings and absent keys. Then sends the
+ * transaction, unless this node has seen a write to one of those keys. If the group refuses guards (before
+ * state machine version 4, or out of memory), a read barrier is used instead, and the transaction compares
+ * values. This fallback misses only a change that is made and undone between the barrier and the transaction.
  */
 function sendUnlessChanged(
   call: Call,

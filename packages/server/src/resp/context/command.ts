@@ -3,18 +3,22 @@ import type { CommandOptions } from '@smalti/raft';
 import type { Reply } from '../protocol/reply.ts';
 import type { ConnectionState } from './connection-state.ts';
 
-/** Converts a result to its reply, or returns null if the reply will be supplied later. `plain` is the default renderer. */
+/**
+ * Converts a result to its reply, or returns null if the reply will be supplied later. `plain` is the default
+ * renderer.
+ */
 export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
 
 /**
- * A request size (for `Call.weigh`) that exceeds any connection's limit. Later requests then wait until the request with this size is
- * answered.
+ * A request size (for `Call.weigh`) that exceeds any connection's limit. Later requests then wait until the
+ * request with this size is answered.
  */
 export const OVER_LIMIT_BYTES = 2 ** 40;
 
 /**
- * Why a blocking command must reply now. `inputEnded`: the client sends no more, and TCP does not show whether it still reads. `gone`: the
- * connection has closed. `unblocked`: the command's time is up, or the server ends the wait.
+ * Why a blocking command must reply now. `inputEnded`: the client sends no more, and TCP does not show
+ * whether it still reads. `gone`: the connection has closed. `unblocked`: the command's time is up, or the
+ * server ends the wait.
  */
 export type StopReason = 'unblocked' | 'inputEnded' | 'gone';
 
@@ -26,18 +30,24 @@ export interface Call {
   /** The client's session and sequence number. If absent, the connection's own session is used. */
   readonly number?: Pick<CommandOptions, 'as' | 'through'>;
   /**
-   * Counts the request as `bytes` until it is answered, because its reply can be much larger than its arguments. Once a connection's
-   * requests reach `maxOutstandingBytes`, later ones wait.
+   * Counts the request as `bytes` until it is answered, because its reply can be much larger than its
+   * arguments. Once a connection's requests reach `maxOutstandingBytes`, later ones wait.
    */
   weigh(bytes: number): void;
   /**
-   * Blocks later requests until this one is answered, however long that takes. The socket is still read, to detect a disconnect.
-   * `stop` is called if the wait must end, and must then supply the reply.
+   * Blocks later requests until this one is answered, however long that takes. The socket is still read, to
+   * detect a disconnect. `stop` is called if the wait must end, and must then supply the reply.
    */
   hold(stop: (reason: StopReason) => void): void;
-  /** Supplies the reply; only the first call counts. Replies are sent in request order, regardless of when they are supplied. */
+  /**
+   * Supplies the reply; only the first call counts. Replies are sent in request order, regardless of when
+   * they are supplied.
+   */
   reply(reply: Reply): void;
-  /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to the backlog. */
+  /**
+   * True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead
+   * of adding to the backlog.
+   */
   readonly backlogged?: boolean;
   /** Sends the reply even if `CLIENT REPLY` has turned replies off. */
   unmute?(): void;
@@ -68,7 +78,10 @@ export interface RespCommand {
   /** The number of words, including the name. A negative arity is a minimum. */
   readonly arity: number;
   readonly flags: readonly string[];
-  /** The positions of the keys: the first, the last (-1 for the last word) and the step. All are 0 if there are no keys. */
+  /**
+   * The positions of the keys: the first, the last (-1 for the last word) and the step. All are 0 if there
+   * are no keys.
+   */
   readonly keys: readonly [number, number, number];
   readonly group: string;
   readonly summary: string;
@@ -78,10 +91,14 @@ export interface RespCommand {
   readonly since?: number;
   /**
    * What happens to the command between `MULTI` and `EXEC`:
-   * - `queued`, the default: `EXEC` runs it before sending the transaction, and collects its step if it has one.
-   * - `script`: it reads indexes that are not replicated, so it becomes a script, whose reply the leader computes and logs.
-   * - `after`: it uses the connection or this node, so it runs once the transaction is applied, and not if that is aborted.
-   * - `twice`: like `after`, but it changes how later steps are collected, so it is also run, and undone, before.
+   * - `queued`, the default: `EXEC` runs it before sending the transaction, and collects its step if it has
+   *   one.
+   * - `script`: it reads indexes that are not replicated, so it becomes a script, whose reply the leader
+   *   computes and logs.
+   * - `after`: it uses the connection or this node, so it runs once the transaction is applied, and not if
+   *   that is aborted.
+   * - `twice`: like `after`, but it changes how later steps are collected, so it is also run, and undone,
+   *   before.
    * - `now` and `never`: it runs at once, or is refused.
    */
   readonly inTransaction?: 'queued' | 'script' | 'after' | 'twice' | 'now' | 'never';

@@ -59,8 +59,8 @@ export class ConnectionState {
   /** The value of `link.bytesRead` when this node last caught up with the log for a subscription. */
   caughtUpAtBytes = -1;
   /**
-   * Whether the client has sent a direct message since its last command that may log one or cause a notification. It is `delayed` if a message for another node
-   * had to wait for the client's earlier writes.
+   * Whether the client has sent a direct message since its last command that may log one or cause a
+   * notification. It is `delayed` if a message for another node had to wait for the client's earlier writes.
    */
   published: 'nothing' | 'sent' | 'delayed' = 'nothing';
   /** The number of the client's scripts and transactions in flight that may publish. */
@@ -95,7 +95,10 @@ export class ConnectionState {
     return this.subscriptions?.isEmpty === false;
   }
 
-  /** True if the client may send only subscriber commands, because it could not distinguish other replies from published messages. */
+  /**
+   * True if the client may send only subscriber commands, because it could not distinguish other replies from
+   * published messages.
+   */
   get isSubscriberOnly(): boolean {
     return this.protocol === 2 && this.isSubscribed;
   }
@@ -116,7 +119,10 @@ export class ConnectionState {
     return this.#handle !== null;
   }
 
-  /** The handle that orders this connection's commands, or null while there is no group. Reading it sends the pending batch first. */
+  /**
+   * The handle that orders this connection's commands, or null while there is no group. Reading it sends the
+   * pending batch first.
+   */
   get handle(): KvHandle | null {
     this.batcher.flush();
     return this.isServed ? this.#handle : null;
@@ -155,7 +161,10 @@ export class ConnectionState {
     this.authenticated = !this.server.access.needsPassword;
   }
 
-  /** Keeps the handle open until the returned function is called, for a request that sends a second command after its first. */
+  /**
+   * Keeps the handle open until the returned function is called, for a request that sends a second command
+   * after its first.
+   */
   retainHandle(): () => void {
     this.#isRetained = true;
     return () => {
@@ -179,8 +188,9 @@ export class ConnectionState {
 }
 
 /**
- * Orders a connection's weak reads and published messages after its own earlier writes, which gives read-your-writes on the local state. A read runs
- * synchronously when the last of those writes settles, so it sees none of the connection's later writes.
+ * Orders a connection's weak reads and published messages after its own earlier writes, which gives
+ * read-your-writes on the local state. A read runs synchronously when the last of those writes settles, so it
+ * sees none of the connection's later writes.
  */
 class WeakReads {
   #lastWriteNumber = 0;
@@ -214,7 +224,10 @@ class WeakReads {
   }
 }
 
-/** Returns `host:port`, with an IPv6 address in brackets. An IPv4 client of a dual-stack port gets its IPv4 address. */
+/**
+ * Returns `host:port`, with an IPv6 address in brackets. An IPv4 client of a dual-stack port gets its IPv4
+ * address.
+ */
 export function joinAddress(given = '', port = 0): string {
   const host = given.replace(/^::ffff:(?=\d+\.)/, '');
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

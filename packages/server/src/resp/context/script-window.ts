@@ -1,15 +1,21 @@
 import { performance } from '@smalti/platform-node/internal';
 
-/** Scripts should be answered within this time, which is well below the timeout of a command. In milliseconds. */
+/**
+ * Scripts should be answered within this time, which is well below the timeout of a command. In milliseconds.
+ */
 const TARGET_LATENCY_MS = 1_000;
 /** The window starts small, because the cost of the scripts is not known yet. */
 const INITIAL_WINDOW = 64;
-/** The maximum number of scripts in flight. The leader runs scripts in rounds, and this many fill one round, so more would only wait. */
+/**
+ * The maximum number of scripts in flight. The leader runs scripts in rounds, and this many fill one round,
+ * so more would only wait.
+ */
 const MAX_WINDOW = 1_024;
 
 /**
- * Limits the scripts that this node's clients have in flight, as a congestion window does. The leader runs scripts one at a time, and
- * their cost is unknown, so deep pipelines would otherwise queue more scripts than the leader can run before they time out.
+ * Limits the scripts that this node's clients have in flight, as a congestion window does. The leader runs
+ * scripts one at a time, and their cost is unknown, so deep pipelines would otherwise queue more scripts than
+ * the leader can run before they time out.
  */
 export class ScriptWindow {
   readonly #now: () => number;
@@ -31,7 +37,8 @@ export class ScriptWindow {
     return () => {
       this.#inFlight--;
       const ms = this.#now() - start;
-      // After a late reply, the window shrinks to the number of scripts that would have been answered in time at the same rate.
+      // After a late reply, the window shrinks to the number of scripts that would have been answered in time
+      // at the same rate.
       const limit = ms > TARGET_LATENCY_MS ? Math.ceil((ahead * TARGET_LATENCY_MS) / ms) : MAX_WINDOW;
       this.#size = Math.min(this.#size + 1, limit);
     };

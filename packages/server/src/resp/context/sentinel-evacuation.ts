@@ -3,7 +3,10 @@ import { type KvService, whyNotServing } from '@smalti/node/internal';
 import type { TopologySource } from './sentinel-topology.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
-/** This many checks in a row must find a better node. An election passes sooner, and so does a peer's outdated report. */
+/**
+ * This many checks in a row must find a better node. An election passes sooner, and so does a peer's outdated
+ * report.
+ */
 const CHECKS_TO_EVACUATE = 3;
 /** A transaction that is still unfinished after this many checks was abandoned, probably after a timeout. */
 const CHECKS_TO_CLOSE = 33;
@@ -19,8 +22,9 @@ export interface EvacuationDeps {
 }
 
 /**
- * Makes Sentinel clients leave a node that cannot serve. Most of them ask for the master again only when their connection closes. That
- * connection looks like any other, so all are closed, but only once in each outage: a client that returns has no other node.
+ * Makes Sentinel clients leave a node that cannot serve. Most of them ask for the master again only when
+ * their connection closes. That connection looks like any other, so all are closed, but only once in each
+ * outage: a client that returns has no other node.
  */
 export class Evacuation {
   readonly #deps: EvacuationDeps;

@@ -23,7 +23,10 @@ export interface SentinelNode {
 /** The nodes that a client can use now. */
 export interface Topology {
   readonly self: SentinelNode;
-  /** A node that can serve, preferably the leader. During an election it is this node, which holds commands until there is a leader. */
+  /**
+   * A node that can serve, preferably the leader. During an election it is this node, which holds commands
+   * until there is a leader.
+   */
   readonly master: SentinelNode;
   /** The reachable nodes, including this node. Each of them is a Sentinel. */
   readonly sentinels: readonly SentinelNode[];
@@ -53,7 +56,10 @@ export class TopologySource {
     this.#reports = new Map(members.map(({ id, report }) => [id, report ?? this.#reports.get(id)]));
   }
 
-  /** Returns the topology for a client that has reached this node at `localHost`; null if this node knows no master. */
+  /**
+   * Returns the topology for a client that has reached this node at `localHost`; null if this node knows no
+   * master.
+   */
   at(localHost: string): Topology | null {
     const { group, node } = this.#service;
     if (group === null) return null;
@@ -72,7 +78,8 @@ export class TopologySource {
       serving.find((each) => each.id === leader) ??
       serving.find((each) => each.id === id) ??
       serving[0] ??
-      // If all voters are stalled, no other node is better, and this one still serves subscriptions and weak reads.
+      // If all voters are stalled, no other node is better, and this one still serves subscriptions and weak
+      // reads.
       (this.#awaitsElection(status) || members.every(({ role, stalled }) => stalled || role === 'learner')
         ? self
         : undefined);
@@ -88,7 +95,9 @@ export class TopologySource {
     };
   }
 
-  /** Returns true if a peer with a Redis port can serve, or if a majority may be running behind a partition. */
+  /**
+   * Returns true if a peer with a Redis port can serve, or if a majority may be running behind a partition.
+   */
   hasAlternative(status: GroupStatus): boolean {
     const isAlternative = (member: Member): boolean =>
       member.id !== status.id &&
@@ -121,7 +130,10 @@ function isMajority(status: GroupStatus, matches: (voter: Member) => boolean): b
   return status.members.filter((each) => each.role !== 'learner' && matches(each)).length >= quorumOf(status);
 }
 
-/** Returns true if the member has shut down, or if its host has refused the last connection. Any other silence may be a partition. */
+/**
+ * Returns true if the member has shut down, or if its host has refused the last connection. Any other silence
+ * may be a partition.
+ */
 function isKnownDown(member: Member, { refusals }: GroupStatus): boolean {
   const last = refusals.findLast(
     ({ address, claimed }) => address === member.address || claimed === member.id,
@@ -130,8 +142,8 @@ function isKnownDown(member: Member, { refusals }: GroupStatus): boolean {
 }
 
 /**
- * Returns the address of a member's Redis port, for a client that has reached this node at `localHost`. Returns null if that client
- * cannot reach the port.
+ * Returns the address of a member's Redis port, for a client that has reached this node at `localHost`.
+ * Returns null if that client cannot reach the port.
  */
 function reachableAddress(
   resp: string,

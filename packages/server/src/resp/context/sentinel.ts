@@ -13,7 +13,10 @@ interface Client {
   readonly hasEnded: boolean;
 }
 
-/** Events are published for this many of the names that clients have asked for last, besides the configured ones. */
+/**
+ * Events are published for this many of the names that clients have asked for last, besides the configured
+ * ones.
+ */
 const MAX_ASKED_NAMES = 32;
 const SWITCH_CHANNEL = '+switch-master';
 
@@ -24,9 +27,10 @@ interface NamedMaster {
 }
 
 /**
- * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node is lost or stalls. A change of leader
- * alone publishes nothing: the old leader still serves, and switching nodes would make a client resend or fail its commands in flight.
- * The exception is a client that follows only events: see `#redirectListeners`.
+ * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node is lost or
+ * stalls. A change of leader alone publishes nothing: the old leader still serves, and switching nodes would
+ * make a client resend or fail its commands in flight. The exception is a client that follows only events:
+ * see `#redirectListeners`.
  */
 export class Sentinel {
   readonly #service: KvService;
@@ -73,7 +77,8 @@ export class Sentinel {
   }
 
   /**
-   * Returns null while this node cannot reach a majority or knows no node that can serve, so that the client asks another node.
+   * Returns null while this node cannot reach a majority or knows no node that can serve, so that the client
+   * asks another node.
    * @param name the client's name for the master, which the events repeat; null if it has given none.
    */
   async topology(name: string | null, link: Link): Promise<Topology | null> {
@@ -86,7 +91,10 @@ export class Sentinel {
     return topology;
   }
 
-  /** Called for each subscription. A client may ask one node for the master, and expect the events from every node. */
+  /**
+   * Called for each subscription. A client may ask one node for the master, and expect the events from every
+   * node.
+   */
   subscribed(channel: string, link: Link): void {
     if (channel !== SWITCH_CHANNEL) return;
     this.topology(null, link).catch(() => {});
@@ -138,8 +146,9 @@ export class Sentinel {
   }
 
   /**
-   * Jedis asks for the master once, subscribes on the same connection, and from then on moves only when it gets an event. Only the lost node
-   * may know that it has named itself to such a client, so every node keeps these clients on the leader.
+   * Jedis asks for the master once, subscribes on the same connection, and from then on moves only when it
+   * gets an event. Only the lost node may know that it has named itself to such a client, so every node keeps
+   * these clients on the leader.
    */
   #redirectListeners(): void {
     const leader = this.#service.group?.status().leader;

@@ -20,7 +20,10 @@ export interface SlowCommand {
 
 /** The most recent commands whose replies took long on this node. */
 export class SlowLog {
-  /** In microseconds; a negative value turns the log off. It is ten times Redis's default, because the time includes replication. */
+  /**
+   * In microseconds; a negative value turns the log off. It is ten times Redis's default, because the time
+   * includes replication.
+   */
   thresholdUs = 100_000;
   #maxLength = 128;
   /** Oldest first. Up to twice `maxLength` are held, so that old entries are dropped in bulk. */

@@ -40,8 +40,8 @@ export class Subscriptions implements Subscriber {
   }
 
   /**
-   * Returns the subscription count that a confirmation reports. Redis counts channels and patterns together, and sharded channels
-   * separately.
+   * Returns the subscription count that a confirmation reports. Redis counts channels and patterns together,
+   * and sharded channels separately.
    */
   count(kind: SubscriptionKind): number {
     const { channel, pattern, shard } = this.#names;
@@ -75,7 +75,10 @@ export class Subscriptions implements Subscriber {
     this.#connection.link.push(push([...head, bulk(channel), bulk(payload)], this.#connection.protocol));
   }
 
-  /** RESP cannot report lost messages, so the client is disconnected, as Redis does with a client that falls behind. */
+  /**
+   * RESP cannot report lost messages, so the client is disconnected, as Redis does with a client that falls
+   * behind.
+   */
   lost(): void {
     this.#connection.link.kill(false);
   }

@@ -1,10 +1,16 @@
 import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
 import { WORD_OVERHEAD_BYTES } from '../protocol/resp-parser.ts';
 
-/** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
+/**
+ * The overhead added for each argument, so that a request's computed size is an upper bound on its size in
+ * the log.
+ */
 const WORD_FRAMING_BYTES = 8;
 
-/** The size of a condition that checks a guard (a replicated change detector for a watched key), in bytes, excluding the guarded key. */
+/**
+ * The size of a condition that checks a guard (a replicated change detector for a watched key), in bytes,
+ * excluding the guarded key.
+ */
 const GUARD_BYTES = 24;
 /** Tracking a watched key takes about as much memory as this many command arguments. */
 const WATCH_OVERHEAD_WORDS = 8;
@@ -72,9 +78,11 @@ export class Transaction {
   }
 
   /**
-   * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a log entry.
+   * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a
+   * log entry.
    *
-   * @param guarded is true if the conditions will refer to guards (replicated change detectors), instead of containing the values of strings.
+   * @param guarded is true if the conditions will refer to guards (replicated change detectors), instead of
+   * containing the values of strings.
    */
   watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
     // The connection has closed while the WATCH waited.
@@ -104,11 +112,12 @@ export class Transaction {
   }
 
   /**
-   * Queues a command. If that makes the transaction too large, marks the transaction as failed, so that `EXEC` aborts, and returns
-   * false.
+   * Queues a command. If that makes the transaction too large, marks the transaction as failed, so that
+   * `EXEC` aborts, and returns false.
    */
   add(name: string, words: readonly string[]): boolean {
-    // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
+    // A transaction that is already marked as failed never runs, and queueing its commands would use
+    // unbounded memory.
     if (this.#isAborted) return true;
     for (const word of words) this.#bytes += WORD_FRAMING_BYTES + word.length;
     this.#wordCount += words.length + COMMAND_OVERHEAD_WORDS;

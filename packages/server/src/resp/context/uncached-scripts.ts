@@ -3,12 +3,16 @@ import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
 /** Beyond either limit, the oldest scripts are dropped. */
 const MAX_UNCACHED_SCRIPTS = 500;
 const MAX_UNCACHED_BYTES = 8 * 1024 * 1024;
-/** Matches the errors of a script that does not compile. Any other error comes from a valid script, which a group without free memory runs but does not cache. */
+/**
+ * Matches the errors of a script that does not compile. Any other error comes from a valid script, which a
+ * group without free memory runs but does not cache.
+ */
 const COMPILE_ERROR_PATTERN = /^-ERR (?:Error compiling script|[\w ]+ shebang)/;
 
 /**
- * Keeps the scripts that this node has received with `EVAL`, until the replicated cache has them. A script enters that cache only with its
- * effects, so a refused or stopped command leaves it out. But ioredis sends a source once, and uses `EVALSHA` from then on.
+ * Keeps the scripts that this node has received with `EVAL`, until the replicated cache has them. A script
+ * enters that cache only with its effects, so a refused or stopped command leaves it out. But ioredis sends a
+ * source once, and uses `EVALSHA` from then on.
  */
 export class UncachedScripts {
   readonly #isCached: (sha: string) => boolean;
@@ -35,8 +39,8 @@ export class UncachedScripts {
   }
 
   /**
-   * Records the scripts and flushes of a command that is about to be sent. Returns a copy with the sources that the leader may lack, or
-   * the command itself if it needs none.
+   * Records the scripts and flushes of a command that is about to be sent. Returns a copy with the sources
+   * that the leader may lack, or the command itself if it needs none.
    */
   beforeSend(command: KvCommand): KvCommand {
     if (command.op !== 'transaction') return this.#withSource(command);

@@ -2,9 +2,15 @@ import type { KvMachine } from '@smalti/keyspace';
 import type { RemoteWaiters } from '@smalti/node/internal';
 import { clearTimeout, queueMicrotask, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 
-/** A client is announced to the other nodes once it has been blocked this long. The workers of a busy queue therefore cause no messages. */
+/**
+ * A client is announced to the other nodes once it has been blocked this long. The workers of a busy queue
+ * therefore cause no messages.
+ */
 export const ANNOUNCE_AFTER_MS = 100;
-/** Items are left to another node's waiters for at most this long, because that node may be frozen or cut off from the leader. */
+/**
+ * Items are left to another node's waiters for at most this long, because that node may be frozen or cut off
+ * from the leader.
+ */
 export const MAX_YIELD_MS = 250;
 /** Only this many clients at the head of a queue take at once, which bounds the work of one decision. */
 const MAX_PARALLEL_TAKERS = 512;
@@ -29,12 +35,18 @@ export interface WaitQueuesDeps {
 export interface Position {
   /** The order of arrival on this node. */
   readonly number: number;
-  /** The queues, in the order of the command's keys, each with the number of items that the client wants from it. */
+  /**
+   * The queues, in the order of the command's keys, each with the number of items that the client wants from
+   * it.
+   */
   readonly counts: ReadonlyMap<Queue, number>;
   readonly wake: () => void;
   /** True while the client waits to be called. */
   isIdle: boolean;
-  /** The queue from which the command in flight is expected to take. The client then wants nothing from its other queues. */
+  /**
+   * The queue from which the command in flight is expected to take. The client then wants nothing from its
+   * other queues.
+   */
   source: Queue | null;
   /** The group time at which the client blocked; null until it is announced to the other nodes. */
   since: number | null;
@@ -55,9 +67,10 @@ interface Queue extends Omit<Want, 'count'> {
 }
 
 /**
- * Orders the clients of one node that take from the same key. A client may take if the key has more items than the clients ahead of it
- * want, so that many clients can drain a backlog in parallel. The queues are not replicated: the announced waiters of other nodes
- * count as ahead if they have waited longer. Their commands can reach the log later, so a client must then leave all that they want.
+ * Orders the clients of one node that take from the same key. A client may take if the key has more items
+ * than the clients ahead of it want, so that many clients can drain a backlog in parallel. The queues are not
+ * replicated: the announced waiters of other nodes count as ahead if they have waited longer. Their commands
+ * can reach the log later, so a client must then leave all that they want.
  */
 export class WaitQueues {
   readonly #deps: WaitQueuesDeps;
@@ -90,14 +103,18 @@ export class WaitQueues {
     this.#serve();
     return wants.some((want) => {
       const name = nameOf(want);
-      // Only a client in a queue is counted, and a pipeline of uncounted pops could take what is left for another node.
+      // Only a client in a queue is counted, and a pipeline of uncounted pops could take what is left for
+      // another node.
       if (this.#remoteWaiters.demandBefore(name, null) > 0) return true;
       const demand = this.#localDemand(this.#queues.get(name), null);
       return demand > 0 && demand >= (this.#itemCountAt(want) ?? 0);
     });
   }
 
-  /** Puts a client at the end of its keys' queues. `wake` is called after {@link wait}, whenever the client should examine its keys. */
+  /**
+   * Puts a client at the end of its keys' queues. `wake` is called after {@link wait}, whenever the client
+   * should examine its keys.
+   */
   join(wants: readonly Want[], wake: () => void): Position {
     const counts = new Map<Queue, number>();
     for (const want of wants) {
@@ -120,7 +137,8 @@ export class WaitQueues {
 
   /**
    * Waits for items.
-   * @param isImpatient if true, the client is woken soon, and after every change of its keys, even if there are no items for it.
+   * @param isImpatient if true, the client is woken soon, and after every change of its keys, even if there
+   * are no items for it.
    */
   wait(position: Position, isImpatient: boolean): void {
     position.isIdle = true;
@@ -162,9 +180,9 @@ export class WaitQueues {
   }
 
   /**
-   * Sorts a client's keys by their state on this node. A key in `free` has an item for the client, a key in `reserved` has items only for
-   * earlier clients, and a key in `invalid` holds another type. A stream without the consumer group is `free`, so that its readers get the
-   * error.
+   * Sorts a client's keys by their state on this node. A key in `free` has an item for the client, a key in
+   * `reserved` has items only for earlier clients, and a key in `invalid` holds another type. A stream
+   * without the consumer group is `free`, so that its readers get the error.
    */
   examine(position: Position): Record<'free' | 'reserved' | 'invalid', Set<string>> {
     const keys = { free: new Set<string>(), reserved: new Set<string>(), invalid: new Set<string>() };
@@ -220,7 +238,9 @@ export class WaitQueues {
     return items >= (remote === 0 ? 1 : remote + (position.counts.get(queue) ?? 0));
   }
 
-  /** Returns the number of items that this node's clients ahead of `position` want; all clients if it is null. */
+  /**
+   * Returns the number of items that this node's clients ahead of `position` want; all clients if it is null.
+   */
   #localDemand(queue: Queue | undefined, position: Position | null): number {
     let [demand, takers] = [0, 0];
     if (queue === undefined) return 0;

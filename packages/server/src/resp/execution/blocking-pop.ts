@@ -16,15 +16,17 @@ export interface BlockingPop {
   readonly render: Render;
   /** Returns the reply for when all keys are empty and the call cannot block. */
   nothing(protocol: Protocol): string;
-  /** Returns the command that restores what was popped for a disconnected client, or null if nothing is lost. */
+  /**
+   * Returns the command that restores what was popped for a disconnected client, or null if nothing is lost.
+   */
   putBack(taken: KvResult): Refill | null;
   /** Rewords an error reply for a client that was blocked. */
   explain?(error: string): string;
 }
 
 /**
- * A client that has ended its input gets a result that comes this soon after its request, if it still reads, as `nc -N` does. A client that has
- * waited longer has probably given up. The time is in milliseconds.
+ * A client that has ended its input gets a result that comes this soon after its request, if it still reads,
+ * as `nc -N` does. A client that has waited longer has probably given up. The time is in milliseconds.
  */
 export const MAX_HALF_CLOSED_MS = 1_000;
 
@@ -32,8 +34,9 @@ export const MAX_HALF_CLOSED_MS = 1_000;
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. The command does not block if `timeoutMs` is null,
- * if it is inside a transaction, if it has a sequence number in a client session, or if it reads pending entries.
+ * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. The command does not
+ * block if `timeoutMs` is null, if it is inside a transaction, if it has a sequence number in a client
+ * session, or if it reads pending entries.
  */
 export function popOrBlock(call: Call, taking: BlockingPop, timeoutMs: number | null): string | null {
   const { command } = taking;
@@ -44,7 +47,9 @@ export function popOrBlock(call: Call, taking: BlockingPop, timeoutMs: number | 
   });
 }
 
-/** A client in a blocking command. It keeps its position in the wait queues from its arrival until its reply. */
+/**
+ * A client in a blocking command. It keeps its position in the wait queues from its arrival until its reply.
+ */
 class Waiter {
   readonly #call: Call;
   readonly #pop: BlockingPop;
@@ -91,7 +96,10 @@ class Waiter {
     }
   }
 
-  /** A key of another type is an error only at first. While the client is blocked, a key may temporarily hold another type. */
+  /**
+   * A key of another type is an error only at first. While the client is blocked, a key may temporarily hold
+   * another type.
+   */
   #tryPop(): void {
     const { free, invalid } = this.#queues.examine(this.#position);
     const keys = this.#isBlocked ? free : new Set([...free, ...invalid]);
@@ -144,7 +152,10 @@ class Waiter {
     else this.#finish(this.#pop.explain?.(text) ?? text);
   }
 
-  /** Ends the wait after a timeout or a disconnect. The client still gets its first attempt, and the result of a pop in flight. */
+  /**
+   * Ends the wait after a timeout or a disconnect. The client still gets its first attempt, and the result of
+   * a pop in flight.
+   */
   #stop(reason: StopReason): void {
     this.#isWaitOver = true;
     // As in Redis, a client that ends its input while it is blocked gets nothing.

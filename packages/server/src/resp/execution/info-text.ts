@@ -113,7 +113,10 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     ),
 };
 
-/** Returns the text of `INFO`, with the default sections if `names` is empty. As in Redis, `commandstats` is not a default section. */
+/**
+ * Returns the text of `INFO`, with the default sections if `names` is empty. As in Redis, `commandstats` is
+ * not a default section.
+ */
 export function infoText(connection: ConnectionState, names: readonly string[]): string {
   const wanted = new Set(names.map((name) => name.toLowerCase()));
   const all = wanted.has('all') || wanted.has('everything');

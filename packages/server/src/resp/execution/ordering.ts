@@ -22,7 +22,10 @@ export function mustWait(connection: ConnectionState, command: KvCommand): boole
   return mayOvertakeMessages(connection, command) || competesWithWaiters(connection, command);
 }
 
-/** Sends a command for which {@link mustWait} is true, once it can overtake nothing. The connection's later requests wait until then. */
+/**
+ * Sends a command for which {@link mustWait} is true, once it can overtake nothing. The connection's later
+ * requests wait until then.
+ */
 export function sendInTurn(request: Request): null {
   const { call, command } = request;
   const { connection } = call;
@@ -39,8 +42,8 @@ export function sendInTurn(request: Request): null {
 }
 
 /**
- * Calls `done` once this node has applied the connection's earlier writes, and all writes that were acknowledged anywhere. Only then does
- * the node's state show which items there are for whom.
+ * Calls `done` once this node has applied the connection's earlier writes, and all writes that were
+ * acknowledged anywhere. Only then does the node's state show which items there are for whom.
  */
 export function afterBarrier(connection: ConnectionState, done: (errorReply: string | null) => void): void {
   connection.handle?.ask(READ_BARRIER, (error, found) => done(found === null ? errorReply(error) : null));
@@ -52,7 +55,10 @@ export function mayPublish(command: KvCommand | KvStep): boolean {
   return command.op === 'publish' || (command.op === 'eval' && command.mode === 'write');
 }
 
-/** Returns true if a message or a keyspace notification of the command could overtake the connection's earlier direct messages. */
+/**
+ * Returns true if a message or a keyspace notification of the command could overtake the connection's earlier
+ * direct messages.
+ */
 function mayOvertakeMessages(
   { published, server: { broker } }: ConnectionState,
   command: KvCommand,
@@ -65,7 +71,10 @@ function competesWithWaiters({ server: { waitQueues } }: ConnectionState, comman
   return wants.length > 0 && waitQueues.isContended(wants);
 }
 
-/** The log could reach another node before a message that travels directly, so the message must arrive before the command is sent. */
+/**
+ * The log could reach another node before a message that travels directly, so the message must arrive before
+ * the command is sent.
+ */
 export function afterMessages(connection: ConnectionState, command: KvCommand, done: () => void): void {
   if (!mayOvertakeMessages(connection, command)) {
     done();
@@ -85,9 +94,10 @@ function sendUnchanged({ call, command, render, send }: Request): void {
 }
 
 /**
- * Waits until the earlier clients have taken their items. A pop is then sent only for the keys that have an item for it, or answered
- * without a log entry if all are empty: otherwise it could take an item that is pushed meanwhile. A transaction, and a command with a
- * sequence number, must be logged exactly once and unchanged.
+ * Waits until the earlier clients have taken their items. A pop is then sent only for the keys that have an
+ * item for it, or answered without a log entry if all are empty: otherwise it could take an item that is
+ * pushed meanwhile. A transaction, and a command with a sequence number, must be logged exactly once and
+ * unchanged.
  */
 function takeInTurn(request: Request, resume: () => void): void {
   const { call, command, render, plain, send } = request;

@@ -38,7 +38,9 @@ function createWants(
     : keys.map((key) => ({ db, key, type, group, count: Math.min(count, MAX_WANTED_ITEMS) }));
 }
 
-/** Returns the command without the keys that are not in `allowed`. Reads of a consumer's pending entries stay. */
+/**
+ * Returns the command without the keys that are not in `allowed`. Reads of a consumer's pending entries stay.
+ */
 export function restrictToKeys(command: KvCommand, allowed: ReadonlySet<string>): KvCommand {
   if (command.op === 'pop' || command.op === 'zpop')
     return { ...command, keys: command.keys.filter((key) => allowed.has(key)) };

@@ -22,9 +22,15 @@ interface Answer {
 /** The queued commands of a transaction, as steps for the log. */
 export interface PreparedTransaction {
   readonly steps: readonly KvStep[];
-  /** True if later requests must wait for the reply to `EXEC`, because a command may change the connection or the server. */
+  /**
+   * True if later requests must wait for the reply to `EXEC`, because a command may change the connection or
+   * the server.
+   */
   readonly holdsBack: boolean;
-  /** Runs the commands that are not steps, once the steps are applied. Returns the reply to `EXEC`, or null if it is given later. */
+  /**
+   * Runs the commands that are not steps, once the steps are applied. Returns the reply to `EXEC`, or null if
+   * it is given later.
+   */
   finish(results: readonly KvResult[]): string | null;
 }
 
@@ -34,7 +40,8 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   if (inTransaction === 'never') return failure(`ERR Command not allowed inside a transaction: '${name}'`);
   if (inTransaction === 'script')
     return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_MIN_VERSION);
-  // A refusal must stop later commands from being queued. While the transaction is open, these commands change nothing.
+  // A refusal must stop later commands from being queued. While the transaction is open, these commands
+  // change nothing.
   const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;
   if (checked !== null && isFailure(checked)) return checked;
   const { gateway } = call.connection.server;
@@ -52,7 +59,10 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   return failure(OUT_OF_MEMORY.message);
 }
 
-/** Converts the queued commands. Nothing takes effect yet, because a watched key or a limit may still abort the transaction. */
+/**
+ * Converts the queued commands. Nothing takes effect yet, because a watched key or a limit may still abort
+ * the transaction.
+ */
 export function prepareQueued(
   call: Call,
   queued: readonly QueuedCommand[],
@@ -131,7 +141,10 @@ function runLater(connection: ConnectionState, command: RespCommand, words: read
   };
 }
 
-/** Collects the step of a queued command. It is a class because a transaction can have 100,000 of them, and closures take far more memory. */
+/**
+ * Collects the step of a queued command. It is a class because a transaction can have 100,000 of them, and
+ * closures take far more memory.
+ */
 class StepCall implements Call, Answer {
   readonly connection: ConnectionState;
   readonly words: readonly string[];

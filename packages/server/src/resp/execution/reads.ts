@@ -16,7 +16,10 @@ import { defaultRenderer, inSelectedDb, LOADING_ERROR, shapeRenderer } from './w
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
 
-/** Answers a query whose cost is bounded. `render` is called while the state machine is still at the log position of the result. */
+/**
+ * Answers a query whose cost is bounded. `render` is called while the state machine is still at the log
+ * position of the result.
+ */
 export function ask(call: Call, given: KvQuery, render?: Render): null | string {
   const query = inSelectedDb(call, given);
   if (call.collect !== undefined && query.op !== 'scan') {
@@ -31,7 +34,9 @@ export function ask(call: Call, given: KvQuery, render?: Render): null | string 
   });
 }
 
-/** Answers a query whose result is a list of any length. A long reply is streamed, except in a transaction. */
+/**
+ * Answers a query whose result is a list of any length. A long reply is streamed, except in a transaction.
+ */
 export function askList(
   call: Call,
   given: Exclude<KvQuery, { op: 'scan' }>,
@@ -62,8 +67,8 @@ export function listReply(
 }
 
 /**
- * Calls `read` while the state machine is at the log position of the read, with the database that was selected when the request started.
- * `read` returns the reply, or null if it gives the reply later.
+ * Calls `read` while the state machine is at the log position of the read, with the database that was
+ * selected when the request started. `read` returns the reply, or null if it gives the reply later.
  */
 export function readMachine(
   call: Call,
@@ -74,8 +79,8 @@ export function readMachine(
 }
 
 /**
- * Runs the query so that it sees all writes that were acknowledged anywhere. After `READONLY`, it is only certain to see the
- * connection's own writes.
+ * Runs the query so that it sees all writes that were acknowledged anywhere. After `READONLY`, it is only
+ * certain to see the connection's own writes.
  */
 function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Reply | null): null | string {
   const { connection } = call;
@@ -94,8 +99,8 @@ function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Repl
     return null;
   }
   connection.weakReads.read(() => {
-    // Render the reply now, because the handle answers only after later writes in the pipeline have been applied. The handle's query
-    // only checks that this node may answer.
+    // Render the reply now, because the handle answers only after later writes in the pipeline have been
+    // applied. The handle's query only checks that this node may answer.
     const reply = render(connection.service.machine.query(query));
     handle.query(READ_BARRIER, 'weak').then(
       () => {
@@ -123,7 +128,10 @@ export function streamedList(stream: KvStream, shape: Shape, protocol: Protocol)
   };
 }
 
-/** The header needs the number of items. Counting them takes a separate pass, unless the list ends within the first piece. */
+/**
+ * The header needs the number of items. Counting them takes a separate pass, unless the list ends within the
+ * first piece.
+ */
 function* listPieces(stream: KvStream, shape: Shape, protocol: Protocol): Generator<string, undefined> {
   const body = itemPieces(stream.pages(), shape, protocol);
   let first = '';

@@ -5,12 +5,15 @@ import { LOADING_ERROR } from './writes.ts';
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
-/** The time that a cluster gets to leave machine version 1 if a member may be too old, before a refusal asks for an upgrade. */
+/**
+ * The time that a cluster gets to leave machine version 1 if a member may be too old, before a refusal asks
+ * for an upgrade.
+ */
 const VERSION_ACTIVATION_MS = 5_000;
 
 /**
- * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
- * otherwise null.
+ * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine
+ * version is too old; otherwise null.
  */
 export function findRefusal(
   { words, connection }: Call,
@@ -28,7 +31,8 @@ export function refuseVersion(
   since: number,
 ): string | null {
   if (connection.server.machineVersion >= since) return null;
-  // A node that is still replaying its log reports an old version, so only an online node may blame the group.
+  // A node that is still replaying its log reports an old version, so only an online node may blame the
+  // group.
   if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
   // A new cluster is online at version 1 until every member has reported its newest version.
   const { machineVersion, gateway } = connection.server;
@@ -43,12 +47,14 @@ export function refuseVersion(
 }
 
 /*
- * Commands that change the meaning of a connection's later commands. Many clients pipeline these commands or ignore the reply, so after a
- * refusal their later commands would run with a different meaning. The server therefore sends the error and closes the connection.
+ * Commands that change the meaning of a connection's later commands. Many clients pipeline these commands or
+ * ignore the reply, so after a refusal their later commands would run with a different meaning. The server
+ * therefore sends the error and closes the connection.
  *
- * Other commands also change the connection, but refusing them is harmless, because later commands keep their meaning: `AUTH` and
- * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (no data is
- * pushed then), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
+ * Other commands also change the connection, but refusing them is harmless, because later commands keep their
+ * meaning: `AUTH` and `HELLO` (there is one user, and replies stay in a format that the client can read),
+ * `SUBSCRIBE` and `MONITOR` (no data is pushed then), `ASKING` (no node redirects a client) and
+ * `CLIENT TRACKING`.
  */
 const CLOSE_IF_REFUSED: ReadonlySet<string> = new Set([
   // Writes meant for another database would go to the currently selected database.

@@ -9,7 +9,10 @@ export const SCRIPTS_MIN_VERSION = 4;
 const PCALL_SCRIPT = 'return redis.pcall(unpack(ARGV))';
 const PCALL_SCRIPT_SHA = sha1Hex(PCALL_SCRIPT);
 
-/** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
+/**
+ * Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the
+ * time nor the same result.
+ */
 export function readOnLeader(call: Call): string | null {
   return sendScript(call, {
     op: 'eval',
@@ -46,7 +49,10 @@ export function isScriptCached(service: KvService, sha: string): boolean {
   }
 }
 
-/** Keeps the source of an `EVAL` that was refused or queued, and so may never be sent. It ignores any other request. */
+/**
+ * Keeps the source of an `EVAL` that was refused or queued, and so may never be sent. It ignores any other
+ * request.
+ */
 export function keepUnsentScript({ connection, words }: Call, name: string): void {
   const source = words[1];
   if ((name === 'eval' || name === 'eval_ro') && source !== undefined && connection.authenticated)

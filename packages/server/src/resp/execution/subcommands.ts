@@ -10,7 +10,10 @@ export interface Subcommand {
   run(call: Call): string | null;
 }
 
-/** Returns the `run` function of a command that has subcommands. `table` lists them by lower-case name, and a `HELP` subcommand is added. */
+/**
+ * Returns the `run` function of a command that has subcommands. `table` lists them by lower-case name, and a
+ * `HELP` subcommand is added.
+ */
 export function subcommands(table: Readonly<Record<string, Subcommand>>): (call: Call) => string | null {
   const byName = new Map(Object.entries(table));
   byName.set('help', { arity: 2, help: 'Print this help.', run: (call) => helpReply(word(call, 0), byName) });

@@ -2,7 +2,9 @@ import { performance, setImmediate } from '@smalti/platform-node/internal';
 
 /** How long all time-sliced work together may hold the event loop in one turn, in milliseconds. */
 const SLICE_MS = 4;
-/** How long the reads that are answered directly may take together in one event loop turn, in milliseconds. */
+/**
+ * How long the reads that are answered directly may take together in one event loop turn, in milliseconds.
+ */
 const MAX_DIRECT_MS = 8;
 /** How long {@link inSlices} works before it gives up, in milliseconds. */
 const MAX_WAIT_MS = 1_000;
@@ -14,8 +16,9 @@ let isScheduled = false;
 let directMs: number | null = null;
 
 /**
- * Runs a short step of some long work, once, when it reaches the head of the queue. A step that has more to do schedules itself again.
- * All steps share one time slice in each turn of the event loop, so many large reads delay other clients no more than one does.
+ * Runs a short step of some long work, once, when it reaches the head of the queue. A step that has more to
+ * do schedules itself again. All steps share one time slice in each turn of the event loop, so many large
+ * reads delay other clients no more than one does.
  */
 export function scheduleStep(step: () => void): void {
   waitingSteps.add(step);
@@ -40,8 +43,9 @@ function runSlice(): void {
 }
 
 /**
- * Runs a short piece of work. A pipeline or many clients can request many such pieces at once. `overBudget` is true if such work has
- * used up its time in this turn of the event loop; the work should then continue through {@link scheduleStep}.
+ * Runs a short piece of work. A pipeline or many clients can request many such pieces at once. `overBudget`
+ * is true if such work has used up its time in this turn of the event loop; the work should then continue
+ * through {@link scheduleStep}.
  */
 export function withinTurn<Result>(work: (overBudget: boolean) => Result): Result {
   if (directMs === null) {

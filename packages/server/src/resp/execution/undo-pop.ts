@@ -14,7 +14,10 @@ export interface PopResult {
   readonly expiries: ReadonlyMap<string, KvResult | undefined>;
 }
 
-/** Makes a pop read the expiries of its keys first, because popping the last item deletes a key with its expiry. */
+/**
+ * Makes a pop read the expiries of its keys first, because popping the last item deletes a key with its
+ * expiry.
+ */
 export function withExpiries(command: KvCommand): KvCommand {
   if (command.op !== 'pop' && command.op !== 'zpop') return command;
   const { db = 0, keys } = command;
@@ -34,8 +37,9 @@ export function toPopResult(command: KvCommand, answer: KvResult): PopResult {
 }
 
 /**
- * Sends `refill`. If that creates the key again, the key also gets its expiry back. This function uses a group handle of its own, because
- * that of the connection is closed. It bypasses the memory check, because a refusal would lose the items.
+ * Sends `refill`. If that creates the key again, the key also gets its expiry back. This function uses a
+ * group handle of its own, because that of the connection is closed. It bypasses the memory check, because a
+ * refusal would lose the items.
  */
 export function putBack({ service, server }: ConnectionState, refill: Refill, { expiries }: PopResult): void {
   const handle = service.group?.handle();

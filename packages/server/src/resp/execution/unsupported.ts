@@ -31,8 +31,9 @@ export function isUnsupportedSubcommand([name = '', subcommand = '']: readonly s
 }
 
 /**
- * Returns the error message for a command of a feature that is left out, or null for any other name. The message starts like the one for
- * an unknown command, because clients look for that prefix when they probe a server.
+ * Returns the error message for a command of a feature that is left out, or null for any other name. The
+ * message starts like the one for an unknown command, because clients look for that prefix when they probe a
+ * server.
  */
 export function unsupportedCommand(name: string): string | null {
   const feature = FEATURE_BY_COMMAND.get(name.toLowerCase());

@@ -11,7 +11,10 @@ export const LOADING_ERROR = failure('LOADING this node is opening its log; try 
 /** Precedes the reason for which a transaction is refused. */
 export const EXECABORT_PREFIX = 'EXECABORT Transaction discarded because of: ';
 
-/** Returns the operation with the connection's selected database added, unless the operation already names a database. */
+/**
+ * Returns the operation with the connection's selected database added, unless the operation already names a
+ * database.
+ */
 export function inSelectedDb<Operation extends KvCommand | KvQuery>(
   { connection: { db } }: Pick<Call, 'connection'>,
   operation: Operation,
@@ -31,17 +34,21 @@ export function submit(call: Call, given: KvCommand, render: Render = renderAsIs
   return sendInTurn({ call, command, render, plain: defaultRenderer(call), send });
 }
 
-/** Sends a command that names its database, without regard to blocked clients. The node's group must be open. */
+/**
+ * Sends a command that names its database, without regard to blocked clients. The node's group must be open.
+ */
 export function send(call: Call, given: KvCommand, render: Render): null | string {
   const { connection } = call;
   const { gateway, scriptWindow, uncachedScripts } = connection.server;
   const command = uncachedScripts.beforeSend(given);
   const numbered = call.number !== undefined;
-  // Each command is admitted separately, before it joins a batch: a refused SET must not make a DEL in the same batch fail.
+  // Each command is admitted separately, before it joins a batch: a refused SET must not make a DEL in the
+  // same batch fail.
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
-  // Later requests also wait for a command that was given a script's source. Otherwise each would carry a copy, and overload the handle.
+  // Later requests also wait for a command that was given a script's source. Otherwise each would carry a
+  // copy, and overload the handle.
   if (leaveWindow !== null && (scriptWindow.isFull || command !== given)) call.weigh(OVER_LIMIT_BYTES);
   // A logged `PUBLISH` is not counted, so that a stream of them returns to the direct path.
   const writing = command.op === 'publish' ? 0 : 1;
@@ -54,7 +61,8 @@ export function send(call: Call, given: KvCommand, render: Render): null | strin
     gateway.release(verdict);
     leaveWindow?.();
     if (result !== null) uncachedScripts.afterApply(command, result);
-    // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is in the log.
+    // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is
+    // in the log.
     if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
       answer(call, failure(`ERR ${result.message}`));
     else answer(call, result === null ? errorReply(error, numbered) : render(result, defaultRenderer(call)));

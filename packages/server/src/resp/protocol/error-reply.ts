@@ -15,9 +15,9 @@ const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set([
 const SEQUENCE_USED_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED']);
 
 /**
- * Returns the reply for a failed command: `-TRYAGAIN CODE …` if it was not applied and can be retried, `-UNKNOWN CODE …` if it may
- * have been applied, and `-ERR CODE …` if a retry would fail too. For a command whose client sequence number is still unused,
- * `-NOEXEC CODE …` replaces `-ERR`.
+ * Returns the reply for a failed command: `-TRYAGAIN CODE …` if it was not applied and can be retried,
+ * `-UNKNOWN CODE …` if it may have been applied, and `-ERR CODE …` if a retry would fail too. For a command
+ * whose client sequence number is still unused, `-NOEXEC CODE …` replaces `-ERR`.
  */
 export function errorReply(error: unknown, numbered = false): string {
   if (!(error instanceof SmaltiError)) {

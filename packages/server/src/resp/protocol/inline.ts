@@ -2,8 +2,8 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b
 const WHITESPACE = /[ \t\r\n\v\f\0]/;
 
 /**
- * Splits an inline command at whitespace, as Redis does. Double quotes allow escapes such as `\n` and `\xHH`, and single quotes
- * only `\'`. Returns null if a quote is not closed, or is not followed by whitespace.
+ * Splits an inline command at whitespace, as Redis does. Double quotes allow escapes such as `\n` and `\xHH`,
+ * and single quotes only `\'`. Returns null if a quote is not closed, or is not followed by whitespace.
  */
 export function splitInline(line: string): string[] | null {
   const words: string[] = [];

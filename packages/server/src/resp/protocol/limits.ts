@@ -6,15 +6,23 @@ export interface RespLimits extends RequestLimits {
   readonly maxConnections: number;
   /** The number of unanswered commands at which the server stops reading from a connection. */
   readonly maxOutstanding: number;
-  /** The bytes of unanswered arguments and queued replies at which the server stops reading from a connection. */
+  /**
+   * The bytes of unanswered arguments and queued replies at which the server stops reading from a connection.
+   */
   readonly maxOutstandingBytes: number;
   /** The bytes that all connections may hold together. Above this, the largest connection is closed. */
   readonly maxClientBytes: number;
-  /** The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A larger reply is refused. */
+  /**
+   * The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A
+   * larger reply is refused.
+   */
   readonly maxReplyBytes: number;
 }
 
-/** The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`, and `maxClientBytes` from its heap limit. */
+/**
+ * The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`, and `maxClientBytes` from its heap
+ * limit.
+ */
 export const DEFAULT_RESP_LIMITS: RespLimits = Object.freeze({
   maxBulkBytes: 4 * 1024 * 1024,
   maxArguments: 1_048_576,

@@ -3,9 +3,15 @@ import type { KvStream } from '@smalti/keyspace';
 /** The RESP version of a connection. */
 export type Protocol = 2 | 3;
 
-/* Replies are latin1 strings, because many are concatenated into one write and values are already stored in that form. */
+/*
+ * Replies are latin1 strings, because many are concatenated into one write and values are already stored in
+ * that form.
+ */
 
-/** A reply that is too long to compute at once. The connection pulls its pieces in time slices, as fast as the socket accepts them. */
+/**
+ * A reply that is too long to compute at once. The connection pulls its pieces in time slices, as fast as the
+ * socket accepts them.
+ */
 export interface StreamedReply {
   /** Each piece takes a bounded amount of work, and can be empty. */
   readonly pieces: Iterator<string>;
@@ -26,7 +32,10 @@ export function simple(text: string): string {
   return `+${text}\r\n`;
 }
 
-/** Encodes an error from a latin1 string: an upper-case code, a space and a message. Line breaks become spaces. */
+/**
+ * Encodes an error from a latin1 string: an upper-case code, a space and a message. Line breaks become
+ * spaces.
+ */
 export function failure(text: string): string {
   return `-${text.replace(/[\r\n]+/g, ' ')}\r\n`;
 }
@@ -79,8 +88,8 @@ export function array(items: readonly string[]): string {
 }
 
 /**
- * Like {@link array}, for items that share their bytes with the state or with other queued replies. Concatenation keeps them
- * shared, whereas `join` would copy them for every reply.
+ * Like {@link array}, for items that share their bytes with the state or with other queued replies.
+ * Concatenation keeps them shared, whereas `join` would copy them for every reply.
  */
 export function zeroCopyArray(items: readonly string[]): string {
   return zeroCopyItems(`*${items.length}\r\n`, items);
@@ -93,7 +102,10 @@ export function zeroCopyItems(head: string, items: readonly string[]): string {
   return text;
 }
 
-/** Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with the messages to other subscribers. */
+/**
+ * Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with the
+ * messages to other subscribers.
+ */
 export function push(items: readonly string[], protocol: Protocol): string {
   return zeroCopyItems(`${protocol === 3 ? '>' : '*'}${items.length}\r\n`, items);
 }

@@ -48,20 +48,26 @@ const TLS_HANDSHAKE = 22;
 const NO_BYTES = Buffer.alloc(0);
 
 /**
- * An incremental parser for arrays of bulk strings and inline commands. Arguments are latin1 strings. Its memory is bounded by the
- * limits and by the bytes received, and never depends on a declared length.
+ * An incremental parser for arrays of bulk strings and inline commands. Arguments are latin1 strings. Its
+ * memory is bounded by the limits and by the bytes received, and never depends on a declared length.
  */
 export class RespParser {
   /** The limits for the following requests. */
   limits: RequestLimits;
-  /** The unparsed bytes are from `#offset` to `#end`. The buffer is a chunk from the socket, or the parser's own. */
+  /**
+   * The unparsed bytes are from `#offset` to `#end`. The buffer is a chunk from the socket, or the parser's
+   * own.
+   */
   #buffer: Buffer = NO_BYTES;
   #offset = 0;
   #end = 0;
   #ownsBuffer = false;
   /** The position at which the search for a line end continues. */
   #searchFrom = 0;
-  /** The state of the array being parsed: the number of arguments still missing, the parsed arguments, and their bytes. */
+  /**
+   * The state of the array being parsed: the number of arguments still missing, the parsed arguments, and
+   * their bytes.
+   */
   #argumentsLeft = 0;
   #arguments: string[] = [];
   #argumentBytes = 0;
@@ -73,7 +79,10 @@ export class RespParser {
   #isDiscarding = false;
   /** The error message for the limit that the last returned request exceeded; null if it exceeded none. */
   #limitError: string | null = null;
-  /** Chunks that follow the buffer. Each is released once it is parsed, so a long backlog needs no large buffer. */
+  /**
+   * Chunks that follow the buffer. Each is released once it is parsed, so a long backlog needs no large
+   * buffer.
+   */
   readonly #backlog = new Fifo<Buffer>();
   #backlogBytes = 0;
 
@@ -97,8 +106,9 @@ export class RespParser {
   }
 
   /**
-   * The reason why the last request from {@link next} must be refused, or null. Such a request has only the arguments before the
-   * oversized one. The rest is discarded as it arrives, and parsing continues with the next request.
+   * The reason why the last request from {@link next} must be refused, or null. Such a request has only the
+   * arguments before the oversized one. The rest is discarded as it arrives, and parsing continues with the
+   * next request.
    */
   get refusal(): string | null {
     return this.#limitError;
@@ -163,8 +173,8 @@ export class RespParser {
 
   /** Parses an inline command. Returns an empty array for a blank line, or null if the line is incomplete. */
   #parseInline(): string[] | null {
-    // Reject TLS handshakes, so that their bytes cannot run as commands. A handshake can contain lines that an attacker chose, in a
-    // session ticket from the attacker's server.
+    // Reject TLS handshakes, so that their bytes cannot run as commands. A handshake can contain lines that
+    // an attacker chose, in a session ticket from the attacker's server.
     if (this.#buffer[this.#offset] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
     const line = this.#readLine();
     if (line === null) return null;
@@ -173,7 +183,9 @@ export class RespParser {
     return words;
   }
 
-  /** Parses an array header. Returns an empty array to continue parsing, or null if the header is incomplete. */
+  /**
+   * Parses an array header. Returns an empty array to continue parsing, or null if the header is incomplete.
+   */
   #parseHeader(): string[] | null {
     const count = this.#parseNumber('too big mbulk count string');
     if (count === null) return null;
@@ -190,7 +202,10 @@ export class RespParser {
     return this.#arguments;
   }
 
-  /** Parses the elements of an array. Returns an empty array if the elements are being discarded, or null if the array is incomplete. */
+  /**
+   * Parses the elements of an array. Returns an empty array if the elements are being discarded, or null if
+   * the array is incomplete.
+   */
   #parseBulks(): string[] | null {
     while (this.#argumentsLeft > 0) {
       if (this.#bulkBytes < 0) {
@@ -211,7 +226,8 @@ export class RespParser {
       }
       const end = this.#offset + this.#bulkBytes;
       if (end + 2 > this.#end) return null;
-      // Redis skips these two bytes unchecked, but any other bytes here mean that the client's length was wrong.
+      // Redis skips these two bytes unchecked, but any other bytes here mean that the client's length was
+      // wrong.
       if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) {
         throw new ProtocolError('expected CRLF after a bulk string');
       }
@@ -264,7 +280,10 @@ export class RespParser {
     return this.#argumentBytes > maxRequestBytes ? `a request of more than ${maxRequestBytes} bytes` : null;
   }
 
-  /** Parses the number between the type byte and the line end. Returns NaN if it is invalid, or null if it is incomplete. */
+  /**
+   * Parses the number between the type byte and the line end. Returns NaN if it is invalid, or null if it is
+   * incomplete.
+   */
   #parseNumber(tooLong: string): number | null {
     const buffer = this.#buffer;
     const start = this.#offset + 1;
@@ -331,7 +350,9 @@ export class RespParser {
   }
 }
 
-/** Parses an integer in Redis's format, without leading zeros or a plus sign. Returns NaN for anything else. */
+/**
+ * Parses an integer in Redis's format, without leading zeros or a plus sign. Returns NaN for anything else.
+ */
 function parseDigits(bytes: Buffer, from: number, to: number): number {
   const negative = bytes[from] === MINUS;
   const start = negative ? from + 1 : from;

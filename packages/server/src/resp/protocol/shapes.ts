@@ -4,7 +4,10 @@ import { bulk, double, failure, integer, nil, nullArray, type Protocol, zeroCopy
 /** An item of a result that is a list. */
 export type Item = string | KvScored | null;
 
-/** How a list is encoded as a reply. The header and the items are separate, so that a long reply can be sent in pieces. */
+/**
+ * How a list is encoded as a reply. The header and the items are separate, so that a long reply can be sent
+ * in pieces.
+ */
 export interface Shape {
   /** Encodes the beginning of the reply to a list of `length` items. */
   head(length: number, protocol: Protocol): string;

@@ -15,7 +15,10 @@ import { REPLICATION_BUGS } from './replication.ts';
 /** Some bugs show in only one of a hundred seeds. */
 const MAX_SEEDS = 300;
 
-/** Bugs in the core, taken from other systems and from the literature. A bug that the first seeds miss has a test as its finder. */
+/**
+ * Bugs in the core, taken from other systems and from the literature. A bug that the first seeds miss has a
+ * test as its finder.
+ */
 export const BUGS: readonly Bug[] = [
   ...ELECTION_BUGS,
   ...REPLICATION_BUGS,

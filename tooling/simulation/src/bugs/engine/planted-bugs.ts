@@ -29,7 +29,9 @@ const runHistories = historiesWith({});
 const runRoughHistories = historiesWith({ rough: true, events: 200 });
 const runCheckpointHistories = historiesWith({ checkpoints: true });
 
-/** Bugs in the Raft engine that the checker of its own tests must find, without any node around the engine. */
+/**
+ * Bugs in the Raft engine that the checker of its own tests must find, without any node around the engine.
+ */
 export const BUGS: readonly Bug[] = [
   ...bugsFor(runHistories, /on its disk/, {
     'vote-not-written': {

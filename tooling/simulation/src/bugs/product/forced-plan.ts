@@ -20,8 +20,8 @@ export const CLIENTS: Partial<Shape> = { clients: 3, isEmbedded: false };
 export const SLOW_COMMAND_SHAPE: Partial<Shape> = { tuning: 'small', hasSlowCommands: true };
 
 /**
- * Returns a run whose plan is given instead of drawn, so that its first seeds reach the bug, and a new workload or fault changes none of
- * them. A solo fault is injected as often as it is listed.
+ * Returns a run whose plan is given instead of drawn, so that its first seeds reach the bug, and a new
+ * workload or fault changes none of them. A solo fault is injected as often as it is listed.
  */
 export function forced(
   workloads: string[],
@@ -43,7 +43,10 @@ export function forced(
   };
 }
 
-/** Returns the run of an archive seed with a sole voter and this kind of fork. Without `service`, it runs the keyspace. */
+/**
+ * Returns the run of an archive seed with a sole voter and this kind of fork. Without `service`, it runs the
+ * keyspace.
+ */
 export function archiveSeed(fork: ArchivePlan['fork'], service?: Shape['service']) {
   const shape = { durable: 1, isEmbedded: false, tuning: 'default', hasArchive: true } as const;
   return forced(

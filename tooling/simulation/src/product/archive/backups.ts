@@ -64,8 +64,8 @@ export async function auditOriginal({ world, trueLog }: Cluster): Promise<Audite
 }
 
 /**
- * Returns a random point of those that `smalti verify --list` offers: by one of `times`, or by index. The latter may start from any earlier
- * checkpoint.
+ * Returns a random point of those that `smalti verify --list` offers: by one of `times`, or by index. The
+ * latter may start from any earlier checkpoint.
  */
 export async function pickPoint(
   world: World,
@@ -112,7 +112,10 @@ export async function restore(world: World, point: RestorePoint, node: TestNode)
   node.crash();
 }
 
-/** Checks that the restored cluster has replayed the commands after the checkpoint, with their original times and results. */
+/**
+ * Checks that the restored cluster has replayed the commands after the checkpoint, with their original times
+ * and results.
+ */
 export function checkReplay(original: Cluster, restored: Cluster, point: RestorePoint): void {
   const { world } = original;
   for (let index = point.checkpoint.index + 1; index <= point.index; index++) {

@@ -1,4 +1,7 @@
-/** Starts a second cluster from a disk snapshot of the first, in a network of its own but with the same archive. */
+/**
+ * Starts a second cluster from a disk snapshot of the first, in a network of its own but with the same
+ * archive.
+ */
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { memoryHub } from '@smalti/transport-memory';
@@ -94,7 +97,10 @@ export class CopiedCluster {
   }
 }
 
-/** Lets a copy of all durable members write for a while, and checks that the archive and the original's leader tell the two apart. */
+/**
+ * Lets a copy of all durable members write for a while, and checks that the archive and the original's leader
+ * tell the two apart.
+ */
 export async function runCopy(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   const { random, sim, archiveOracle } = world;

@@ -5,8 +5,8 @@ import { MemoryArchive } from '@smalti/storage-memory';
 const { signal: NEVER_ABORTED } = new AbortController();
 
 /**
- * One node's connection to a shared archive, on virtual time. Requests are delayed, lost, or applied without a response. They ignore
- * their abort signal, so a request that has timed out still takes effect later.
+ * One node's connection to a shared archive, on virtual time. Requests are delayed, lost, or applied without
+ * a response. They ignore their abort signal, so a request that has timed out still takes effect later.
  */
 export class FaultyArchive implements CheckpointArchive {
   readonly descriptor = new MemoryArchive().descriptor;
@@ -71,8 +71,8 @@ export class FaultyArchive implements CheckpointArchive {
   }
 
   /**
-   * Randomly delays requests for a manifest. A race is possible between a node's listing of the archive and its write or deletion of a
-   * manifest. The delay widens that window.
+   * Randomly delays requests for a manifest. A race is possible between a node's listing of the archive and
+   * its write or deletion of a manifest. The delay widens that window.
    */
   async #stallAtManifest(key: string): Promise<void> {
     const sim = this.#sim;

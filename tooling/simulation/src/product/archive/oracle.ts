@@ -1,4 +1,7 @@
-/** Compares the archive with the true logs of the clusters that write to it. It knows the writer of each object, and reads no epoch. */
+/**
+ * Compares the archive with the true logs of the clusters that write to it. It knows the writer of each
+ * object, and reads no epoch.
+ */
 import {
   ArchiveClient,
   type ArchivedCheckpoint,
@@ -67,7 +70,9 @@ export class ArchiveOracle {
     return new ArchiveClient(archive, { ...this.#world.sim.node('operator').ports, hasher, compressor });
   }
 
-  /** Returns the connection of one process of a cluster, and checks each deletion that the process requests. */
+  /**
+   * Returns the connection of one process of a cluster, and checks each deletion that the process requests.
+   */
   connect(log: TrueLog): FaultyArchive {
     const { sim, archive } = this.#world;
     const connection = new FaultyArchive(sim, archive, (key) => {
@@ -76,7 +81,8 @@ export class ArchiveOracle {
     });
     const [put, remove] = [connection.put.bind(connection), connection.delete.bind(connection)];
     this.#tips.set(log, this.#tips.get(log) ?? null);
-    // Retention lists the archive after the upload of a checkpoint, so it must see every object that was stored before.
+    // Retention lists the archive after the upload of a checkpoint, so it must see every object that was
+    // stored before.
     let visibleTips = new Map(this.#tips);
     let visibleManifests: readonly string[] = [];
     connection.put = (key, bytes) => {
@@ -102,8 +108,8 @@ export class ArchiveOracle {
   }
 
   /**
-   * Returns false if the manifest arrived after a higher generation had begun, and too late to prevent the deletion of its own. Its writer
-   * reports no backup, but repeats the upload in the higher generation.
+   * Returns false if the manifest arrived after a higher generation had begun, and too late to prevent the
+   * deletion of its own. Its writer reports no backup, but repeats the upload in the higher generation.
    */
   isBackup({ generation, root }: ArchivedCheckpoint): boolean {
     if (!this.#deletedGenerations.has(generation)) return true;
@@ -154,7 +160,10 @@ export class ArchiveOracle {
     this.onStored?.(key);
   }
 
-  /** A copy must spare its original even before that has archived a state of its own, because a running original shows itself in time. */
+  /**
+   * A copy must spare its original even before that has archived a state of its own, because a running
+   * original shows itself in time.
+   */
   #checkDeletion(log: TrueLog, key: string, visibleTips: ReadonlyMap<TrueLog, TruePoint | null>): void {
     const world = this.#world;
     const fail = (text: string) => world.fail('backups-restore', `the ${log.name} deletes ${text}: ${key}`);
@@ -250,7 +259,10 @@ export class ArchiveOracle {
     }
   }
 
-  /** Returns the points that the objects of the old layout offer by themselves. The new layout must hide none of them. */
+  /**
+   * Returns the points that the objects of the old layout offer by themselves. The new layout must hide none
+   * of them.
+   */
   async #findOldPoints(): Promise<TruePoint[]> {
     const old = new MemoryArchive();
     for (const [key, bytes] of this.#world.archive.objects)

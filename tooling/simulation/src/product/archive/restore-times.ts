@@ -1,12 +1,16 @@
 /**
- * Checks a restore by time against the promise: a time selects the state at which the cluster's clock showed it, a time that it showed twice
- * is refused, and a time that it jumped over gets a warning. The check finds the clock's steps by comparing each entry with the true time of
- * its creation. It reads neither epochs nor logged jumps.
+ * Checks a restore by time against the promise: a time selects the state at which the cluster's clock showed
+ * it, a time that it showed twice is refused, and a time that it jumped over gets a warning. The check finds
+ * the clock's steps by comparing each entry with the true time of its creation. It reads neither epochs nor
+ * logged jumps.
  */
 import type { ArchivedCheckpoint, ArchivedHistory, LogPoint } from '@smalti/backup';
 import type { Entry, SmaltiError } from '@smalti/core';
 
-/** A leader needs a moment to notice a step of the clocks, so a time this close to the step counts as either shown or jumped over. */
+/**
+ * A leader needs a moment to notice a step of the clocks, so a time this close to the step counts as either
+ * shown or jumped over.
+ */
 const STEP_MARGIN_MS = 2_500;
 /** A clock has run steadily between two entries if it has gained less than this on the true time. */
 const MAX_STEADY_GAIN_MS = 50;
@@ -18,8 +22,9 @@ export interface DatedPoint {
   readonly trueTime: number;
   readonly calendarTime: number;
   /**
-   * Set if neither the entry's leader nor a majority with the previous entry has kept running since that entry: the longest period in
-   * between without a total outage. The clock resumes at the previous entry after each outage, so it cannot have run further than this.
+   * Set if neither the entry's leader nor a majority with the previous entry has kept running since that
+   * entry: the longest period in between without a total outage. The clock resumes at the previous entry
+   * after each outage, so it cannot have run further than this.
    */
   readonly maxRunMs?: number | undefined;
 }
@@ -30,18 +35,29 @@ export interface DatedHistory {
   readonly whole: readonly ArchivedCheckpoint[];
   /** The point of entry `i` is at `i - 1`. */
   readonly points: readonly DatedPoint[];
-  /** The index of the first checkpoint that was ever archived in layout 2. Retention and gaps must hide no step after it. */
+  /**
+   * The index of the first checkpoint that was ever archived in layout 2. Retention and gaps must hide no
+   * step after it.
+   */
   readonly firstIndex: number;
 }
 
 /** A state in which the cluster's clock passed a time. */
 interface Pass {
   readonly index: number;
-  /** The lowest index that is as right as `index`, because the entries between them have exactly that time. */
+  /**
+   * The lowest index that is as right as `index`, because the entries between them have exactly that time.
+   */
   readonly minIndex: number;
-  /** A time is `either` close to a step, or if the nodes that may have shown it stopped before they logged another entry. */
+  /**
+   * A time is `either` close to a step, or if the nodes that may have shown it stopped before they logged
+   * another entry.
+   */
   readonly kind: 'shown' | 'jumped' | 'either';
-  /** False for a pass before the first backup or after the last, and for one that a step back may have cut short. */
+  /**
+   * False for a pass before the first backup or after the last, and for one that a step back may have cut
+   * short.
+   */
   readonly mustBeKnown: boolean;
 }
 
@@ -49,7 +65,8 @@ type Answer = 'selected' | 'warned' | 'refused' | 'missing';
 
 /**
  * Asks the archive for a time, and returns the kind of its answer.
- * @param logs the true logs that have all states of the history. There are several while it offers only their common past.
+ * @param logs the true logs that have all states of the history. There are several while it offers only their
+ * common past.
  * @throws Error if the answer breaks the promise for each of them.
  */
 export function checkTime(

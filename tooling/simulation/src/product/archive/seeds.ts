@@ -1,7 +1,8 @@
 /**
- * The seeds `archive-N` have few writes, and many events that concern the archive: the switch of its layout, gaps, wrong clocks, a copy of
- * the data directories, and retention. They omit the two stated limits of retention: no original is stopped or cut off from the archive for
- * minutes before it has archived a state of its own, and no process is copied with its memory.
+ * The seeds `archive-N` have few writes, and many events that concern the archive: the switch of its layout,
+ * gaps, wrong clocks, a copy of the data directories, and retention. They omit the two stated limits of
+ * retention: no original is stopped or cut off from the archive for minutes before it has archived a state of
+ * its own, and no process is copied with its memory.
  */
 import { SimRandom } from '@smalti/simulator';
 import type { TestNodeConfig } from 'smalti/internal';
@@ -22,7 +23,9 @@ import { Site } from './site.ts';
 
 /** A leader that has lasted this long must apply retention. */
 const RETENTION_DELAY_MS = 330_000;
-/** This object of another cluster keeps a location in the old layout until the operator requests the new one. */
+/**
+ * This object of another cluster keeps a location in the old layout until the operator requests the new one.
+ */
 const NEIGHBOUR_KEY = `v1/${'e'.repeat(32)}/0000000001-00000000/packs/${'0'.repeat(64)}`;
 /** A switch writes its record to the log, and then objects to these folders. */
 export const SWITCH_STEPS = ['record', 'epochs', 'bridges', 'packs', 'manifests', 'segments', 'ends'];
@@ -40,7 +43,10 @@ export const ARCHIVE_SITUATIONS = {
   'a handover': 'handover',
 };
 
-/** Each function starts a fresh copy of the original's data directories, and returns the sites that run afterwards. */
+/**
+ * Each function starts a fresh copy of the original's data directories, and returns the sites that run
+ * afterwards.
+ */
 const FORKS = {
   /** The copy starts some time after the snapshot. */
   async beside(original, copy) {
@@ -167,7 +173,10 @@ function configure(
   }
 }
 
-/** Starts the cluster, and crashes nodes at some steps of its switch. The nodes keep their logs, so the archived log must get no gap. */
+/**
+ * Starts the cluster, and crashes nodes at some steps of its switch. The nodes keep their logs, so the
+ * archived log must get no gap.
+ */
 async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   const { cluster } = site;
   const { world } = cluster;
@@ -215,7 +224,10 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
     world.fail('backups-restore', `the switch has left a gap: ${JSON.stringify(ranges)}`);
 }
 
-/** Lets the leaders last until they may delete, and lets weeks pass. The history of a cluster that has stopped must lose nothing. */
+/**
+ * Lets the leaders last until they may delete, and lets weeks pass. The history of a cluster that has stopped
+ * must lose nothing.
+ */
 async function applyRetention(sites: readonly Site[]): Promise<void> {
   const { world } = (sites[0] as Site).cluster;
   for (const site of sites) site.maxPauseMs = 60_000;

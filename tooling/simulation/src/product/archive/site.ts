@@ -12,7 +12,10 @@ const DAY_MS = 24 * HOUR_MS;
 const CLOCK_ERRORS_MS = [6_000, 30_000, 60_000, 2 * HOUR_MS, 3 * DAY_MS];
 const CALL_TIMEOUT_MS = 5_000;
 
-/** A cluster or its copy in an archive seed, with its few writes and its faults. Each fault has ended when its method returns. */
+/**
+ * A cluster or its copy in an archive seed, with its few writes and its faults. Each fault has ended when its
+ * method returns.
+ */
 export class Site {
   readonly cluster: Cluster | CopiedCluster;
   readonly log: TrueLog;
@@ -83,7 +86,10 @@ export class Site {
     }
   }
 
-  /** Compacts the log while the archive is unreachable, so that the archive never gets the entries of `during`. */
+  /**
+   * Compacts the log while the archive is unreachable, so that the archive never gets the entries of
+   * `during`.
+   */
   async leaveGap(during: () => Promise<void>): Promise<void> {
     const [world, { cluster }] = [this.#world, this];
     const { archiveFaults } = cluster;
@@ -101,7 +107,10 @@ export class Site {
       world.count('gap in the log');
   }
 
-  /** Moves all clocks ahead for good, as a suspension of the hosts does. Only that lets backups grow old enough for retention. */
+  /**
+   * Moves all clocks ahead for good, as a suspension of the hosts does. Only that lets backups grow old
+   * enough for retention.
+   */
   async passDays(): Promise<void> {
     this.#passedMs += Math.round(this.#random.between(4, 10) * DAY_MS);
     this.#setClocks(this.cluster.nodes, 0);

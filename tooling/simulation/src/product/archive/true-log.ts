@@ -6,14 +6,20 @@ import { CALENDAR_SETTLE_MS } from '../wall-clocks.ts';
 import type { World } from '../world.ts';
 import type { DatedPoint } from './restore-times.ts';
 
-/** The date of a command may differ this much from settled clocks. Every wrong clock of an archive seed is further off. */
+/**
+ * The date of a command may differ this much from settled clocks. Every wrong clock of an archive seed is
+ * further off.
+ */
 const MAX_DATE_ERROR_MS = 3_000;
 /** A node that receives an entry later than this underestimates the entry's age. */
 const MAX_DELIVERY_MS = 500;
 /** The first byte of the payload of a switch. */
 const SWITCH_RECORD_TYPE = 4;
 
-/** An entry that a leader has created. A cluster and its copy share the points from before the copy, and no others. */
+/**
+ * An entry that a leader has created. A cluster and its copy share the points from before the copy, and no
+ * others.
+ */
 export interface TruePoint extends DatedPoint {
   readonly previous: TruePoint | undefined;
   /** The time on the wall clocks of a majority, if the entry is a command and those clocks had settled. */
@@ -26,7 +32,10 @@ export interface TruePoint extends DatedPoint {
   root?: string;
 }
 
-/** Records the whole log of a cluster from the writes to its nodes' stores, so that neither compaction nor the archive affects it. */
+/**
+ * Records the whole log of a cluster from the writes to its nodes' stores, so that neither compaction nor the
+ * archive affects it.
+ */
 export class TrueLog {
   readonly name: string;
   /** The log whose data directories were copied. */

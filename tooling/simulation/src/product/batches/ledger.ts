@@ -28,7 +28,9 @@ export interface LedgerJob {
   readonly id: string;
   readonly queue: string;
   readonly dedupKey: string;
-  /** The job holds its key at least until this group time. Infinity ends with its first attempt or its death. */
+  /**
+   * The job holds its key at least until this group time. Infinity ends with its first attempt or its death.
+   */
   holdsKeyUntil: number;
   readonly batch: BatchRun | undefined;
   readonly after: BatchRun | undefined;
@@ -60,8 +62,8 @@ const missesMembers = (job: LedgerJob, run: BatchRun | undefined): boolean =>
 export const formatJob = ({ id, queue }: LedgerJob): string => `job ${formatJobId(id)} of ${queue}`;
 
 /**
- * Derives jobs and runs from commands and their results, by the manual's rules. It has no counters, references or alarms, and so cannot share
- * a mistake in those of the state machine.
+ * Derives jobs and runs from commands and their results, by the manual's rules. It has no counters,
+ * references or alarms, and so cannot share a mistake in those of the state machine.
  */
 export class BatchLedger {
   /** The live and dead jobs, and those of a destroyed queue until the next tick. */

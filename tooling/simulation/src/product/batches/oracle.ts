@@ -43,9 +43,10 @@ function nextHeldState({ state, after, runsAnyway }: LedgerJob): 'free' | 'dead'
 }
 
 /**
- * Checks the promises on batches, steps and deadlines after each log entry. Every difference between the state machine and the ledger must be
- * a move that a rule allows, and every move that a rule demands must have a tick. The jobs must be few enough for one tick or command to move
- * them all, and must have `leaseMs` and no `keepResultMs`.
+ * Checks the promises on batches, steps and deadlines after each log entry. Every difference between the
+ * state machine and the ledger must be a move that a rule allows, and every move that a rule demands must
+ * have a tick. The jobs must be few enough for one tick or command to move them all, and must have `leaseMs`
+ * and no `keepResultMs`.
  */
 export class BatchOracle {
   readonly ledger: BatchLedger;
@@ -119,7 +120,9 @@ export class BatchOracle {
     }
   }
 
-  /** Makes one move that needs no command. Returns false if the job has arrived, or if no rule allows a move. */
+  /**
+   * Makes one move that needs no command. Returns false if the job has arrived, or if no rule allows a move.
+   */
   #advanceJobState(job: LedgerJob, found: LedgerJob['state']): boolean {
     if (job.state === found || job.state === 'gone' || found === 'held') return false;
     const [{ ledger }, verdict] = [this, nextHeldState(job)];

@@ -1,7 +1,10 @@
 import type { Fault } from '../plan.ts';
 import { fault as clientRestart } from './client-restart.ts';
 
-/** The issuer of tickets misbehaves, or a new password reaches the nodes one by one while clients restart with it. */
+/**
+ * The issuer of tickets misbehaves, or a new password reaches the nodes one by one while clients restart with
+ * it.
+ */
 export const fault: Fault = {
   suits: () => false,
   isMandatoryFor: ({ credential }) => credential !== undefined,

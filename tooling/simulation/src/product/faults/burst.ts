@@ -1,7 +1,10 @@
 import { canBeCalm } from '../calm.ts';
 import type { Fault } from '../plan.ts';
 
-/** One process makes thousands of calls at once. A few time out while they wait. No other may fail, and no lease may be lost behind them. */
+/**
+ * One process makes thousands of calls at once. A few time out while they wait. No other may fail, and no
+ * lease may be lost behind them.
+ */
 export const fault: Fault = {
   solo: 'gentle',
   suits: canBeCalm,

@@ -4,10 +4,16 @@ import { type Cluster, memberOf } from '../cluster.ts';
 import type { Fault, Shape } from '../plan.ts';
 import { apiOf } from '../service/api.ts';
 
-/** When its node becomes unusable, a client must get a write acknowledged by another node within this time, which includes an election. */
+/**
+ * When its node becomes unusable, a client must get a write acknowledged by another node within this time,
+ * which includes an election.
+ */
 const MAX_FAILOVER_MS = { quick: 9_000, default: 13_000, small: 13_000 };
 const MAX_WAKE_MS = 10_000;
-/** A request that opens a client session may be resent for this long. It would reopen a younger session, which no real eviction allows. */
+/**
+ * A request that opens a client session may be resent for this long. It would reopen a younger session, which
+ * no real eviction allows.
+ */
 const SESSION_OPEN_RETRY_MS = 3_000;
 
 /** The client's probe checks, with a looser bound, how clients with a balancer or a credential move on. */
@@ -119,7 +125,10 @@ export const faults: Record<string, Fault> = {
     network.reset(node, app.host.name);
   }, failsOverQuickly),
 
-  /** Commands that the node forwards arrive after the client has resent them elsewhere, and other nodes lag behind what it has seen. */
+  /**
+   * Commands that the node forwards arrive after the client has resent them elsewhere, and other nodes lag
+   * behind what it has seen.
+   */
   'lagging-nodes': clientFault(
     async (cluster, app, node) => {
       const { random, sim } = cluster.world;
@@ -139,7 +148,10 @@ export const faults: Record<string, Fault> = {
     ({ durable }) => durable >= 3,
   ),
 
-  /** The client's writes are applied, but the replies are lost, and all client sessions are closed before it resends them. */
+  /**
+   * The client's writes are applied, but the replies are lost, and all client sessions are closed before it
+   * resends them.
+   */
   'session-eviction': clientFault(async (cluster, app) => {
     const { world, sessions, callMs } = cluster;
     const lost = loseReplies(cluster, app, 300 + 3 * callMs);
@@ -150,7 +162,10 @@ export const faults: Record<string, Fault> = {
     await lost;
   }),
 
-  /** One node alone believes that memory is full, and refuses resent writes that another node has already applied. */
+  /**
+   * One node alone believes that memory is full, and refuses resent writes that another node has already
+   * applied.
+   */
   'full-node': clientFault(
     async (cluster) => {
       const { random } = cluster.world;
@@ -171,7 +186,10 @@ export const faults: Record<string, Fault> = {
     ({ durable, hasMemoryLimit }) => durable >= 3 && !hasMemoryLimit,
   ),
 
-  /** A job or a write arrives while the only worker of its queue or a live query reconnects, and nothing else would wake that reader. */
+  /**
+   * A job or a write arrives while the only worker of its queue or a live query reconnects, and nothing else
+   * would wake that reader.
+   */
   'missed-wake': clientFault(
     (cluster, reader) => {
       const writer = cluster.world.random.pick(cluster.liveApps.filter((app) => app !== reader));

@@ -11,7 +11,10 @@ function setClocks(cluster: Cluster, offset: number): void {
   for (const { host } of cluster.nodes) cluster.world.clocks.set(host, offset);
 }
 
-/** Sets the wall clocks of all nodes `ms` ahead of group time, and waits until a write has carried group time there. */
+/**
+ * Sets the wall clocks of all nodes `ms` ahead of group time, and waits until a write has carried group time
+ * there.
+ */
 async function jumpClocksAhead(cluster: Cluster, ms: number): Promise<void> {
   const { world } = cluster;
   const target = Math.max(cluster.groupTime ?? 0, world.wallNow) + ms;

@@ -3,7 +3,10 @@ import type { App } from '../app.ts';
 import { type Cluster, isEphemeral } from '../cluster.ts';
 import type { Fault, Shape } from '../plan.ts';
 
-/** How much longer than its timeout `close()` may take. A client also waits for its pending writes, which a member does afterwards. */
+/**
+ * How much longer than its timeout `close()` may take. A client also waits for its pending writes, which a
+ * member does afterwards.
+ */
 const GRACE_MS = { member: 1_100, client: 6_100 };
 
 const suitsShape = ({ durable }: Shape) => durable > 0;
@@ -32,7 +35,8 @@ async function restart(cluster: Cluster, host: TestNode | TestClient, timeoutMs:
   cluster.world.note(host.id, `drains for at most ${timeoutMs} ms`);
   if (app?.isOpen) await drain(cluster, app, timeoutMs);
   const closeAndStart = () => cluster.close(host).then(() => cluster.start(host));
-  // A balancer may send a client to the stopped node again, and a client's password may have changed since it connected.
+  // A balancer may send a client to the stopped node again, and a client's password may have changed since it
+  // connected.
   const isGentle = host instanceof TestClient || (durable >= 3 && !hasBalancer && credential === undefined);
   await (isGentle ? closeAndStart() : cluster.calm.suspend(closeAndStart));
 }
@@ -54,7 +58,10 @@ export const faults: Record<string, Fault> = {
     suits: suitsShape,
     inject: (cluster) => restartOne(cluster, cluster.world.random.pick([0, 50, 300])),
   },
-  /** All members restart with the newest release, one after the other. A service gets edited code, or replaces its machine from `defineMachine`. */
+  /**
+   * All members restart with the newest release, one after the other. A service gets edited code, or replaces
+   * its machine from `defineMachine`.
+   */
   upgrade: {
     solo: 'gentle',
     suits: () => false,

@@ -2,7 +2,10 @@ import { memberOf } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
 
-/** A process and its node are cut off while the others compact their logs, so that the node must catch up by snapshot. */
+/**
+ * A process and its node are cut off while the others compact their logs, so that the node must catch up by
+ * snapshot.
+ */
 export const fault: Fault = {
   solo: 'rough',
   suits: ({ durable, tuning }) => durable >= 3 && tuning !== 'default',

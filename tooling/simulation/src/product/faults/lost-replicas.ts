@@ -1,6 +1,9 @@
 import type { Fault } from '../plan.ts';
 
-/** Ephemeral members are killed with their disks, and replaced. Beside durable members, the group must survive the loss of all. */
+/**
+ * Ephemeral members are killed with their disks, and replaced. Beside durable members, the group must survive
+ * the loss of all.
+ */
 export const fault: Fault = {
   suits: ({ ephemeral }) => ephemeral > 0,
   inject: (cluster) =>

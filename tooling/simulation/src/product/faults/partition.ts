@@ -1,6 +1,8 @@
 import type { Fault } from '../plan.ts';
 
-/** The members and clients are split into two groups. Clients behind a balancer may keep their links to both. */
+/**
+ * The members and clients are split into two groups. Clients behind a balancer may keep their links to both.
+ */
 export const fault: Fault = {
   isMandatoryFor: ({ hasBalancer, durable }) => hasBalancer === true && durable > 1,
   async inject(cluster) {
@@ -11,7 +13,8 @@ export const fault: Fault = {
     world.note('network', `separates ${side.join(', ')} from the rest`);
     for (const a of side) for (const b of ids) world.sim.network.cut(a, b);
     await cluster.hold(100, 30_000);
-    // The partition lasts until the clients have left the nodes without a leader, so that a client that stays is noticed.
+    // The partition lasts until the clients have left the nodes without a leader, so that a client that stays
+    // is noticed.
     const hasLeft = ({ id }: { id: string }) => cluster.apps.get(id)?.state !== 'no-leader';
     if (cluster.shape.hasBalancer) await cluster.holdUntil(80_000, () => cluster.clients.every(hasLeft));
     world.note('network', `reconnects ${side.join(', ')}`);

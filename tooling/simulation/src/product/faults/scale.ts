@@ -21,7 +21,10 @@ async function scaleDown(
   while (cluster.ephemeral.length < cluster.shape.ephemeral) await cluster.addEphemeral();
 }
 
-/** Cuts all links, or those of one member, for less time than a closing member waits. Connections break at once or after a timeout. */
+/**
+ * Cuts all links, or those of one member, for less time than a closing member waits. Connections break at
+ * once or after a timeout.
+ */
 async function interruptNetwork(cluster: Cluster): Promise<void> {
   const { world, nodes, shape } = cluster;
   const { random } = world;
@@ -37,7 +40,10 @@ async function interruptNetwork(cluster: Cluster): Promise<void> {
   network.heal();
 }
 
-/** Closes the nodes at once or in turn. The network fails shortly before the first of these calls, or in the middle of any. */
+/**
+ * Closes the nodes at once or in turn. The network fails shortly before the first of these calls, or in the
+ * middle of any.
+ */
 async function closeWithoutNetwork(cluster: Cluster, nodes: readonly TestNode[]): Promise<void> {
   const { world, shape } = cluster;
   const { random } = world;
@@ -63,7 +69,10 @@ export const faults: Record<string, Fault> = {
       await scaleDown(cluster, staying, (nodes) => Promise.all(nodes.map((node) => cluster.close(node))));
     },
   },
-  /** The network fails during the scale-down of a group without durable members, in which a lost vote cannot come back. */
+  /**
+   * The network fails during the scale-down of a group without durable members, in which a lost vote cannot
+   * come back.
+   */
   'cut-scale-down': {
     suits: () => false,
     isMandatoryFor: ({ durable }) => durable === 0,

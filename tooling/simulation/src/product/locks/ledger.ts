@@ -18,8 +18,9 @@ export interface LedgerListener {
 }
 
 /**
- * Derives the holders of some locks from the log. It checks three rules. No lock has more holders than permits at any group time. Fencing
- * tokens increase. A transaction with a token is applied if and only if the token belongs to a current holder.
+ * Derives the holders of some locks from the log. It checks three rules. No lock has more holders than
+ * permits at any group time. Fencing tokens increase. A transaction with a token is applied if and only if
+ * the token belongs to a current holder.
  */
 export class LockLedger {
   readonly #world: World;

@@ -22,7 +22,10 @@ export class LockOrderChecker {
   readonly #lockName: string;
   readonly #ttlMs: number;
   readonly #waits = new Set<Wait>();
-  /** When every process had learned of the last jump of group time. Arrivals are ranked by group time, so a jump can reorder earlier ones. */
+  /**
+   * When every process had learned of the last jump of group time. Arrivals are ranked by group time, so a
+   * jump can reorder earlier ones.
+   */
   #jumpKnownAt = 0;
 
   constructor(cluster: Cluster, lock: string, ttlMs: number) {
@@ -52,8 +55,8 @@ export class LockOrderChecker {
   }
 
   /**
-   * Records a grant. The order of grants is taken from their fencing tokens, because a semaphore's replies may arrive in a different
-   * order.
+   * Records a grant. The order of grants is taken from their fencing tokens, because a semaphore's replies
+   * may arrive in a different order.
    */
   granted(wait: Wait, token: number): void {
     this.leave(wait);
@@ -88,9 +91,10 @@ export class LockOrderChecker {
   }
 
   /**
-   * Returns the time from which the waiter must be in the lock's wait queue. Registering takes at most two calls. The startup of the
-   * waiter's process, or a burst of calls from that process, can delay them. After a fault, the waiter may not register again until its
-   * next refresh. State machine version 3 has no wait queue.
+   * Returns the time from which the waiter must be in the lock's wait queue. Registering takes at most two
+   * calls. The startup of the waiter's process, or a burst of calls from that process, can delay them. After
+   * a fault, the waiter may not register again until its next refresh. State machine version 3 has no wait
+   * queue.
    */
   #queuedSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
     const { calm, callMs } = this.#cluster;
@@ -104,8 +108,9 @@ export class LockOrderChecker {
   }
 
   /**
-   * A waiter that has arrived during a fault has no known rank. Its process estimates the group time of the arrival, and that estimate
-   * runs ahead while an outage stops group time. The later waiters of that process queue behind it.
+   * A waiter that has arrived during a fault has no known rank. Its process estimates the group time of the
+   * arrival, and that estimate runs ahead while an outage stops group time. The later waiters of that process
+   * queue behind it.
    */
   #isAhead(earlier: Wait, later: Wait): boolean {
     if ([...this.#waits].some(({ app, wasCalm }) => app === earlier.app && !wasCalm)) return false;

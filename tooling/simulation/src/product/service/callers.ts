@@ -10,7 +10,9 @@ import { EXCEPTION_TEXT, type Service } from './definition.ts';
 import type { Deployment } from './deployment.ts';
 import type { Call } from './ledger.ts';
 
-/** Sends commands, including those that a node must refuse, and compares each reply with the committed run. */
+/**
+ * Sends commands, including those that a node must refuse, and compares each reply with the committed run.
+ */
 export class Callers {
   readonly #cluster: Cluster;
   readonly #deployment: Deployment;
@@ -22,7 +24,10 @@ export class Callers {
     this.#service = deployment.unobserved;
   }
 
-  /** Sends a few calls without awaiting them, so that they share a round. After a pause, a new call can also meet a resent one there. */
+  /**
+   * Sends a few calls without awaiting them, so that they share a round. After a pause, a new call can also
+   * meet a resent one there.
+   */
   async sendPipeline(app: App): Promise<void> {
     const calls: Promise<Call | undefined>[] = [];
     for (let left = app.random.pick([1, 1, 3, 5]); left > 0 && app.isOpen; left--) {
@@ -116,7 +121,10 @@ export class Callers {
       world.fail('callers-are-verified', `the ticket holder ${app.id} has received the text of an exception`);
   }
 
-  /** Encodes the command with the nodes' codec. That of a real client drops everything but the name and the input. */
+  /**
+   * Encodes the command with the nodes' codec. That of a real client drops everything but the name and the
+   * input.
+   */
   #executeVerbatim(app: App, command: MachineCommand): Promise<unknown> {
     if (app.isMember) return apiOf(app).execute(command);
     const { signature, codecs } = this.#service;

@@ -1,4 +1,7 @@
-/** Declares the simulated service. Its handlers report each run to an observer, which real handlers must not do. */
+/**
+ * Declares the simulated service. Its handlers report each run to an observer, which real handlers must not
+ * do.
+ */
 import {
   type CommandContext,
   defineMachine,
@@ -88,7 +91,10 @@ export interface HandlerObserver {
   isSlow(call: LimitedCall): boolean;
   /** Uses up the time of the running handler. Returns true if the call has had an overrun before. */
   overrun(call: LimitedCall): boolean;
-  /** Blocks the process for this part of the time limit, by default for the current cost of the workload's commands. */
+  /**
+   * Blocks the process for this part of the time limit, by default for the current cost of the workload's
+   * commands.
+   */
   spend(cost?: number): void;
   /** Does the work of the action `notify`. */
   notify(task: TaskInput, context: NotifyContext): Promise<void>;
@@ -96,12 +102,18 @@ export interface HandlerObserver {
 
 /** Each start of a node draws its code. */
 export interface Code {
-  /** Each edition writes other values. The first lacks `sweep` and the repetition. The others catch failed reads, and differ in the period. */
+  /**
+   * Each edition writes other values. The first lacks `sweep` and the repetition. The others catch failed
+   * reads, and differ in the period.
+   */
   readonly edition: number;
   readonly version: number;
 }
 
-/** A handler can end in these ways after its writes. Each has the reason that its caller must get, and a probability. */
+/**
+ * A handler can end in these ways after its writes. Each has the reason that its caller must get, and a
+ * probability.
+ */
 const FAILURES: readonly [string, number, (context: ServiceContext) => unknown][] = [
   ['REFUSED', 0.08, ({ reject }) => reject('REFUSED')],
   ['CAUGHT', 0.04, ({ reject }) => orFallback(() => reject('CAUGHT'))],
@@ -145,7 +157,10 @@ function select(state: ReadonlyState, { map, key, range }: Selection): string {
   return range === undefined ? `${state[map].size}` : [...state[map].scan(range)].join();
 }
 
-/** Implements `change` before the switch. Every replica runs it, so it is deterministic, never throws, and is never edited. */
+/**
+ * Implements `change` before the switch. Every replica runs it, so it is deterministic, never throws, and is
+ * never edited.
+ */
 function changeOnReplica(
   state: State,
   input: number,
@@ -230,7 +245,10 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         observer?.spend(cost);
         return at.index;
       },
-      /** This handler differs from `work` only in its name, by which the leader tells quick calls from slow ones. */
+      /**
+       * This handler differs from `work` only in its name, by which the leader tells quick calls from slow
+       * ones.
+       */
       chore: (_state: State, cost: number) => observer?.spend(cost),
       ping: (_state: State, _input: undefined, { at }: ServiceContext): number => at.index,
       inflate: ({ probes }: State, [key, length]: [string, number]) =>

@@ -94,7 +94,9 @@ export class Deployment {
     return this.hasSwitched ? this.unobserved : createPredecessor();
   }
 
-  /** Returns true if a process may use the commands and functions that the machine from `defineMachine` lacks. */
+  /**
+   * Returns true if a process may use the commands and functions that the machine from `defineMachine` lacks.
+   */
   offersServiceTo(app: App): boolean {
     return this.hasSwitched && hasServiceApi(app);
   }
@@ -130,7 +132,10 @@ export class Deployment {
     return { paging, machine: this.#createObserved(node, { edition, version: this.version }, observe) };
   }
 
-  /** Returns true for an error that a node must log because of a handler, a declaration or a fault of this run. */
+  /**
+   * Returns true for an error that a node must log because of a handler, a declaration or a fault of this
+   * run.
+   */
   expectsError(id: string, message: string, { reason, handler }: Record<string, unknown>): boolean {
     if (reason === 'version') return this.#shape.origin === 'unversioned switch';
     if (reason === 'time-limit')
@@ -158,7 +163,10 @@ export class Deployment {
     };
   }
 
-  /** The replica gets the members `time` and `followers`, which the shared faults and checks read from an `ObservedMachine`. */
+  /**
+   * The replica gets the members `time` and `followers`, which the shared faults and checks read from an
+   * `ObservedMachine`.
+   */
   #observeReplica(node: TestNode, replica: ReturnType<Service>, observe: (entry: Entry) => void) {
     const machine = Object.assign(replica, { time: 0, followers: new Set<{ key: string }>() });
     const apply = machine.apply.bind(machine);
@@ -168,7 +176,8 @@ export class Deployment {
       machine.time = time;
       this.#appliedIndexes.set(node.id, at.index);
       this.ledger.commit(command, context);
-      // After a repair, a replica may repeat its last entry, which the cluster would take for a second command of that entry.
+      // After a repair, a replica may repeat its last entry, which the cluster would take for a second
+      // command of that entry.
       if (at.index === observedIndex) return;
       observedIndex = at.index;
       // The cluster records these fields for a restore. Only the workloads of the keyspace read the others.
@@ -239,7 +248,10 @@ export class Deployment {
     return Object.assign(createReplica, service);
   }
 
-  /** Checks the start of an action, which may hang until it is aborted. It then calls a command, and succeeds or throws. */
+  /**
+   * Checks the start of an action, which may hang until it is aborted. It then calls a command, and succeeds
+   * or throws.
+   */
   async #notify(node: TestNode, { origin }: TaskInput, context: NotifyContext): Promise<void> {
     const { id, attempt, signal } = context;
     const { world, machines } = this.#cluster;
@@ -249,7 +261,8 @@ export class Deployment {
     if (task === undefined) return fail('runs, although no committed run has scheduled it');
     task.id ??= id;
     if (task.id !== id) fail(`follows one with the id ${task.id}`);
-    // The node's own state counts, because a deposed leader may have applied the claim but not the cancellation.
+    // The node's own state counts, because a deposed leader may have applied the claim but not the
+    // cancellation.
     if (task.removedBy !== undefined && task.removedBy <= (this.#appliedIndexes.get(node.id) ?? 0))
       fail(`starts although entry ${task.removedBy} has cancelled or replaced it`);
     const time = machines.get(node.id)?.time ?? 0;

@@ -11,7 +11,10 @@ import { runTwoBacklogs } from './two-backlogs.ts';
 
 /** Only the runs with a service have these faults. */
 export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
-  /** The leader is cut off from its peers while a handler runs, so that the run is discarded. Before a switch, any replica can be. */
+  /**
+   * The leader is cut off from its peers while a handler runs, so that the run is discarded. Before a switch,
+   * any replica can be.
+   */
   'interrupted-round': {
     suits: ({ durable }) => durable !== 1,
     async inject(cluster) {
@@ -38,11 +41,17 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
         await cluster.start(node);
       }),
   },
-  /** The members go from `defineMachine` to the service one at a time, among other faults. A plan has either this fault or `upgrade` for that. */
+  /**
+   * The members go from `defineMachine` to the service one at a time, among other faults. A plan has either
+   * this fault or `upgrade` for that.
+   */
   switch: { suits: () => false, inject: switchMembers },
   /** Commands and a query exceed their time limit, among other faults. */
   overrun: { inject: overrunHandlers },
-  /** The same happens in a healthy cluster, which must keep its leader. Ephemeral members hand the leadership over for other reasons. */
+  /**
+   * The same happens in a healthy cluster, which must keep its leader. Ephemeral members hand the leadership
+   * over for other reasons.
+   */
   'lone-overrun': {
     solo: 'rough',
     suits: ({ durable, ephemeral }) => durable >= 3 && ephemeral === 0,
@@ -59,7 +68,8 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
   'greedy-caller': {
     async inject(cluster) {
       const { deployment, liveApps } = cluster;
-      // The burst needs the service's definition, but `upgrade` restarts no client, and `switch` skips those that another fault holds.
+      // The burst needs the service's definition, but `upgrade` restarts no client, and `switch` skips those
+      // that another fault holds.
       if (liveApps.length > 0 && !liveApps.some(hasServiceApi) && deployment?.hasSwitched)
         await upgradeClients(cluster);
       return await runGreedyCaller(cluster, false);
@@ -128,7 +138,10 @@ async function switchMembers(cluster: Cluster): Promise<boolean> {
   return true;
 }
 
-/** Restarts the clients, which get the service's definition once the members have switched. The last client keeps its old one. */
+/**
+ * Restarts the clients, which get the service's definition once the members have switched. The last client
+ * keeps its old one.
+ */
 function upgradeClients(cluster: Cluster): Promise<boolean> {
   return cluster.withHosts(cluster.clients.slice(0, -1), cluster.clients.length, async (clients) => {
     for (const client of clients) cluster.crash(client);

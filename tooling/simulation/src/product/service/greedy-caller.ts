@@ -9,12 +9,16 @@ const USUAL_COSTS = [0, 0, 0.01, 0.02];
 /** Each burst has one of these costs. The first is too low for a pause. */
 const GREEDY_COSTS = [0.25, 0.8, 0.8];
 const BURST_COST = 6;
-/** Another caller waits at most for this many time limits and round trips. In arrival order, it would wait for the whole burst and its pauses. */
+/**
+ * Another caller waits at most for this many time limits and round trips. In arrival order, it would wait for
+ * the whole burst and its pauses.
+ */
 const MAX_WAIT = { limits: 3, roundTrips: 4 };
 
 /**
- * Gives the handlers a cost in virtual time, while one process sends bursts of slow but legal calls. Its commands must keep their order.
- * If no other fault runs, they must all succeed, and the other processes must not wait for them.
+ * Gives the handlers a cost in virtual time, while one process sends bursts of slow but legal calls. Its
+ * commands must keep their order. If no other fault runs, they must all succeed, and the other processes must
+ * not wait for them.
  */
 export async function runGreedyCaller(cluster: Cluster, isAlone: boolean): Promise<boolean> {
   const [{ random }, deployment] = [cluster.world, cluster.deployment as Deployment];

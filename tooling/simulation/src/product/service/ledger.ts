@@ -58,7 +58,10 @@ interface Revision extends Readonly<Record<MapName, Map<string, string>>> {
   readonly tasks: Map<string, Task>;
 }
 
-/** Models the state of the service from the steps of the runs that are committed. It never reads the writes in the log. */
+/**
+ * Models the state of the service from the steps of the runs that are committed. It never reads the writes in
+ * the log.
+ */
 export class Ledger {
   /** Holds each task that was ever committed, by its origin. */
   readonly tasks = new Map<string, Task>();
@@ -92,7 +95,10 @@ export class Ledger {
     return this.#revisions.at(-1) as Revision;
   }
 
-  /** Continues from the state that another cluster had at `index`. An action that succeeded later must run again. */
+  /**
+   * Continues from the state that another cluster had at `index`. An action that succeeded later must run
+   * again.
+   */
   restore(original: Ledger, index: number): void {
     this.#revisions = original.#revisions.filter((each) => each.index <= index);
     this.#lastIndex = index;

@@ -15,7 +15,10 @@ export interface LoggedKeys {
   readonly keys?: readonly (readonly [key: string, value: string | undefined])[];
 }
 
-/** Checks the repeating task `tick`. It reads the keys in the log, because a handler does not know its occurrence. */
+/**
+ * Checks the repeating task `tick`. It reads the keys in the log, because a handler does not know its
+ * occurrence.
+ */
 export class Occurrences {
   readonly #world: World;
   readonly #plans: Parameters<Occurrences['commit']>[] = [];
@@ -67,7 +70,10 @@ export class Occurrences {
     }
   }
 
-  /** Waits until all due occurrences have run, and a leader with the declaration has planned the next one for the near future. */
+  /**
+   * Waits until all due occurrences have run, and a leader with the declaration has planned the next one for
+   * the near future.
+   */
   async waitForNext({ scheduled, group }: ServiceApi, leaderRepeats: () => boolean): Promise<void> {
     const since = group.time ?? 0;
     await this.#world.eventually('repeating-tasks-recur', MAX_RECOVERY_MS, async () => {

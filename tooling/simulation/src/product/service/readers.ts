@@ -63,7 +63,10 @@ export class Readers {
       );
   }
 
-  /** Reads one live query after another, sometimes slowly, until the process closes or the cluster comes to rest. */
+  /**
+   * Reads one live query after another, sometimes slowly, until the process closes or the cluster comes to
+   * rest.
+   */
   async follow(app: App): Promise<void> {
     while (app.isOpen && !app.signal.aborted) {
       const selection = drawSelection(app);

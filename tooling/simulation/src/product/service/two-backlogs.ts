@@ -9,14 +9,22 @@ const BACKLOGS = [
   { name: 'work', costMs: 3 },
   { name: 'chore', costMs: 0.8 },
 ] as const;
-/** Each handle keeps this many calls in flight for each millisecond of the time limit. The quick ones then fill more than two rounds. */
+/**
+ * Each handle keeps this many calls in flight for each millisecond of the time limit. The quick ones then
+ * fill more than two rounds.
+ */
 const CALLS_PER_LIMIT_MS = 0.3;
 /** The backlogs last until this many quick calls are complete. */
 const MEASURED_CALLS = 600;
-/** Each member must have completed this share of them. The follower's calls also spend time on the network. */
+/**
+ * Each member must have completed this share of them. The follower's calls also spend time on the network.
+ */
 const MIN_SHARE = 0.2;
 
-/** Keeps a backlog of slow and of quick commands on the leader and on a follower. The quick commands of both must share the rounds. */
+/**
+ * Keeps a backlog of slow and of quick commands on the leader and on a follower. The quick commands of both
+ * must share the rounds.
+ */
 export async function runTwoBacklogs(cluster: Cluster): Promise<boolean> {
   const [{ world }, deployment] = [cluster, cluster.deployment as Deployment];
   const { leader } = cluster;

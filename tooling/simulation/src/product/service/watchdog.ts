@@ -2,7 +2,10 @@ import type { ServiceHost } from '@smalti/core/internal';
 import type { SimProcess } from '@smalti/simulator';
 import type { World } from '../world.ts';
 
-/** A call that has timed out bars similar calls for this long, counted from the end of the pause that it causes. */
+/**
+ * A call that has timed out bars similar calls for this long, counted from the end of the pause that it
+ * causes.
+ */
 const BAR_MS = 10_000;
 /** That pause lasts less than this many time limits, even if it lengthens earlier ones. */
 const MAX_PAUSE_LIMITS = 15;
@@ -16,8 +19,8 @@ export interface LimitedCall {
 }
 
 /**
- * Lets the handlers of one process use virtual time, and terminates them. Only real time can interrupt JavaScript, so a terminated handler
- * leaves through its next read of a map, and `finally` blocks still run.
+ * Lets the handlers of one process use virtual time, and terminates them. Only real time can interrupt
+ * JavaScript, so a terminated handler leaves through its next read of a map, and `finally` blocks still run.
  */
 export class SimulatedWatchdog {
   readonly #world: World;
@@ -58,7 +61,10 @@ export class SimulatedWatchdog {
     if (cost > 0) this.#blockUntil(this.#now + cost * this.#maxMs);
   }
 
-  /** Blocks the process until the running handler has exceeded its time limit. Returns true if the call has done that here before. */
+  /**
+   * Blocks the process until the running handler has exceeded its time limit. Returns true if the call has
+   * done that here before.
+   */
   overrun(call: LimitedCall): boolean {
     const [world, watched] = [this.#world, this.#watched];
     if (watched === null) throw new Error(`${call.name} runs without a watchdog`);

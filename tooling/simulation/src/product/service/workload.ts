@@ -10,7 +10,10 @@ import { Readers } from './readers.ts';
 
 const LIVE_QUERIES_PER_PROCESS = 3;
 
-/** Calls the service, reads it, and retries its failed tasks. It is the only workload of its cluster, and the default seeds reach all of its situations. */
+/**
+ * Calls the service, reads it, and retries its failed tasks. It is the only workload of its cluster, and the
+ * default seeds reach all of its situations.
+ */
 export const SERVICE_WORKLOAD: Workload = {
   situations: [
     ...['member', 'ticket holder'].map((each) => `call of a ${each}`),
@@ -78,7 +81,10 @@ export const SERVICE_WORKLOAD: Workload = {
   },
 };
 
-/** Stores the initial records. An unversioned switch follows at once, whereas a rolling one is left to a fault. */
+/**
+ * Stores the initial records. An unversioned switch follows at once, whereas a rolling one is left to a
+ * fault.
+ */
 export async function setUpService(cluster: Cluster, deployment: Deployment): Promise<void> {
   const { world, shape, nodes } = cluster;
   const leader = () => cluster.leader?.process?.api as ServiceApi;
@@ -104,7 +110,10 @@ async function retryFailedTasks({ world }: Cluster, app: App): Promise<void> {
     if (await scheduled.retry(key)) world.count('service retried task');
 }
 
-/** Waits until the service has no task left. By then, each task that was neither replaced nor cancelled must have succeeded. */
+/**
+ * Waits until the service has no task left. By then, each task that was neither replaced nor cancelled must
+ * have succeeded.
+ */
 async function finishTasks(cluster: Cluster, { ledger }: Deployment, app: App): Promise<void> {
   const { world } = cluster;
   for (const [name, promise] of [

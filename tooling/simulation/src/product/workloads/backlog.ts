@@ -3,8 +3,8 @@ import type { App } from '../app.ts';
 import type { Workload } from '../plan.ts';
 
 /**
- * What a job's handler does. `frees` is the manual's handler, `writes` stores a value outside a transaction, and `grows` completes a tiny job
- * with a large write.
+ * What a job's handler does. `frees` is the manual's handler, `writes` stores a value outside a transaction,
+ * and `grows` completes a tiny job with a large write.
  */
 interface Task {
   readonly kind: 'frees' | 'writes' | 'grows';

@@ -15,14 +15,20 @@ const KINDS = ['plain', 'plain', 'plain', 'failing', 'postponed', 'dying', 'grow
 const MEMORY_REPORT_DELAY_MS = 2_000;
 
 interface Task {
-  /** A `growing` job adds a member to its batch. The other kinds say how the first attempt ends, after its step. */
+  /**
+   * A `growing` job adds a member to its batch. The other kinds say how the first attempt ends, after its
+   * step.
+   */
   readonly kind: (typeof KINDS)[number];
   readonly number: number;
   /** The tasks whose work must be done before this one starts. */
   readonly needs: readonly number[];
 }
 
-/** Puts trees of jobs with steps and deadlines under a few batch names, and ends their jobs in every possible way. */
+/**
+ * Puts trees of jobs with steps and deadlines under a few batch names, and ends their jobs in every possible
+ * way.
+ */
 export const workload: Workload = {
   situations: [
     'released job',
@@ -224,7 +230,10 @@ class BatchWorkload implements RunningWorkload {
     });
   }
 
-  /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. Unneeded results are dropped. */
+  /**
+   * While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step.
+   * Unneeded results are dropped.
+   */
   async #checkFullMemory(app: App): Promise<void> {
     const { world, durable } = this.#cluster;
     const [idle, root] = [this.#queueOf(app, 'idle'), this.#createTask('failing')];

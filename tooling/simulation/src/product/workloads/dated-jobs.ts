@@ -21,7 +21,10 @@ interface DatedJob {
   readonly putAt: number;
 }
 
-/** Puts jobs for dates while group time is ahead of the clocks, before the faults and during them. No job may start early, or stay delayed. */
+/**
+ * Puts jobs for dates while group time is ahead of the clocks, before the faults and during them. No job may
+ * start early, or stay delayed.
+ */
 export const workload: Workload = {
   situations: ['dated job after an outage', 'call overdue status'],
   isDemandedBy: ({ hasDatedJobs }) => hasDatedJobs === true,

@@ -4,7 +4,10 @@ import { RedisClient } from '../redis.ts';
 const DATABASES = [0, 1, 2];
 const KEYS = ['a', 'b'];
 
-/** Mixes `WATCH` with commands that affect whole databases. Their results depend on state that is easy to leave out of a checkpoint. */
+/**
+ * Mixes `WATCH` with commands that affect whole databases. Their results depend on state that is easy to
+ * leave out of a checkpoint.
+ */
 export const workload: Workload = {
   minVersion: 4,
   situations: ['call flush'],

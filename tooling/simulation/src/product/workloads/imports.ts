@@ -11,7 +11,10 @@ interface Row {
 const BATCH_SIZES = [3, 3, 300, 7_000];
 const MAX_ROWS = 15_000;
 
-/** Writes batches of rows in single transactions. One consumer reads them, stops in the middle of a batch, and resumes in any process. */
+/**
+ * Writes batches of rows in single transactions. One consumer reads them, stops in the middle of a batch, and
+ * resumes in any process.
+ */
 export const workload: Workload = {
   situations: ['watch that stops within a batch'],
   create({ world, prefix }) {

@@ -7,7 +7,10 @@ import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 
 const KEY_CONCURRENCY = 2;
-/** With these options, only an `UnrecoverableError` makes a job die, and results outlast every jump of the clocks. */
+/**
+ * With these options, only an `UnrecoverableError` makes a job die, and results outlast every jump of the
+ * clocks.
+ */
 const QUEUE_OPTIONS = {
   leaseMs: 2_400,
   attempts: 1_000,
@@ -18,7 +21,10 @@ const QUEUE_OPTIONS = {
 };
 const PROGRESS_STEPS = 3;
 
-/** A `slow` job exceeds its time limit in every attempt until it has failed once. A `fatal` job throws an `UnrecoverableError`. */
+/**
+ * A `slow` job exceeds its time limit in every attempt until it has failed once. A `fatal` job throws an
+ * `UnrecoverableError`.
+ */
 type Kind = 'healthy' | 'slow' | 'fatal';
 
 /** The state of a job, as derived from the log. */
@@ -31,7 +37,10 @@ interface LoggedJob {
   hasTimedOut: boolean;
 }
 
-/** Puts jobs with priorities and deduplication keys, cancels some, follows their progress, and reads the queue's events. */
+/**
+ * Puts jobs with priorities and deduplication keys, cancels some, follows their progress, and reads the
+ * queue's events.
+ */
 export const workload: Workload = {
   usesVersion: 4,
   situations: [
@@ -55,11 +64,17 @@ class JobFeatures implements RunningWorkload {
   readonly #name: string;
   /** Keyed by the ids that users see. */
   readonly #jobs = new Map<string, LoggedJob>();
-  /** How each job has ended since the queue began to record events, in log order. Null until it records events. */
+  /**
+   * How each job has ended since the queue began to record events, in log order. Null until it records
+   * events.
+   */
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
   readonly #eventReaders = new Map<string, { after: number; readonly endings: string[] }>();
-  /** The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another reason. */
+  /**
+   * The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another
+   * reason.
+   */
   readonly #earlyAbortedIds = new Set<string>();
   readonly #resultWaiters = new Set<{ readonly app: App }>();
 

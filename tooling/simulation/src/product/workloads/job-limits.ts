@@ -41,7 +41,10 @@ class JobLimits implements RunningWorkload {
   readonly #jobsByKey = new Map<string, string[]>(KEYS.map((key) => [key, []]));
   /** The group times at which jobs have started. */
   readonly #startTimes: number[] = [];
-  /** For each job key, the other keys that overtook it: they started a new job while this key's first job was ready to run. */
+  /**
+   * For each job key, the other keys that overtook it: they started a new job while this key's first job was
+   * ready to run.
+   */
   readonly #overtakenBy = new Map<string, Set<string>>();
   readonly #startedIds = new Set<string>();
   readonly #resultWaiters = new Set<{ readonly app: App }>();
@@ -153,7 +156,10 @@ class JobLimits implements RunningWorkload {
     if (!isAllowed) this.#cluster.world.count('denied request');
   }
 
-  /** Builds up a backlog in a paused queue, and then stops all producers, so that only the resume can wake the workers. */
+  /**
+   * Builds up a backlog in a paused queue, and then stops all producers, so that only the resume can wake the
+   * workers.
+   */
   async #pauseAndResume(): Promise<void> {
     const [{ world, callMs }, app] = [this.#cluster, this.#cluster.pickApp()];
     const queue = app.smalti.queue(this.#name);

@@ -9,27 +9,39 @@ import type { RunningWorkload, Workload } from '../plan.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
 
 const LEASE_MS = 2_400;
-/** The options that producers pass. Workers allow any number of attempts, so only these limits can make a job die, and no fault can. */
+/**
+ * The options that producers pass. Workers allow any number of attempts, so only these limits can make a job
+ * die, and no fault can.
+ */
 const PUT_OPTIONS = { attempts: 3, maxLostLeases: 1_000 };
 /** The limit of a poison job and its neighbours, which meet no other fault. */
 const MAX_LOST_LEASES = 4;
-/** The concurrency of each queue's workers. A job in `mails` is acknowledged by a transaction that records it, and one in `reports` by its worker. */
+/**
+ * The concurrency of each queue's workers. A job in `mails` is acknowledged by a transaction that records it,
+ * and one in `reports` by its worker.
+ */
 const CONCURRENCY_BY_QUEUE = { mails: 3, reports: 4 };
 type QueueName = keyof typeof CONCURRENCY_BY_QUEUE;
 const QUEUE_NAMES = Object.keys(CONCURRENCY_BY_QUEUE) as QueueName[];
 const RESTART_MS = 200;
 
 /**
- * A `flaky` job throws in every attempt but the last, and a `failing` job in all. A `poison` job kills its process. An `endless` job runs
- * until its process closes, and is then given back.
+ * A `flaky` job throws in every attempt but the last, and a `failing` job in all. A `poison` job kills its
+ * process. An `endless` job runs until its process closes, and is then given back.
  */
 type Kind = 'healthy' | 'flaky' | 'failing' | 'poison' | 'endless';
 
-/** What the simulation knows about a job. The job's value in the queue is its index in the list of tracked jobs. */
+/**
+ * What the simulation knows about a job. The job's value in the queue is its index in the list of tracked
+ * jobs.
+ */
 interface TrackedJob {
   readonly kind: Kind;
   readonly queue: QueueName;
-  /** False if the job was put at state machine version 3, which stores no options and counts a lost lease as a failure. */
+  /**
+   * False if the job was put at state machine version 3, which stores no options and counts a lost lease as a
+   * failure.
+   */
   readonly hasOptions: boolean;
   outcome: 'unknown' | 'acknowledged' | 'refused';
   /** How often the handler has thrown on purpose, as the job's `Kind` requires. */
@@ -43,7 +55,10 @@ interface TrackedJob {
   readonly runs: Set<{ readonly app: App; readonly job: Job<number> }>;
 }
 
-/** Puts jobs into two queues, and runs a worker with several slots for each. Handlers take a while, and some throw. */
+/**
+ * Puts jobs into two queues, and runs a worker with several slots for each. Handlers take a while, and some
+ * throw.
+ */
 export const workload: Workload = {
   situations: ['job run', 'lost job lease', 'job running at a close', 'crash by poison'],
   faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
@@ -208,7 +223,9 @@ class JobWorkload implements RunningWorkload {
     void cluster.world.sleep(RESTART_MS).then(() => cluster.replace(host));
   }
 
-  /** A transaction that fails is repeated, because otherwise it could count as a failed attempt of the job. */
+  /**
+   * A transaction that fails is repeated, because otherwise it could count as a failed attempt of the job.
+   */
   async #ackInTransaction(app: App, job: Job<number>): Promise<void> {
     const write = () =>
       app.smalti.transaction((tx) => {

@@ -12,7 +12,10 @@ interface LockSpec {
   readonly kind: 'mutex' | 'semaphore' | 'long lease' | 'election' | 'standby';
   readonly ttlMs: number;
   readonly permits: number;
-  /** The number of callers that contend for this lock in each process. It is 0 for a lock that is taken with `elect`. */
+  /**
+   * The number of callers that contend for this lock in each process. It is 0 for a lock that is taken with
+   * `elect`.
+   */
   readonly callers: number;
 }
 
@@ -117,7 +120,8 @@ class LockWorkload implements RunningWorkload {
     for (const { name, permits, order, changedAt } of command?.op === 'hset' ? [] : this.#locks)
       if (this.#ledger.holdersOf(name) < permits) order.checkIdle(changedAt);
     this.#ledger.observe(entry);
-    // A write can also be applied after its lease has expired, but `#onGrantEnded` reports that case unless a fault explains it.
+    // A write can also be applied after its lease has expired, but `#onGrantEnded` reports that case unless a
+    // fault explains it.
     if (
       command?.op === 'hset' &&
       command.key === this.#unawaitedMapName &&
@@ -182,7 +186,10 @@ class LockWorkload implements RunningWorkload {
     order.leave(wait);
   }
 
-  /** Some work takes longer than the TTL. Only some work stops when its signal aborts, and even that work still needs the API afterwards. */
+  /**
+   * Some work takes longer than the TTL. Only some work stops when its signal aborts, and even that work
+   * still needs the API afterwards.
+   */
   async #workUnderLock(work: Work, askedAt = Number.NEGATIVE_INFINITY): Promise<void> {
     const [{ world }, { app, lock, held }] = [this.#cluster, work];
     const [{ random }, wasOpen] = [app, app.isOpen];
@@ -197,7 +204,8 @@ class LockWorkload implements RunningWorkload {
     if (wasOpen && !app.isOpen) await this.#drain(work);
     if (lock.kind === 'mutex' && app.isOpen && random.chance(0.2)) {
       const map = app.smalti.map<number>(this.#unawaitedMapName);
-      // The longer burst can outlast the lease, but is too costly for the long time of the overlapping faults.
+      // The longer burst can outlast the lease, but is too costly for the long time of the overlapping
+      // faults.
       const isLong = this.#cluster.hasSoloFault && random.chance(0.25);
       void app.burst(isLong ? 600 : 40, () => app.attempt(map.set('token', held.token)));
       world.count('holder with unawaited writes');
@@ -233,7 +241,10 @@ class LockWorkload implements RunningWorkload {
     });
   }
 
-  /** Returns true if the holder would still act on its lock. Under state machine version 3, a jump of group time ends leases early. */
+  /**
+   * Returns true if the holder would still act on its lock. Under state machine version 3, a jump of group
+   * time ends leases early.
+   */
   #stillActsOnLock({ app, lock, held }: Work): boolean {
     const { world, calm } = this.#cluster;
     if (!app.isAlive || world.sim.now < calm.jumpedAt + lock.ttlMs) return false;
@@ -245,7 +256,10 @@ class LockWorkload implements RunningWorkload {
     }
   }
 
-  /** Returns true if a lease must not end now, because neither a fault nor a timeout of `close()` would justify that. */
+  /**
+   * Returns true if a lease must not end now, because neither a fault nor a timeout of `close()` would
+   * justify that.
+   */
   #mustKeepLease(app: App, { ttlMs }: LockState, since: number): boolean {
     const { world, calm, callMs } = this.#cluster;
     return (
@@ -299,7 +313,10 @@ class LockWorkload implements RunningWorkload {
     }
   }
 
-  /** Kills a waiter and starts its process again at once, so that the liveness checks cover the delay that the dead waiter causes. */
+  /**
+   * Kills a waiter and starts its process again at once, so that the liveness checks cover the delay that the
+   * dead waiter causes.
+   */
   async #killWaiter(): Promise<void> {
     const cluster = this.#cluster;
     const { name, order } = this.#locks.find(({ kind }) => kind === 'long lease') as LockState;

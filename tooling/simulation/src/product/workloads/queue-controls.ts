@@ -15,7 +15,10 @@ interface Task {
   readonly putAt: number;
 }
 
-/** No attempt, of one job or of any, may start between two group times. `after` is infinite until a later group time is known. */
+/**
+ * No attempt, of one job or of any, may start between two group times. `after` is infinite until a later
+ * group time is known.
+ */
 interface StartBan {
   readonly promise: PromiseName;
   readonly id?: string;
@@ -34,10 +37,16 @@ const DELAY_MS = 2_000;
 const MEMORY_REPORT_DELAY_MS = 30_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** A job's id and the token of a lease are made of the group time, so they order events whatever the wall clocks show. */
+/**
+ * A job's id and the token of a lease are made of the group time, so they order events whatever the wall
+ * clocks show.
+ */
 const parseGroupTime = (token: unknown): number => Math.floor(Number.parseInt(`${token}`, 10) / 1_000);
 
-/** Postpones, dates, cancels, debounces and pauses jobs under limits, and empties a queue. The last checks need a group without faults. */
+/**
+ * Postpones, dates, cancels, debounces and pauses jobs under limits, and empties a queue. The last checks
+ * need a group without faults.
+ */
 export const workload: Workload = {
   situations: KINDS.map((kind) => `call ${kind} job`),
   isDemandedBy: ({ hasQueueControls }) => hasQueueControls === true,
@@ -50,7 +59,10 @@ export const workload: Workload = {
     const starts: { id: string; key: string | undefined; time: number; number: number }[] = [];
     const bans: StartBan[] = [];
     const orders = new Map<string, Task>();
-    /** The value of each debounced job's last put in the log, whether or not its caller has learned the outcome. */
+    /**
+     * The value of each debounced job's last put in the log, whether or not its caller has learned the
+     * outcome.
+     */
     const lastValues = new Map<string, number>();
     /** The ids that the acknowledged debounced puts have returned. */
     const debouncedIds = new Set<string>();
@@ -62,7 +74,9 @@ export const workload: Workload = {
     const markers: string[] = [];
     let [orderCount, debouncedCount] = [0, 0];
 
-    /** Returns a group time after the call, which is also the start of the bans that were acknowledged before. */
+    /**
+     * Returns a group time after the call, which is also the start of the bans that were acknowledged before.
+     */
     const putMarker = async (app: App): Promise<number> => {
       const acknowledged = [...bans];
       const { id } = await queueOf(app, 'markers').put(0, { delayMs: app.random.pick([0, 60_000]) });
@@ -119,7 +133,8 @@ export const workload: Workload = {
     const order = async (app: App): Promise<void> => {
       const queue = queueOf<Task>(app, 'limited');
       const [runAt, putAt] = [Math.ceil(world.wallNow) + DELAY_MS, world.sim.now];
-      // Machine version 5 turns a date into a delay at the put, so a clock that is a year behind delays the job by a year.
+      // Machine version 5 turns a date into a delay at the put, so a clock that is a year behind delays the
+      // job by a year.
       const keepsDates = hasVersion(6) || !world.clocks.mayBeBehind(putAt);
       const kinds = KINDS.map((kind) => (kind === 'dated' && !keepsDates ? 'postponed' : kind));
       const values = [0, 1].map(() => ({ kind: app.random.pick(kinds), number: orderCount++, runAt, putAt }));
@@ -257,7 +272,8 @@ export const workload: Workload = {
           observeStep(step, result?.kind === 'results' ? result.results[place] : undefined, time);
       },
       async run(app) {
-        // A worker that cannot store its limits would hold up the calls of the other workloads for as long as the upgrade is missing.
+        // A worker that cannot store its limits would hold up the calls of the other workloads for as long as
+        // the upgrade is missing.
         if (shape.machineVersion !== null) while (!hasVersion(5)) await app.sleep(500);
         if (!app.isOpen) return;
         await Promise.all([

@@ -8,7 +8,9 @@ import { RedisClient, throwIfErrorReply } from '../redis.ts';
 const INCREMENT_SCRIPT =
   "local n = (tonumber(redis.call('GET', KEYS[1])) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
 
-/** Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`. */
+/**
+ * Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`.
+ */
 export const workload: Workload = {
   minVersion: 4,
   situations: ['call string incr', 'call string cas'],
@@ -39,7 +41,8 @@ export const workload: Workload = {
       if (connection === null || redis.connection !== connection) return null;
       return history.record(app, { op: 'cas', key, expected, value }, async () => {
         if ((await last(['MULTI'], ['SET', key, value], ['EXEC'])) !== null) return true;
-        // `WATCH` also aborts the transaction after a write of the same value, so an abort says nothing about the value.
+        // `WATCH` also aborts the transaction after a write of the same value, so an abort says nothing about
+        // the value.
         throw new SmaltiError('TIMEOUT', 'the transaction was aborted', { outcome: 'not-applied' });
       });
     };

@@ -9,10 +9,16 @@ import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 
 const FIELDS = [' a', ' b', ' c'];
-/** This many entries of 1 kB exceed what a node sends to a client's mirror before it needs new flow-control credit. */
+/**
+ * This many entries of 1 kB exceed what a node sends to a client's mirror before it needs new flow-control
+ * credit.
+ */
 const BULK_ENTRIES = 600;
 
-/** A write to a field of the map. Its value is its index in the list of all writes, so that the log and the reads identify it. */
+/**
+ * A write to a field of the map. Its value is its index in the list of all writes, so that the log and the
+ * reads identify it.
+ */
 interface Write {
   readonly app: App;
   readonly recorded: Pick<OperationHandle<never>, 'failed'>;
@@ -25,15 +31,18 @@ interface Write {
 interface Caller {
   readonly app: App;
   readonly map: ReplicatedMap<number>;
-  /** For each field: the process's last write, and the highest `rank` of any write that the process has seen. */
+  /**
+   * For each field: the process's last write, and the highest `rank` of any write that the process has seen.
+   */
   readonly written: Map<string, Write>;
   readonly seen: Map<string, number>;
   isMirrored: boolean;
 }
 
 /**
- * Pipelines calls on the fields of a map and on cells, and abandons some of them. The history must be linearizable. The log must show that
- * each write to the map was applied at most once and in call order, and as the outcome that its caller received says.
+ * Pipelines calls on the fields of a map and on cells, and abandons some of them. The history must be
+ * linearizable. The log must show that each write to the map was applied at most once and in call order, and
+ * as the outcome that its caller received says.
  */
 export const workload: Workload = {
   situations: [

@@ -17,9 +17,10 @@ const MANY_ATTEMPTS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
 const MAX_CORRECTION_MS = 3 * 3_600_000;
 
 /**
- * Runs a declared and a stored schedule that never change, and two more that do: each process declares its own version of one, so that every
- * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand. Two intervals
- * without a start keep changing their options, and short-lived schedules are paused and resumed.
+ * Runs a declared and a stored schedule that never change, and two more that do: each process declares its
+ * own version of one, so that every restart is a deploy or a rollback, and sets the other again and again. A
+ * fifth schedule is also run by hand. Two intervals without a start keep changing their options, and
+ * short-lived schedules are paused and resumed.
  */
 export const workload: Workload = {
   usesVersion: 5,

@@ -51,7 +51,10 @@ async function cutOffLeader(
   }
 }
 
-/** Increments counters with plain commands, and with commands that the leader runs in time slices and splits over several entries. */
+/**
+ * Increments counters with plain commands, and with commands that the leader runs in time slices and splits
+ * over several entries.
+ */
 export const workload: Workload = {
   situations: KINDS.map((kind) => `call ${kind}`),
   isDemandedBy: ({ hasSlowCommands }) => hasSlowCommands === true,

@@ -6,12 +6,17 @@ import type { Workload } from '../plan.ts';
 const ACCOUNTS = ['a', 'b', 'c'];
 /** The callback of a transaction or an update may run this many times in a calm cluster. */
 const MAX_ATTEMPTS = 12;
-/** With more processes and a slow network, a turn at the key takes so long to come round that calls time out. */
+/**
+ * With more processes and a slow network, a turn at the key takes so long to come round that calls time out.
+ */
 const MAX_CONTENDERS = 3;
 /** The calls of each contender. Each read of a client is a round trip, so its transactions take longer. */
 const STAMPEDE_CALLS = { members: 200, clients: 80 };
 
-/** Increments one counter, through `update` and through transactions that also move money between accounts, whose sum must stay 0. */
+/**
+ * Increments one counter, through `update` and through transactions that also move money between accounts,
+ * whose sum must stay 0.
+ */
 export const workload: Workload = {
   situations: ['commit after a conflict', 'audit'],
   faults: { stampede: { suits: canBeCalm } },

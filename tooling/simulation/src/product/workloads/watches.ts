@@ -6,9 +6,15 @@ import type { RunningWorkload, Workload } from '../plan.ts';
 
 const MAP_NAME = 'items';
 const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
-/** One log entry removes up to eight expired keys. With fewer, each key is removed by the first entry after its deadline. */
+/**
+ * One log entry removes up to eight expired keys. With fewer, each key is removed by the first entry after
+ * its deadline.
+ */
 const EXPIRING_KEYS = KEYS.slice(0, 6);
-/** The longest time for which each reader stays in one process. A long stay meets snapshots, and a short one stale nodes. */
+/**
+ * The longest time for which each reader stays in one process. A long stay meets snapshots, and a short one
+ * stale nodes.
+ */
 const READER_STAYS_MS = [1_000, 1_000, 10_000, 10_000, 10_000];
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -27,13 +33,19 @@ interface Reader {
   readonly resumesBy: 'position' | 'at';
   readonly stayMs: number;
   readonly copy: Map<string, number>;
-  /** The number of logged changes that the reader has received. It is infinite while its position belongs to another cluster. */
+  /**
+   * The number of logged changes that the reader has received. It is infinite while its position belongs to
+   * another cluster.
+   */
   received: number;
   last: MapChange<number> | null;
   owner: App | null;
 }
 
-/** Writes to a map, and watches it with readers that resume in any process and after a restore. Each event is compared with the log. */
+/**
+ * Writes to a map, and watches it with readers that resume in any process and after a restore. Each event is
+ * compared with the log.
+ */
 export const workload: Workload = {
   situations: ['watched change', 'expiry', 'repeated write', 'state after a snapshot'],
   create: (cluster) => new WatchWorkload(cluster),
@@ -74,7 +86,8 @@ class WatchWorkload implements RunningWorkload {
     const cluster = this.#cluster;
     // A process keeps many changes only from its first watch on, so open and close a watch now.
     void app.smalti.map(MAP_NAME).watch().return?.();
-    // After a restore, the readers with a long stay wait until the new log has an entry at their old position.
+    // After a restore, the readers with a long stay wait until the new log has an entry at their old
+    // position.
     const isFree = ({ owner, received, last, stayMs }: Reader) =>
       !owner?.isAlive &&
       (received !== NEVER ||
@@ -178,7 +191,10 @@ class WatchWorkload implements RunningWorkload {
     return app.attemptStrictly(write(), (_, isLate) => isLate && write === transact);
   }
 
-  /** Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between two changes of one write. */
+  /**
+   * Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between
+   * two changes of one write.
+   */
   async #follow(reader: Reader, app: App, stay: Promise<void>, lapses = 0.02): Promise<void> {
     const { world } = this.#cluster;
     const events = app.smalti.map<number>(MAP_NAME).watch({ from: reader.last?.[reader.resumesBy] ?? 0 });
@@ -240,7 +256,8 @@ class WatchWorkload implements RunningWorkload {
       reader.copy.clear();
       if (event.type === 'lagged') for (const [key, value] of event.state) reader.copy.set(key, value);
     }
-    // While the changes of a write are delivered again, the copy already has that write's later changes. Compare only between writes.
+    // While the changes of a write are delivered again, the copy already has that write's later changes.
+    // Compare only between writes.
     const isWhole = this.#changes[reader.received]?.at !== event.at;
     if (isWhole && (event.type !== 'set' || reader.received % 16 === 0)) {
       const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(formatState);

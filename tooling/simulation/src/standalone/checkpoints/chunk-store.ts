@@ -68,7 +68,8 @@ export class ChunkStore {
   }
 
   /**
-   * Fetches a checkpoint's missing chunks from another chunk store, over a link that loses, corrupts and duplicates chunks.
+   * Fetches a checkpoint's missing chunks from another chunk store, over a link that loses, corrupts and
+   * duplicates chunks.
    *
    * @param whole returns whether a chunk is present together with its whole subtree.
    * @throws DamagedChunk if the checkpoint is invalid.

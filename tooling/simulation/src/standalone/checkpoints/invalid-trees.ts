@@ -47,7 +47,10 @@ class ChunkWriter {
     return { ...this.chunk('leaf', ...entries), items: entries.length };
   }
 
-  /** Builds a Merkle tree leaf for one item that is split across several chunks. The leaf states the correct byte count for those chunks. */
+  /**
+   * Builds a Merkle tree leaf for one item that is split across several chunks. The leaf states the correct
+   * byte count for those chunks.
+   */
   splitItemLeaf(length: number, top: WrittenChunk): WrittenChunk {
     const leaf = this.leaf(encodeSplitEntry(length, top.name));
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));

@@ -37,7 +37,9 @@ function invalidMessagesAbout(root: ChunkName): readonly SnapshotSyncMessage[] {
   ];
 }
 
-/** Checks that snapshot sync messages round-trip over a custom transport, and that invalid ones are rejected. */
+/**
+ * Checks that snapshot sync messages round-trip over a custom transport, and that invalid ones are rejected.
+ */
 export function checkMessageCodec(root: ChunkName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);

@@ -40,8 +40,8 @@ const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
   'the end of the last batch, and what was never written': (program, { segment, at, lastAt }) => {
     flipBits(program, segmentPath(segment), SECTOR_BYTES * (at - 1), SECTOR_BYTES);
     flipBits(program, segmentPath(segment), SECTOR_BYTES * at + 8, SECTOR_BYTES - 8);
-    // If the batch has only one sector, its start is damaged too. The store then cannot know the batch's length, so either outcome is
-    // acceptable.
+    // If the batch has only one sector, its start is damaged too. The store then cannot know the batch's
+    // length, so either outcome is acceptable.
     return at - lastAt > 1 ? 'refused' : 'either';
   },
   'one copy of the promises': (program) => {

@@ -125,8 +125,8 @@ const INVALID_HEADERS: readonly ((sequence: number) => HeaderOverrides)[] = [
 ];
 
 /**
- * The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the earlier batches and report that entries
- * may be lost (doubt).
+ * The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the earlier batches
+ * and report that entries may be lost (doubt).
  */
 export const invalidLastBatch: LogScenario = {
   name: 'a log whose end is in doubt',
@@ -148,7 +148,10 @@ export const invalidLastBatch: LogScenario = {
   },
 };
 
-/** A hard state is invalid but has a valid checksum. The store uses the other copy, and trusts neither if both are bad. */
+/**
+ * A hard state is invalid but has a valid checksum. The store uses the other copy, and trusts neither if both
+ * are bad.
+ */
 export const invalidHardState: LogScenario = {
   name: 'promises that make no sense',
   run: (program) => {

@@ -2,7 +2,8 @@ import { ByteWriter, fromHex, type StoreIdentity } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import type { SimDisk } from '@smalti/simulator';
 
-// Builds segments with valid checksums, as another program would write them. storage-wal documents the format.
+// Builds segments with valid checksums, as another program would write them. storage-wal documents the
+// format.
 
 /** The size of a sector in bytes. */
 export const SECTOR_BYTES = 512;

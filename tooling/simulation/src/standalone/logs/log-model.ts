@@ -56,7 +56,10 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, null, done);
 }
 
-/** Formats the base and entries as a string. Two strings are equal exactly when the base and entries are equal. */
+/**
+ * Formats the base and entries as a string. Two strings are equal exactly when the base and entries are
+ * equal.
+ */
 export function formatEntries({ base, entries }: Pick<Content, 'base' | 'entries'>): string {
   const names = entries.map(({ index, term, frame }) => `${index}:${term}#${nodeHasher.crc32(frame)}`);
   return `${base.index}:${base.term} [${names.join(' ')}]`;

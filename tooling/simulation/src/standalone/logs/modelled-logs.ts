@@ -58,8 +58,9 @@ export class ModelledLogs {
   }
 
   /**
-   * Opens the store after corruption. Opening may fail because of the damage. Otherwise the store must either have all changes, or lack
-   * only the last change and report that entries may be lost (doubt). No vote may be lost in any case.
+   * Opens the store after corruption. Opening may fail because of the damage. Otherwise the store must either
+   * have all changes, or lack only the last change and report that entries may be lost (doubt). No vote may
+   * be lost in any case.
    *
    * @returns the error, or null.
    */
@@ -91,8 +92,8 @@ export class ModelledLogs {
   }
 
   /**
-   * Appends an entry of this size to the first log. With `commits`, the same write starts a new term and commits the entry, as a
-   * sole voter may.
+   * Appends an entry of this size to the first log. With `commits`, the same write starts a new term and
+   * commits the entry, as a sole voter may.
    */
   append(bytes: number, commits: boolean): void {
     const [content] = this.#ackedContents as readonly [Content];

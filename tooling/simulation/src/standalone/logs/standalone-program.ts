@@ -53,7 +53,10 @@ export class StandaloneProgram {
     return error as SmaltiError;
   }
 
-  /** Writes bytes at an offset as another program would, creating the file if needed and keeping the surrounding data. */
+  /**
+   * Writes bytes at an offset as another program would, creating the file if needed and keeping the
+   * surrounding data.
+   */
   overwrite(path: string, offset: number, bytes: Uint8Array): void {
     const { disk } = this.node;
     const file = this.sim.call<DiskFile>((done) =>

@@ -18,7 +18,10 @@ export interface ChunksRequest {
   readonly names: readonly ChunkName[];
 }
 
-/** The requested data, or as much as is available: entry frames as stored in the log, or chunks in request order. */
+/**
+ * The requested data, or as much as is available: entry frames as stored in the log, or chunks in request
+ * order.
+ */
 export interface Delivery {
   readonly kind: 'delivery';
   readonly nonce: number;

@@ -17,7 +17,10 @@ type Context = SyncProviderContext<AnyStateMachine, FetchMessage>;
 /** The maximum lease on a checkpoint while its chunks are read, in milliseconds. */
 const READ_LEASE_MS = 5_000;
 
-/** A sync provider that answers each request asynchronously. A response that cannot be sent is dropped, and the requester retries. */
+/**
+ * A sync provider that answers each request asynchronously. A response that cannot be sent is dropped, and
+ * the requester retries.
+ */
 export class FetchProvider implements SyncProvider<AnyStateMachine, FetchMessage> {
   receive(message: FetchMessage, sender: PeerId, cx: Context): boolean {
     if (message.kind === 'delivery') return false;

@@ -19,7 +19,9 @@ type RequestBody<Kind extends FetchRequest['kind']> = Omit<
   'nonce'
 >;
 
-/** How much one response carries: `ENTRY_BYTES_PER_REQUEST` bytes of entries, or `CHUNKS_PER_REQUEST` chunks. */
+/**
+ * How much one response carries: `ENTRY_BYTES_PER_REQUEST` bytes of entries, or `CHUNKS_PER_REQUEST` chunks.
+ */
 const ENTRY_BYTES_PER_REQUEST = 16 * 1024;
 const CHUNKS_PER_REQUEST = 32;
 /** After this many consecutive requests without a useful response, another strategy is tried. */
@@ -29,8 +31,8 @@ const LEASE_MS = 30_000;
 const MAX_QUEUED = 8;
 
 /**
- * A promise-based sync strategy, as a reader of the guide would write it. It sends one request at a time: to all peers for
- * entries, and to one peer for checkpoint chunks.
+ * A promise-based sync strategy, as a reader of the guide would write it. It sends one request at a time: to
+ * all peers for entries, and to one peer for checkpoint chunks.
  */
 export function asyncFetch(): StateSync<AnyStateMachine, FetchMessage> {
   return {
@@ -107,7 +109,10 @@ async function askUntilAnswered(question: RequestBody<'entries'>, cx: Context): 
   return answer;
 }
 
-/** Fetches the missing chunks of the newest checkpoint and installs it. Returns the bytes received, or 0 if it is incomplete. */
+/**
+ * Fetches the missing chunks of the newest checkpoint and installs it. Returns the bytes received, or 0 if it
+ * is incomplete.
+ */
 async function installNewest(cx: Context): Promise<number> {
   const { anchor, snapshots } = cx;
   if (snapshots === null) throw new SmaltiError('CANNOT_SYNC', 'this node keeps no checkpoints');

@@ -3,7 +3,10 @@ import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 
 type Context = AsyncSessionContext<AnyStateMachine, unknown>;
 
-/** A carelessly written async sync session. It does not await its promises, it uses them after the session has ended, and it has a bug. */
+/**
+ * A carelessly written async sync session. It does not await its promises, it uses them after the session has
+ * ended, and it has a bug.
+ */
 export function carelessSession(): SyncSession<AnyStateMachine, unknown> {
   return asyncSession(runCarelessly, { maxQueued: 4 });
 }

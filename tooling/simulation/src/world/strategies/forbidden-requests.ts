@@ -22,7 +22,10 @@ type ErrorListener = (error: unknown) => void;
 /** A request from a sync strategy that the host must refuse. */
 export interface ForbiddenRequest<Context> {
   readonly what: string;
-  /** The acceptable errors, thrown or passed to a callback. Null in the list means that the request is sometimes valid. */
+  /**
+   * The acceptable errors, thrown or passed to a callback. Null in the list means that the request is
+   * sometimes valid.
+   */
   readonly expectedErrors: readonly (Refusal | null)[];
   /** Whether the attempt applies now. Default: always. */
   readonly when?: (cx: Context) => boolean;
@@ -47,7 +50,10 @@ const repeat = (count: number, act: () => unknown): void => {
   for (let i = 0; i < count; i++) act();
 };
 
-/** Adds and removes abort listeners on the signal in every possible way, including invalid listeners and ones that throw. */
+/**
+ * Adds and removes abort listeners on the signal in every possible way, including invalid listeners and ones
+ * that throw.
+ */
 async function exerciseListeners(signal: AbortSignal): Promise<void> {
   const cannot = (): void => {
     throw new Error('planted');
@@ -62,7 +68,10 @@ async function exerciseListeners(signal: AbortSignal): Promise<void> {
   signal.removeEventListener('abort', asNever(null));
 }
 
-/** The tag that marks background work started by these attempts, so that its result is not passed to the real strategy. */
+/**
+ * The tag that marks background work started by these attempts, so that its result is not passed to the real
+ * strategy.
+ */
 export const OWN_WORK_TAG = 'unruly';
 
 /** A message that the codec of a misbehaving sync strategy fails to encode. */
@@ -198,7 +207,8 @@ function tamperedAppend(
 ): ForbiddenRequest<SessionCx> {
   return {
     what,
-    // Require a gap after the verified entries, because the host would accept a forged entry that directly follows them.
+    // Require a gap after the verified entries, because the host would accept a forged entry that directly
+    // follows them.
     when: ({ position, verified }) => position.index > verified.index + 2,
     expectedErrors: REFUSED,
     isAsync: true,
@@ -213,7 +223,9 @@ function tamperedAppend(
   };
 }
 
-/** Additional forbidden requests for sync sessions. None may change the log, the state or the commit index. */
+/**
+ * Additional forbidden requests for sync sessions. None may change the log, the state or the commit index.
+ */
 export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
   { what: 'frames that are no bytes', expectedErrors: REFUSED, make: (cx) => cx.verify(asNever('frames')) },
   { what: 'a piece of a frame', expectedErrors: REFUSED, make: (cx) => cx.verify(new Uint8Array(7)) },

@@ -3,13 +3,16 @@ import { overrideContext } from '@smalti/sync-kit';
 
 type Context = SyncSessionContext<AnyStateMachine, unknown>;
 
-/** The fraction of writes and commits that are lost, and the fraction of those losses at which the wrapper gives up. */
+/**
+ * The fraction of writes and commits that are lost, and the fraction of those losses at which the wrapper
+ * gives up.
+ */
 const LOSS_SHARE = 0.4;
 const GIVE_UP_SHARE = 0.1;
 
 /**
- * Simulates a faulty third-party wrapper around a strategy's context. It drops entries, commits too far, and sometimes runs out of
- * capacity. The wrapped strategy must tolerate this.
+ * Simulates a faulty third-party wrapper around a strategy's context. It drops entries, commits too far, and
+ * sometimes runs out of capacity. The wrapped strategy must tolerate this.
  */
 export function lossyContext(cx: Context): Context {
   const happens = (share: number): boolean => cx.random.next() < share;

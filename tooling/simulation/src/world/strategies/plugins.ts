@@ -18,7 +18,10 @@ const COMPARISON_RELEASES: readonly Release[] = [
   { name: 'witness', min: 1, max: 2 },
   { name: 'witness', min: 1, max: 2, ignoresState: true },
 ];
-/** Incompatible releases. The first shares no protocol version with `COMPARISON_RELEASES[0]`, and the second has a different name. */
+/**
+ * Incompatible releases. The first shares no protocol version with `COMPARISON_RELEASES[0]`, and the second
+ * has a different name.
+ */
 const INCOMPATIBLE_RELEASES: readonly Release[] = [
   { name: 'witness', min: 2, max: 2 },
   { name: 'witness-2', min: 2, max: 2 },
@@ -29,7 +32,10 @@ export class Plugins {
   readonly #world: World;
   readonly #settings: PluginSettings;
   readonly #faults = new Map<string, StrategyFaults>();
-  /** The nodes whose state was wrong at one of the entries that the `replicaComparison` sync strategy writes to the log to compare replicas. */
+  /**
+   * The nodes whose state was wrong at one of the entries that the `replicaComparison` sync strategy writes
+   * to the log to compare replicas.
+   */
   readonly #divergedNodes = new Set<string>();
   readonly #random: SimRandom;
   #commandCount = 0;
@@ -42,8 +48,8 @@ export class Plugins {
 
   /** Returns all of a node's strategies, in the order in which they are tried. */
   addTo(own: readonly SyncStrategy[], member: Member | null): readonly SyncStrategy[] {
-    // If the sync strategies are composed into one, a single strategy that is incompatible with a peer would keep all the others from
-    // using that peer.
+    // If the sync strategies are composed into one, a single strategy that is incompatible with a peer would
+    // keep all the others from using that peer.
     const isComposed = this.#world.settings.checkpoints?.auto === true;
     const releases = isComposed ? COMPARISON_RELEASES : [...COMPARISON_RELEASES, ...INCOMPATIBLE_RELEASES];
     const others = [
@@ -84,8 +90,8 @@ export class Plugins {
           this.#divergedNodes.add(member.id);
       },
       differs: (peer, index) => {
-        // States may differ in runs with poison commands. A node that has applied a command which the others skip has a different state
-        // until it reaches the skip entry.
+        // States may differ in runs with poison commands. A node that has applied a command which the others
+        // skip has a different state until it reaches the skip entry.
         const isExcused = settings.poison !== undefined || member === null;
         if (isExcused || this.#divergedNodes.has(member.id) || this.#divergedNodes.has(peer)) return;
         oracle.violate(

@@ -13,7 +13,10 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** The first items of a node's state, read at a comparison entry that the `replicaComparison` strategy wrote at this log index. */
+/**
+ * The first items of a node's state, read at a comparison entry that the `replicaComparison` strategy wrote
+ * at this log index.
+ */
 export interface StateSample {
   readonly index: number;
   readonly sum: string;
@@ -58,8 +61,8 @@ const codec: Codec<StateSample> = {
 };
 
 /**
- * A sync strategy that compares replicas instead of catching up. Leaders periodically write a comparison entry to the log, each
- * node inspects its state at exactly that entry, and the nodes exchange the results.
+ * A sync strategy that compares replicas instead of catching up. Leaders periodically write a comparison
+ * entry to the log, each node inspects its state at exactly that entry, and the nodes exchange the results.
  */
 export function replicaComparison(
   hooks: ComparisonHooks,

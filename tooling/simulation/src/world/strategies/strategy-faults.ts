@@ -85,19 +85,25 @@ export type Misbehavior = (typeof MISBEHAVIORS)[number];
 
 const LEASE_MS = 10;
 /**
- * The number of forbidden requests per round, and the interval between rounds. The delay is needed because each response triggers
- * another poll.
+ * The number of forbidden requests per round, and the interval between rounds. The delay is needed because
+ * each response triggers another poll.
  */
 const REQUESTS_PER_ROUND = 8;
 const ROUND_INTERVAL_MS = 20;
 
-/** The number of peers listed in one progress report. A few reports together list more peers than the host tracks. */
+/**
+ * The number of peers listed in one progress report. A few reports together list more peers than the host
+ * tracks.
+ */
 const PEERS_PER_REPORT = 700;
 
 /** How many consecutive times the sync session asks for another poll. */
 const MAX_REPOLLS = 40;
 
-/** The dependencies of a node's misbehaving strategies, including the callback that reports contract violations by the host. */
+/**
+ * The dependencies of a node's misbehaving strategies, including the callback that reports contract
+ * violations by the host.
+ */
 export interface StrategyFaultHooks {
   readonly random: SimRandom;
   /** Returns the cluster's framer, for forging entries; null if the cluster is not known yet. */

@@ -11,8 +11,9 @@ export type LogChange =
   /** Replaces the node's rollback-detection record, a few kilobytes. */
   | { readonly kind: 'record'; readonly bytes: Uint8Array }
   /**
-   * Moves the start of the group's log to just after `base`, removing any entries up to and including it. `configuration` is the one in
-   * effect at the base, and must be stored beside the entries. This is the first change of each group.
+   * Moves the start of the group's log to just after `base`, removing any entries up to and including it.
+   * `configuration` is the one in effect at the base, and must be stored beside the entries. This is the
+   * first change of each group.
    */
   | {
       readonly kind: 'base';
@@ -38,8 +39,8 @@ export interface LogHead {
 }
 
 /**
- * The in-memory metadata of a log whose entries are in a storage backend (`LogMedium`). It is plain data, so it can be sent between
- * threads.
+ * The in-memory metadata of a log whose entries are in a storage backend (`LogMedium`). It is plain data, so
+ * it can be sent between threads.
  */
 export interface LogOutline extends LogExtent<Entry> {
   readonly group: GroupId;
@@ -57,25 +58,34 @@ export interface KeptLogs {
 }
 
 /**
- * A durable backend for logs, such as a database. It only commits changes and reads entries back: `storeOver` builds the rest of a
- * `LogStore` on top of it. The store makes one call at a time, and waits for each promise to settle.
+ * A durable backend for logs, such as a database. It only commits changes and reads entries back: `storeOver`
+ * builds the rest of a `LogStore` on top of it. The store makes one call at a time, and waits for each
+ * promise to settle.
  *
  * Errors:
- * - A `DiskError` with code `full` rejects the changes. The medium must then have stored none of them, and the store keeps running.
- * - Any other error is fatal, even a plain `ENOSPC`, which may have left half a write behind. A `SmaltiError` is passed on unchanged.
- *   An `InvariantError` or `DecodeError` is reported as corruption.
+ * - A `DiskError` with code `full` rejects the changes. The medium must then have stored none of them, and
+ *   the store keeps running.
+ * - Any other error is fatal, even a plain `ENOSPC`, which may have left half a write behind. A `SmaltiError`
+ *   is passed on unchanged. An `InvariantError` or `DecodeError` is reported as corruption.
  */
 export interface LogMedium {
   /** The medium's location, as shown in messages, e.g. a file path. */
   readonly location: string;
-  /** Reads and verifies the stored data. Resolves to null if nothing was ever committed. This is the first call. */
+  /**
+   * Reads and verifies the stored data. Resolves to null if nothing was ever committed. This is the first
+   * call.
+   */
   load(): Promise<KeptLogs | null>;
-  /** Applies the changes in order, atomically: after a crash, all or none are stored. They must be durable when the promise resolves. */
+  /**
+   * Applies the changes in order, atomically: after a crash, all or none are stored. They must be durable
+   * when the promise resolves.
+   */
   commit(changes: readonly LogChange[]): Promise<void>;
   /** Reads entries `first` to `last`, inclusive. The store requests only entries that exist. */
   read(group: GroupId, first: Index, last: Index): Promise<readonly Entry[]>;
   /**
-   * Checks that `bytes` more would fit, freeing space if possible. Called while the medium is full, to find out when writing can resume.
+   * Checks that `bytes` more would fit, freeing space if possible. Called while the medium is full, to find
+   * out when writing can resume.
    */
   makeRoom(bytes: number): Promise<void>;
   /** Releases all resources, including locks. This is the last call, and it is also made after an error. */
@@ -83,14 +93,15 @@ export interface LogMedium {
 }
 
 /**
- * Builds the outline of a log, for use in `load`. Pass all entries after the base, in order. They are not retained.
+ * Builds the outline of a log, for use in `load`. Pass all entries after the base, in order. They are not
+ * retained.
  *
  * @throws InvariantError if the entries are not consecutive, which means that some are lost.
  */
 export function outlineOf(head: LogHead, entries: Iterable<Entry>): LogOutline;
 /**
- * Builds the outline from entries that are read asynchronously, as from a database cursor. It rejects with `InvariantError` if the entries
- * are not consecutive.
+ * Builds the outline from entries that are read asynchronously, as from a database cursor. It rejects with
+ * `InvariantError` if the entries are not consecutive.
  */
 export function outlineOf(head: LogHead, entries: AsyncIterable<Entry>): Promise<LogOutline>;
 export function outlineOf(

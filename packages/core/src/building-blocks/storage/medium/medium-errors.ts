@@ -5,8 +5,9 @@ import { DiskError } from '../../../ports/disk.ts';
 import type { LogMedium } from './log-medium.ts';
 
 /**
- * Converts an error of a storage backend (medium) to the store error described in `LogMedium`. `storeOver` does this itself. Call this
- * function directly in a medium that runs in another thread, where error classes do not survive the thread boundary.
+ * Converts an error of a storage backend (medium) to the store error described in `LogMedium`. `storeOver`
+ * does this itself. Call this function directly in a medium that runs in another thread, where error classes
+ * do not survive the thread boundary.
  *
  * @param method names the call that failed, such as `commit`.
  */
@@ -36,8 +37,9 @@ export function storageErrorOf(error: unknown, location: string, method?: string
 }
 
 /**
- * Returns true if the error of a file system or a database means a full disk. Such an error is still fatal: the store may have left half
- * a record, and its next start would discard all acknowledged writes behind that record.
+ * Returns true if the error of a file system or a database means a full disk. Such an error is still fatal:
+ * the store may have left half a record, and its next start would discard all acknowledged writes behind that
+ * record.
  */
 export function isOutOfSpace(error: unknown): boolean {
   const { code, cause } = Object(error);

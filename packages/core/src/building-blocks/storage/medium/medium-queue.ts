@@ -30,8 +30,8 @@ interface CallResult<T> {
 const BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
- * The queue of changes and reads for a storage backend (medium). The queue implements group commit: everything that arrives while the
- * medium is busy forms the next batch.
+ * The queue of changes and reads for a storage backend (medium). The queue implements group commit:
+ * everything that arrives while the medium is busy forms the next batch.
  */
 export class MediumQueue {
   readonly medium: LogMedium;
@@ -39,7 +39,10 @@ export class MediumQueue {
   #changes: SubmittedOperation[] = [];
   #calls: QueuedCall[] = [];
   #isDraining = false;
-  /** The error for all further calls once the medium has failed or been closed. The medium is not called after that. */
+  /**
+   * The error for all further calls once the medium has failed or been closed. The medium is not called after
+   * that.
+   */
   #terminalError: SmaltiError | null = null;
   #closePromise: Promise<void> | null = null;
 
@@ -54,15 +57,18 @@ export class MediumQueue {
   }
 
   /**
-   * Queues a call to the storage backend (medium). The call runs before all changes that are still queued, and before any that are
-   * submitted later.
+   * Queues a call to the storage backend (medium). The call runs before all changes that are still queued,
+   * and before any that are submitted later.
    */
   enqueueCall<T>(method: keyof LogMedium, ask: () => Promise<T>, done: StoreCallback<T>): void {
     this.#calls.push({ method, ask, done });
     this.#wake();
   }
 
-  /** Calls `done` asynchronously with a value that needs no call to the medium, or with the error if the medium has failed. */
+  /**
+   * Calls `done` asynchronously with a value that needs no call to the medium, or with the error if the
+   * medium has failed.
+   */
   deferResult<T>(value: T, done: StoreCallback<T>): void {
     this.defer(() => {
       if (this.#terminalError === null) done(null, value);
@@ -154,7 +160,10 @@ function appendedBytes(change: LogChange): number {
   return change.kind === 'append' ? change.entries.reduce((sum, { frame }) => sum + frame.length, 0) : 0;
 }
 
-/** Drops all but each group's last hard state. The batch is atomic, so the intermediate hard states could never be observed. */
+/**
+ * Drops all but each group's last hard state. The batch is atomic, so the intermediate hard states could
+ * never be observed.
+ */
 function withoutSupersededStates(changes: readonly LogChange[]): readonly LogChange[] {
   const last = new Map<GroupId, LogChange>();
   for (const change of changes) if (change.kind === 'hard-state') last.set(change.group, change);

@@ -7,8 +7,8 @@ import { bringsConfiguration, LogIndex } from '../log-index.ts';
 import type { LogChange, LogOutline } from './log-medium.ts';
 
 /**
- * The entries selected for a read. Those from index `first` to index `kept` are in the storage backend (medium). The entries in `fresh`
- * come after them, and are in memory.
+ * The entries selected for a read. Those from index `first` to index `kept` are in the storage backend
+ * (medium). The entries in `fresh` come after them, and are in memory.
  */
 export interface ReadSelection {
   readonly first: Index;
@@ -17,8 +17,9 @@ export interface ReadSelection {
 }
 
 /**
- * The in-memory state of a log, including all submitted changes. It does not hold the entries that the storage backend (medium) has
- * already stored. Each write operation returns the changes that the backend must commit.
+ * The in-memory state of a log, including all submitted changes. It does not hold the entries that the
+ * storage backend (medium) has already stored. Each write operation returns the changes that the backend must
+ * commit.
  */
 export class OutlinedLog extends LogIndex<Entry> {
   readonly group: GroupId;
@@ -92,7 +93,10 @@ export class OutlinedLog extends LogIndex<Entry> {
     return [...dropped, this.#baseChange(), this.#setHardState(hardState)];
   }
 
-  /** Selects the entries of a range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
+  /**
+   * Selects the entries of a range, clamped to the log: as many as fit in `maxBytes`, but at least one if any
+   * exists.
+   */
   selectForRead(first: Index, last: Index, maxBytes: number): ReadSelection {
     const from = Math.max(first, this.base.index + 1);
     const end = Math.min(last, this.last.index);

@@ -35,12 +35,12 @@ export interface StoreOver {
 }
 
 /**
- * Creates a log store on top of a durable medium. The store keeps in memory the metadata of each log (its outline, a few bytes per entry) and
- * the entries that are not yet durable. It batches changes while the medium is busy, calls callbacks in order, and rolls back changes that a
- * full medium rejects.
+ * Creates a log store on top of a durable medium. The store keeps in memory the metadata of each log (its
+ * outline, a few bytes per entry) and the entries that are not yet durable. It batches changes while the
+ * medium is busy, calls callbacks in order, and rolls back changes that a full medium rejects.
  *
- * Rejects with `STORAGE_FOREIGN` if the medium belongs to another node, with `PLUGIN_MISMATCH` if the result of `load` has the wrong shape, or with
- * the medium's error. In each case it closes the medium.
+ * Rejects with `STORAGE_FOREIGN` if the medium belongs to another node, with `PLUGIN_MISMATCH` if the result
+ * of `load` has the wrong shape, or with the medium's error. In each case it closes the medium.
  */
 export async function storeOver(medium: LogMedium, given: StoreOver): Promise<LogStore> {
   let method: keyof LogMedium = 'load';
@@ -104,7 +104,9 @@ class MediumStore implements LogStore {
     this.#queue.submit({ changes, done: onWritten });
   }
 
-  /** Does nothing, because every fault of the storage backend (medium) is reported to the call that found it. */
+  /**
+   * Does nothing, because every fault of the storage backend (medium) is reported to the call that found it.
+   */
   onFault(): void {}
 
   close(done: StoreCallback): void {

@@ -13,7 +13,10 @@ import { BondTable, keyOfPeer } from './bond-table.ts';
 import { Dial } from './dial.ts';
 import type { Switchboard } from './switchboard.ts';
 
-/** A {@link TransportGroup}: one group's bonds (peer connections) and connection attempts on a {@link Switchboard}. */
+/**
+ * A {@link TransportGroup}: one group's bonds (peer connections) and connection attempts on a
+ * {@link Switchboard}.
+ */
 export class AttachedGroup implements TransportGroup {
   readonly credentials: BondCredentials;
   readonly table: BondTable;
@@ -52,7 +55,8 @@ export class AttachedGroup implements TransportGroup {
     const reached = (): void => this.#switchboard.refusals.reached(this, address);
     const dial = new Dial({ address, clock, random, limits, attempt, reached });
     this.#dials.set(address, dial);
-    // Defer the dial, so that a transport that fails immediately cannot report the failure from inside this call.
+    // Defer the dial, so that a transport that fails immediately cannot report the failure from inside this
+    // call.
     this.#switchboard.parts.scheduler.endOfTurn(() => dial.start());
   }
 

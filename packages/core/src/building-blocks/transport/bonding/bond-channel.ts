@@ -12,7 +12,10 @@ import { encodeHead, RecordKind } from './record.ts';
 export interface ChannelHost {
   /** The link, wrapped so that it never throws. */
   readonly link: Link;
-  /** The link as the transport supplied it. If it throws for a message, the sender gets the error. Default: `link`. */
+  /**
+   * The link as the transport supplied it. If it throws for a message, the sender gets the error. Default:
+   * `link`.
+   */
   readonly unguardedLink?: Link;
   readonly limits: BondLimits;
   readonly pulses: Pick<LinkPulses, 'of'>;
@@ -21,13 +24,13 @@ export interface ChannelHost {
   /** Checks that the peer is still alive, and ends the link if it does not respond. */
   probe(): void;
   /**
-   * Pings the peer, and returns a function that reports whether the peer has answered since the ping. Other traffic is no proof of life,
-   * because it may have been sent before the process died.
+   * Pings the peer, and returns a function that reports whether the peer has answered since the ping. Other
+   * traffic is no proof of life, because it may have been sent before the process died.
    */
   ask?(): () => boolean;
   /**
-   * Records that the bond rejected a message because a send queue (lane) was full. The bond is then checked for free space whenever a
-   * lane drains.
+   * Records that the bond rejected a message because a send queue (lane) was full. The bond is then checked
+   * for free space whenever a lane drains.
    */
   refused(bond: BondChannel): void;
 }
@@ -51,7 +54,10 @@ export class BondChannel implements Bond {
   readonly #frameHeader: Uint8Array;
   #bulkReady: boolean;
   #alive = true;
-  /** The size of the last rejected message in each lane, or null once the sender has been notified that the lane is writable. */
+  /**
+   * The size of the last rejected message in each lane, or null once the sender has been notified that the
+   * lane is writable.
+   */
   readonly #refusedBytes: Record<Lane, number | null> = { control: null, bulk: null };
 
   constructor(host: ChannelHost, channel: number, proven: HandshakeResult, openedHere: boolean) {
@@ -63,8 +69,8 @@ export class BondChannel implements Bond {
     this.protocol = proven.protocol;
     this.bondId = proven.bondId;
     this.openedHere = openedHere;
-    // The side that accepted the bond must not send bulk data yet. Lanes are not ordered relative to each other, so its bulk data could
-    // overtake the last handshake message.
+    // The side that accepted the bond must not send bulk data yet. Lanes are not ordered relative to each
+    // other, so its bulk data could overtake the last handshake message.
     this.#bulkReady = openedHere;
     this.#frameHeader = encodeHead(RecordKind.data, channel);
   }
@@ -105,13 +111,18 @@ export class BondChannel implements Bond {
     this.#alive = false;
   }
 
-  /** Enables the bulk lane once the opener has confirmed the bond. Returns true if a sender was waiting for that. */
+  /**
+   * Enables the bulk lane once the opener has confirmed the bond. Returns true if a sender was waiting for
+   * that.
+   */
   bulkIsReady(): boolean {
     this.#bulkReady = true;
     return this.drained('bulk');
   }
 
-  /** Called when a lane has drained. Returns true if the message that the lane last rejected would now fit. */
+  /**
+   * Called when a lane has drained. Returns true if the message that the lane last rejected would now fit.
+   */
   drained(lane: Lane): boolean {
     const bytes = this.#refusedBytes[lane];
     // If the message still does not fit, keep waiting: the link reports the lane again when it is empty.

@@ -2,9 +2,9 @@ import type { Bond, BondEvents, Lane, Refusal } from '../../../contracts/transpo
 import type { Scheduler } from '../../../ports/clock.ts';
 
 /**
- * Delivers events to a group in order, one at a time, and never from inside a call to the transport. Incoming messages never arrive
- * during such a call, so they are delivered immediately unless other events are queued. All other events wait for the end of the event
- * loop turn.
+ * Delivers events to a group in order, one at a time, and never from inside a call to the transport. Incoming
+ * messages never arrive during such a call, so they are delivered immediately unless other events are queued.
+ * All other events wait for the end of the event loop turn.
  */
 export class BondEventQueue {
   readonly #scheduler: Scheduler;

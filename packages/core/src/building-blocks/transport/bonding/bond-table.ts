@@ -26,8 +26,8 @@ interface PendingHandshake {
 const NO_BOND_ID = new Uint8Array(BOND_ID_BYTES);
 const MAX_REMEMBERED = 1024;
 /**
- * The maximum number of duplicate processes that are tracked per bond. A duplicate is a process that claims the identity of the bond's
- * peer.
+ * The maximum number of duplicate processes that are tracked per bond. A duplicate is a process that claims
+ * the identity of the bond's peer.
  */
 const MAX_DUPLICATES = 16;
 
@@ -39,30 +39,37 @@ export function keyOfPeer(peer: PeerIdentity): MemberKey {
 /**
  * Holds one group's bonds, and ensures that there is at most one per (id, incarnation).
  *
- * A node continues an outgoing handshake only if it has no bond with the peer. The node's proof identifies the last bond with that peer
- * whose end the node has seen. So if an authenticated opener finds that the acceptor still has a bond, there are two cases. Either both
- * dialled at once, and the dial of the node with the lower key wins. Or the bond has died on the opener's side, and is replaced.
+ * A node continues an outgoing handshake only if it has no bond with the peer. The node's proof identifies
+ * the last bond with that peer whose end the node has seen. So if an authenticated opener finds that the
+ * acceptor still has a bond, there are two cases. Either both dialled at once, and the dial of the node with
+ * the lower key wins. Or the bond has died on the opener's side, and is replaced.
  *
- * A different process with the same identity is either a restart, whose old bond will soon time out, or runs on a copied directory. The new
- * process is rejected while the old process is pinged. If the old process answers, both are running, and the new process must learn that
- * reliably. Anyone can refuse a handshake, so a refusal cannot be trusted. The reason is therefore sent in a bond's end frame, which
- * requires authentication.
+ * A different process with the same identity is either a restart, whose old bond will soon time out, or runs
+ * on a copied directory. The new process is rejected while the old process is pinged. If the old process
+ * answers, both are running, and the new process must learn that reliably. Anyone can refuse a handshake, so
+ * a refusal cannot be trusted. The reason is therefore sent in a bond's end frame, which requires
+ * authentication.
  *
- * The peer of an attempt (an outgoing handshake) is not authenticated yet, and may be an impostor. An attempt therefore has priority only
- * for a limited time, and then yields to a second competing handshake. An honest attempt needs just one more message, and has finished
- * by then.
+ * The peer of an attempt (an outgoing handshake) is not authenticated yet, and may be an impostor. An attempt
+ * therefore has priority only for a limited time, and then yields to a second competing handshake. An honest
+ * attempt needs just one more message, and has finished by then.
  */
 export class BondTable {
   readonly #bonds = new Map<MemberKey, BondChannel>();
   readonly #attempts = new Map<MemberKey, PendingHandshake>();
   readonly #endedBondIds = new Map<MemberKey, Uint8Array>();
-  /** For each bond, the other processes that claimed its peer's identity, and whether the peer has answered a ping since. */
+  /**
+   * For each bond, the other processes that claimed its peer's identity, and whether the peer has answered a
+   * ping since.
+   */
   readonly #duplicates = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
   readonly #clock: Clock;
   readonly #priorityMs: number;
   #bondList: readonly BondChannel[] = [];
 
-  /** @param priorityMs how long an outgoing handshake (attempt) may block other handshakes with the same peer. */
+  /**
+   * @param priorityMs how long an outgoing handshake (attempt) may block other handshakes with the same peer.
+   */
   constructor(clock: Clock, priorityMs: number) {
     this.#clock = clock;
     this.#priorityMs = priorityMs;
@@ -78,9 +85,9 @@ export class BondTable {
   }
 
   /**
-   * Decides whether a new bond with the process `peer` must be ended as soon as it is established. Returns the reason if another process
-   * with the same identity is bonded, and has answered a ping since `peer` appeared. Otherwise, or if that is not known yet, returns
-   * null.
+   * Decides whether a new bond with the process `peer` must be ended as soon as it is established. Returns
+   * the reason if another process with the same identity is bonded, and has answered a ping since `peer`
+   * appeared. Otherwise, or if that is not known yet, returns null.
    */
   endOf(peer: PeerIdentity): BondRefused | null {
     const bond = this.#bonds.get(keyOfPeer(peer));
@@ -94,7 +101,8 @@ export class BondTable {
   }
 
   /**
-   * Registers an outgoing handshake once the peer has claimed an identity. Returns the value for `Prove.previous`.
+   * Registers an outgoing handshake once the peer has claimed an identity. Returns the value for
+   * `Prove.previous`.
    *
    * @throws BondRefused `ALREADY_BONDED` if a bond exists or another attempt has priority.
    */
@@ -169,8 +177,8 @@ export class BondTable {
   }
 
   /**
-   * Handles a second process that claims a bonded peer's identity: pings the bonded process, and returns the refusal for the second
-   * process.
+   * Handles a second process that claims a bonded peer's identity: pings the bonded process, and returns the
+   * refusal for the second process.
    */
   #handleDuplicate(bond: BondChannel, peer: PeerIdentity): BondRefused {
     const doubles = this.#duplicates.get(bond) ?? new Map<BootNonce, () => boolean>();
@@ -188,7 +196,9 @@ export class BondTable {
     );
   }
 
-  /** Returns true if an outgoing handshake (`rival`) has priority over another handshake with the same peer. */
+  /**
+   * Returns true if an outgoing handshake (`rival`) has priority over another handshake with the same peer.
+   */
   #hasPriority(rival: PendingHandshake | undefined): boolean {
     if (!rival) return false;
     if (rival.contested && this.#clock.now() - rival.since >= this.#priorityMs) return false;

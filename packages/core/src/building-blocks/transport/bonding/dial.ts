@@ -4,7 +4,10 @@ import type { MemberKey } from '../../../vocabulary/ids.ts';
 import { backoffMs, withJitter } from '../../delays.ts';
 import type { BondLimits } from './limits.ts';
 
-/** The redial interval for an address that leads to this node itself or to an already bonded peer. The address may be reassigned later. */
+/**
+ * The redial interval for an address that leads to this node itself or to an already bonded peer. The address
+ * may be reassigned later.
+ */
 const RECHECK_ADDRESS_MS = 30_000;
 
 /** The dependencies of a {@link Dial}. */
@@ -58,7 +61,9 @@ export class Dial {
     this.#scheduleRedial(withJitter(longest, random));
   }
 
-  /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
+  /**
+   * Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise.
+   */
   rests(key: MemberKey): void {
     this.#isOwnAddress = false;
     this.#bondedPeer = key;
@@ -67,8 +72,8 @@ export class Dial {
   }
 
   /**
-   * Called when the node at this address claims to be a peer that is bonded through another address. The claim is not authenticated, so the
-   * address is dialled again later.
+   * Called when the node at this address claims to be a peer that is bonded through another address. The
+   * claim is not authenticated, so the address is dialled again later.
    */
   restsElsewhere(key: MemberKey): void {
     this.rests(key);
@@ -85,7 +90,8 @@ export class Dial {
   /** Called when a bond has ended. Resumes dialling if that bond was the reason why this dial was paused. */
   bondEnded(key: MemberKey): void {
     if (this.#bondedPeer !== key || this.#stopped) return;
-    // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at full speed.
+    // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at
+    // full speed.
     const { clock, limits } = this.#deps;
     if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
     this.failed();

@@ -4,7 +4,8 @@ import type { Random } from '../../../ports/random.ts';
 const UNMATCHED_BINDING_BYTES = 32;
 
 /**
- * Returns a link that never throws. The switchboard calls links from timers and I/O callbacks, where a throw would end the process.
+ * Returns a link that never throws. The switchboard calls links from timers and I/O callbacks, where a throw
+ * would end the process.
  *
  * @param failed receives the name of the method that has thrown, and the error.
  */

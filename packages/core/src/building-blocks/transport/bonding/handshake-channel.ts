@@ -142,7 +142,10 @@ export class HandshakeChannel {
     this.#session.send(RecordKind.handshake, this.channel, encodeHandshake(message));
   }
 
-  /** Ends the bond right after mutual authentication, so that the peer can trust the reason. No local group sees the bond. */
+  /**
+   * Ends the bond right after mutual authentication, so that the peer can trust the reason. No local group
+   * sees the bond.
+   */
   #endAfterAuth(refused: BondRefused): void {
     this.#session.send(RecordKind.end, this.channel, encodeEnd(refused.code, refused.told));
     this.#fail(refused, false);
@@ -169,8 +172,8 @@ export class HandshakeChannel {
       if (!this.#dial) refusals.came(this.#group, refusal);
       else if (this.#group && !this.#dial.stopped) refusals.dialled(this.#group, refusal);
     }
-    // A quiet (unreported) refusal that arrives before the challenge has only one cause: the acceptor has recognized that this process
-    // dialled itself.
+    // A quiet (unreported) refusal that arrives before the challenge has only one cause: the acceptor has
+    // recognized that this process dialled itself.
     if (quiet && code === 'ALREADY_BONDED' && claimed === null) this.#dial?.reachedOneself();
     else this.#pauseDial(claimed);
     this.#session.failed(this);

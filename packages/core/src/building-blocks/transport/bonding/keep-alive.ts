@@ -9,8 +9,9 @@ export interface MonitoredLink {
 }
 
 /**
- * Detects links whose peer has silently disappeared. Any byte on the control lane counts as a sign of life, so a large frame on a slow link
- * is not mistaken for silence, and no pings are sent while whole frames arrive.
+ * Detects links whose peer has silently disappeared. Any byte on the control lane counts as a sign of life,
+ * so a large frame on a slow link is not mistaken for silence, and no pings are sent while whole frames
+ * arrive.
  */
 export class KeepAlive {
   readonly #clock: Clock;
@@ -46,7 +47,10 @@ export class KeepAlive {
     });
   }
 
-  /** Records that a slow frame is arriving on the control lane. The peer's pings wait behind it, so the peer needs a sign of life unasked. */
+  /**
+   * Records that a slow frame is arriving on the control lane. The peer's pings wait behind it, so the peer
+   * needs a sign of life unasked.
+   */
   frameIsArriving(): void {
     this.#isFrameArriving = true;
   }

@@ -1,15 +1,22 @@
 /** The limits and timeouts of a transport. All have defaults: see {@link DEFAULT_BOND_LIMITS}. */
 export interface BondLimits {
-  /** The largest message that a bond carries, in bytes. A larger frame ends the link with `FRAME_TOO_LARGE`. */
+  /**
+   * The largest message that a bond carries, in bytes. A larger frame ends the link with `FRAME_TOO_LARGE`.
+   */
   readonly maxMessageBytes: number;
   /**
-   * The number of bytes that may be queued in a link's control lane before `send` returns false. An empty lane always accepts one
-   * message.
+   * The number of bytes that may be queued in a link's control lane before `send` returns false. An empty
+   * lane always accepts one message.
    */
   readonly controlQueueBytes: number;
-  /** The number of bytes that may be queued in a link's bulk lane before `send` returns false. An empty lane always accepts one message. */
+  /**
+   * The number of bytes that may be queued in a link's bulk lane before `send` returns false. An empty lane
+   * always accepts one message.
+   */
   readonly bulkQueueBytes: number;
-  /** The timeout in milliseconds for connecting. The handshake then has a separate timeout of the same length. */
+  /**
+   * The timeout in milliseconds for connecting. The handshake then has a separate timeout of the same length.
+   */
   readonly handshakeMs: number;
   /** The maximum number of bonds and handshakes on one link. */
   readonly maxBondsPerLink: number;
@@ -21,7 +28,10 @@ export interface BondLimits {
   readonly pingMs: number;
   /** Milliseconds of silence after which a link is dead. */
   readonly deadMs: number;
-  /** The milliseconds within which a link that is suspected dead must receive something after a ping. Otherwise the link counts as dead. */
+  /**
+   * The milliseconds within which a link that is suspected dead must receive something after a ping.
+   * Otherwise the link counts as dead.
+   */
   readonly probeMs: number;
 }
 

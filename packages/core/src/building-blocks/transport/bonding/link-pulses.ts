@@ -4,8 +4,8 @@ import type { Clock, Timer } from '../../../ports/clock.ts';
 import { Pulse } from './pulse.ts';
 
 /**
- * The format version of pulses (coalesced heartbeats) and their answers. Frames of another version are ignored, so if the versions
- * differ, neither side relies on pulses.
+ * The format version of pulses (coalesced heartbeats) and their answers. Frames of another version are
+ * ignored, so if the versions differ, neither side relies on pulses.
  */
 const VERSION = 1;
 
@@ -22,9 +22,9 @@ export interface PulseHost {
 }
 
 /**
- * Coalesces the heartbeats of one link. In each interval one frame, the pulse, lists all quiescent bonds on the link, and the answer lists
- * those that the peer does not confirm. For each bond this is equivalent to a heartbeat message, and is ordered with its other messages.
- * The cost is one frame for any number of groups.
+ * Coalesces the heartbeats of one link. In each interval one frame, the pulse, lists all quiescent bonds on
+ * the link, and the answer lists those that the peer does not confirm. For each bond this is equivalent to a
+ * heartbeat message, and is ordered with its other messages. The cost is one frame for any number of groups.
  */
 export class LinkPulses {
   readonly #clock: Clock;
@@ -108,8 +108,8 @@ export class LinkPulses {
   }
 
   /**
-   * Schedules the next pulse (coalesced heartbeat) at a multiple of the interval, so that all links and quiescent groups of a process
-   * wake up together. Waking up costs more than the work itself.
+   * Schedules the next pulse (coalesced heartbeat) at a multiple of the interval, so that all links and
+   * quiescent groups of a process wake up together. Waking up costs more than the work itself.
    */
   #armTimer(): void {
     const every = this.#everyMs;

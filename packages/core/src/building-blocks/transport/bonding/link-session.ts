@@ -18,7 +18,10 @@ import type { Switchboard } from './switchboard.ts';
 
 /** An unauthenticated peer's link is closed after this many failed handshakes. */
 const MAX_FAILURES_BEFORE_AUTH = 8;
-/** Pings go unanswered while this many bytes are queued, so that a peer that pings without reading cannot exhaust memory. */
+/**
+ * Pings go unanswered while this many bytes are queued, so that a peer that pings without reading cannot
+ * exhaust memory.
+ */
 const MAX_WAITING_FOR_PONG = 64 * 1024;
 const EMPTY_BODY = new Uint8Array(0);
 const PING = encodeHead(RecordKind.ping, 0);
@@ -37,8 +40,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   readonly #keepAlive: KeepAlive;
   readonly #channels = new Map<number, HandshakeChannel | { bond: BondChannel; group: AttachedGroup }>();
   /**
-   * The bonds under backpressure. They are tracked separately to avoid scanning all bonds: a link drains after nearly every write, and
-   * may have thousands of bonds.
+   * The bonds under backpressure. They are tracked separately to avoid scanning all bonds: a link drains
+   * after nearly every write, and may have thousands of bonds.
    */
   readonly #backpressuredBonds = new Set<BondChannel>();
   /** When each lane's incomplete frame began to arrive or was last reported. Null between frames. */
@@ -53,7 +56,9 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #pingsSent = 0;
   #pongsReceived = 0;
   #awaitingPong: { group: AttachedGroup; dial: Dial }[] = [];
-  /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last bond. */
+  /**
+   * The timeout for the link to connect, to authenticate, or to get a new bond after losing its last bond.
+   */
   #deadlineTimer: Timer | null = null;
 
   constructor(board: Switchboard, address: string, dialled: boolean) {
@@ -82,8 +87,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   /**
-   * Sends a pulse (coalesced heartbeat) or its answer. A late frame of either kind is useless, so it is dropped if the control queue is
-   * full.
+   * Sends a pulse (coalesced heartbeat) or its answer. A late frame of either kind is useless, so it is
+   * dropped if the control queue is full.
    */
   #sendPulse(head: Uint8Array, body: Uint8Array): void {
     const open = this.#phase === 'open' && this.link.queued('control') < this.limits.controlQueueBytes;
@@ -226,8 +231,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   ask(): () => boolean {
     const before = this.#pingsSent;
     this.#ping();
-    // A pong does not identify its ping, but each ping gets at most one pong. So once the pongs outnumber the pings sent before this
-    // call, the peer has answered a ping sent since.
+    // A pong does not identify its ping, but each ping gets at most one pong. So once the pongs outnumber the
+    // pings sent before this call, the peer has answered a ping sent since.
     return () => this.#pongsReceived > before;
   }
 
@@ -325,7 +330,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
     if (this.#isOutgoing || kind !== RecordKind.handshake)
       throw new DecodeError(`a frame for channel ${number}, which does not exist`, 0);
     this.#lastChannel = number;
-    // A peer that sends handshakes without reading must not fill memory with refusals. A peer that is merely slow will retry.
+    // A peer that sends handshakes without reading must not fill memory with refusals. A peer that is merely
+    // slow will retry.
     if (this.link.queued('control') > this.limits.controlQueueBytes) return;
     const channel = HandshakeChannel.accepting(this, number);
     this.#channels.set(number, channel);
@@ -380,7 +386,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
     }
   }
 
-  /** Handles a link without channels. The dialling side closes it, and the accepting side waits a while for another handshake. */
+  /**
+   * Handles a link without channels. The dialling side closes it, and the accepting side waits a while for
+   * another handshake.
+   */
   #handleIdle(): void {
     if (this.#phase !== 'open' || this.#channels.size > 0) return;
     if (!this.#isOutgoing) {

@@ -7,8 +7,8 @@ export class Pulse implements BondPulse {
   /** Outgoing pulses (coalesced heartbeats) list this bond until this time. */
   beatUntil = Number.NEGATIVE_INFINITY;
   /**
-   * The sequence number of the first pulse (coalesced heartbeat) that has listed this bond since `beat` started the listing, or 0.
-   * Answers to earlier pulses do not apply to this bond.
+   * The sequence number of the first pulse (coalesced heartbeat) that has listed this bond since `beat`
+   * started the listing, or 0. Answers to earlier pulses do not apply to this bond.
    */
   firstNamed = 0;
   /** Incoming pulses (coalesced heartbeats) that list this bond are confirmed until this time. */

@@ -2,9 +2,9 @@ import { ByteReader } from '../../../codec/byte-reader.ts';
 import { ByteWriter } from '../../../codec/byte-writer.ts';
 
 /**
- * The kinds of frames on a link. A frame consists of its kind (1 byte), its channel (a varint) and a body. The dialling side numbers
- * channels from 1 and never reuses a number, so a frame for one bond cannot reach a later bond. These values are part of the wire
- * format.
+ * The kinds of frames on a link. A frame consists of its kind (1 byte), its channel (a varint) and a body.
+ * The dialling side numbers channels from 1 and never reuses a number, so a frame for one bond cannot reach a
+ * later bond. These values are part of the wire format.
  */
 export const RecordKind = Object.freeze({
   /** A handshake message. On a new channel, it starts a handshake. */
@@ -20,8 +20,8 @@ export const RecordKind = Object.freeze({
   /** The answer to a ping, on channel 0. */
   pong: 5,
   /**
-   * A coalesced heartbeat that lists quiescent bonds, on channel 0. A bond is listed only if the peer has agreed to coalesced heartbeats
-   * for that bond.
+   * A coalesced heartbeat that lists quiescent bonds, on channel 0. A bond is listed only if the peer has
+   * agreed to coalesced heartbeats for that bond.
    */
   pulse: 6,
   /** The answer to a pulse, on channel 0. It lists the bonds that are not confirmed. */

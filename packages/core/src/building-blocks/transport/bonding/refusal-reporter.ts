@@ -5,9 +5,15 @@ import type { AttachedGroup } from './attached-group.ts';
 
 const MAX_BURST_WARNINGS = 32;
 const WARNINGS_PER_SECOND = 8;
-/** A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this interval. */
+/**
+ * A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this
+ * interval.
+ */
 const REPEAT_WARNING_MS = 60_000;
-/** A peer that cannot be reached is probably starting or restarting. The failure is logged as a warning only after this time. */
+/**
+ * A peer that cannot be reached is probably starting or restarting. The failure is logged as a warning only
+ * after this time.
+ */
 const UNREACHABLE_GRACE_MS = 30_000;
 
 /** The dials to one address that have failed in a row. */
@@ -23,8 +29,8 @@ function isAbsence({ code }: Refusal): boolean {
 }
 
 /**
- * Logs refusals and reports them to the groups. Refusals of incoming connections are rate-limited, and the excess is only counted, so that
- * unknown clients cannot fill the disk with logs or memory with events.
+ * Logs refusals and reports them to the groups. Refusals of incoming connections are rate-limited, and the
+ * excess is only counted, so that unknown clients cannot fill the disk with logs or memory with events.
  */
 export class RefusalReporter {
   readonly #clock: Clock;
@@ -45,7 +51,10 @@ export class RefusalReporter {
     this.#tokensRefilledAt = clock.now();
   }
 
-  /** Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all groups are notified. */
+  /**
+   * Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all
+   * groups are notified.
+   */
   came(group: AttachedGroup | null, refusal: Refusal): void {
     const now = this.#clock.now();
     this.#warningTokens = Math.min(
@@ -79,7 +88,10 @@ export class RefusalReporter {
     this.#warnedAt.set(reason, now);
   }
 
-  /** Sets whether the node at `address` is expected to be offline at times. If so, a failure to reach it is never logged as a warning. */
+  /**
+   * Sets whether the node at `address` is expected to be offline at times. If so, a failure to reach it is
+   * never logged as a warning.
+   */
   allowAbsence(group: AttachedGroup, address: string, isAllowed: boolean): void {
     const addresses = this.#optionalAddresses.get(group) ?? new Set<string>();
     if (isAllowed) addresses.add(address);
@@ -100,7 +112,8 @@ export class RefusalReporter {
     const since = before?.since ?? now;
     const isExcused =
       now < since + UNREACHABLE_GRACE_MS || this.#optionalAddresses.get(group)?.has(refusal.address);
-    // A timeout also counts as absence. If the host or container at an address is gone, a dial times out instead of being refused.
+    // A timeout also counts as absence. If the host or container at an address is gone, a dial times out
+    // instead of being refused.
     const isAbsent = isAbsence(refusal) || refusal.code === 'HANDSHAKE_TIMEOUT';
     const level = isAbsent && isExcused ? 'info' : 'warn';
     const line = `${level} ${refusal.code} ${refusal.detail}`;

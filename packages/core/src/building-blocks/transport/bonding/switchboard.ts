@@ -34,8 +34,8 @@ export interface SwitchboardDeps {
 }
 
 /**
- * Implements the parts of a transport that do not depend on how bytes travel: routing to groups, handshakes, bonds, redialling, and
- * resolving simultaneous dials. A transport only has to supply links.
+ * Implements the parts of a transport that do not depend on how bytes travel: routing to groups, handshakes,
+ * bonds, redialling, and resolving simultaneous dials. A transport only has to supply links.
  */
 export class Switchboard {
   /** The dependencies that were passed to the constructor. */

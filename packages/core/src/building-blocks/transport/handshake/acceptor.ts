@@ -24,8 +24,9 @@ export interface AcceptorDeps<
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
   /**
-   * Called once, after the peer has authenticated and before this side sends its own proof. Throw BondRefused to reject the peer, for
-   * example because a live bond with it exists. `previous` is the peer's `Prove.previous`.
+   * Called once, after the peer has authenticated and before this side sends its own proof. Throw BondRefused
+   * to reject the peer, for example because a live bond with it exists. `previous` is the peer's
+   * `Prove.previous`.
    */
   admit(candidate: C, proven: HandshakeResult, previous: Uint8Array): void;
 }
@@ -117,8 +118,8 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       if (!haveCommon(credentials.groups(), open.groups)) continue;
       return { candidate, group: chooseGroup(groupsOf(credentials), credentials.local(), open) };
     }
-    // A node already listens before its log is open, and still listens while its groups close. A peer should treat a node in either
-    // state as not listening.
+    // A node already listens before its log is open, and still listens while its groups close. A peer should
+    // treat a node in either state as not listening.
     if (others.size === 0 && !ofNetwork)
       throw new BondRefused(
         'LINK_LOST',
@@ -166,8 +167,8 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
 }
 
 /**
- * This function avoids allocations: a node may have thousands of groups, and when a peer starts, the node scans all of them once for
- * each of the peer's groups.
+ * This function avoids allocations: a node may have thousands of groups, and when a peer starts, the node
+ * scans all of them once for each of the peer's groups.
  */
 function haveCommon(own: readonly GroupId[], asked: readonly GroupId[]): boolean {
   for (const group of own) if (asked.includes(group)) return true;

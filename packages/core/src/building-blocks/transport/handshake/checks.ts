@@ -13,7 +13,10 @@ export function showProcess(peer: PeerIdentity): string {
   return `${showPeer(peer)} (directory ${peer.incarnation.slice(0, 8)}, process ${peer.boot.slice(0, 8)})`;
 }
 
-/** Returns true if both peers have the same id and incarnation, which makes them the same member for consensus. */
+/**
+ * Returns true if both peers have the same id and incarnation, which makes them the same member for
+ * consensus.
+ */
 export function sameMember(a: PeerIdentity, b: PeerIdentity): boolean {
   return a.id === b.id && a.incarnation === b.incarnation;
 }
@@ -100,8 +103,8 @@ function showRange(peer: PeerIdentity): string {
 }
 
 /**
- * Returns the group id that both sides will use, or null if they share no group. The id of an initialized node wins. If both are
- * uninitialized, the acceptor's order decides.
+ * Returns the group id that both sides will use, or null if they share no group. The id of an initialized
+ * node wins. If both are uninitialized, the acceptor's order decides.
  */
 export function chooseGroup(own: readonly GroupId[], local: PeerIdentity, open: Open): GroupId | null {
   const common = own.find((group) => open.groups.includes(group));

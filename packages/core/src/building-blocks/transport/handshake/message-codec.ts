@@ -80,15 +80,16 @@ export function encodeHandshake(message: HandshakeMessage): Uint8Array {
 /**
  * Decodes an untrusted handshake message.
  *
- * @throws BondRefused `VERSION_MISMATCH` for another handshake version, or `BAD_HANDSHAKE` if the message is malformed or longer than
- *   {@link MAX_HANDSHAKE_BYTES} allows.
+ * @throws BondRefused `VERSION_MISMATCH` for another handshake version, or `BAD_HANDSHAKE` if the message is
+ *   malformed or longer than {@link MAX_HANDSHAKE_BYTES} allows.
  */
 export function decodeHandshake(bytes: Uint8Array): HandshakeMessage {
   try {
     return readMessage(bytes);
   } catch (error) {
     if (error instanceof BondRefused) throw error;
-    // RangeError comes from ids of the wrong form, DecodeError from everything else; nothing else can be thrown.
+    // RangeError comes from ids of the wrong form, DecodeError from everything else; nothing else can be
+    // thrown.
     throw new BondRefused(
       'BAD_HANDSHAKE',
       `invalid handshake message: ${(error as Error).message}: check that the address is a Smalti node and not ` +

@@ -10,13 +10,16 @@ export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
 /** Length of a bond's id. */
 export const BOND_ID_BYTES = 16;
-/** The maximum number of keys that a node accepts at a time. This is also the maximum number of proofs in a message. */
+/**
+ * The maximum number of keys that a node accepts at a time. This is also the maximum number of proofs in a
+ * message.
+ */
 export const MAX_KEYS = 8;
 /** The shortest group key, in bytes. */
 export const MIN_KEY_BYTES = 16;
 /**
- * The maximum number of ids by which a node may know one group: the node's current id for the group, and one id derived from each
- * accepted key.
+ * The maximum number of ids by which a node may know one group: the node's current id for the group, and one
+ * id derived from each accepted key.
  */
 export const MAX_GROUP_IDS = 9;
 /** The longest address in an identity, in characters. */
@@ -29,8 +32,8 @@ export interface Open {
   readonly kind: 'open';
   readonly network: NetworkId;
   /**
-   * The ids under which the opener knows the group, starting with the id it uses itself. There are 1 to {@link MAX_GROUP_IDS}, without
-   * duplicates.
+   * The ids under which the opener knows the group, starting with the id it uses itself. There are 1 to
+   * {@link MAX_GROUP_IDS}, without duplicates.
    */
   readonly groups: readonly GroupId[];
   readonly identity: PeerIdentity;
@@ -46,20 +49,29 @@ export interface Challenge {
   readonly nonce: Uint8Array;
 }
 
-/** The opener's proof. The opener proves first, so that an attacker who dials in gets no proof to attack offline. */
+/**
+ * The opener's proof. The opener proves first, so that an attacker who dials in gets no proof to attack
+ * offline.
+ */
 export interface Prove {
   readonly kind: 'prove';
   /**
-   * The id of the opener's most recent bond with the acceptor that the opener knows to have ended, or zeros if there is none. The id is
-   * {@link BOND_ID_BYTES} long. If the acceptor still considers a bond with the opener alive, it replaces that bond only if the bond has this
-   * id.
+   * The id of the opener's most recent bond with the acceptor that the opener knows to have ended, or zeros
+   * if there is none. The id is {@link BOND_ID_BYTES} long. If the acceptor still considers a bond with the
+   * opener alive, it replaces that bond only if the bond has this id.
    */
   readonly previous: Uint8Array;
-  /** One proof for each key that the opener accepts. There are 1 to {@link MAX_KEYS} proofs, each {@link PROOF_BYTES} long. */
+  /**
+   * One proof for each key that the opener accepts. There are 1 to {@link MAX_KEYS} proofs, each
+   * {@link PROOF_BYTES} long.
+   */
   readonly proofs: readonly Uint8Array[];
 }
 
-/** The acceptor's proof, made with the key that matched. This message completes the handshake and establishes the bond. */
+/**
+ * The acceptor's proof, made with the key that matched. This message completes the handshake and establishes
+ * the bond.
+ */
 export interface Bonded {
   readonly kind: 'bonded';
   readonly proof: Uint8Array;

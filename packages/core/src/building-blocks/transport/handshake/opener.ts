@@ -19,7 +19,10 @@ export interface HandshakeResult {
   readonly secret: Uint8Array;
 }
 
-/** The result of handling one message: the reply to send, and the authenticated peer once the handshake is complete. */
+/**
+ * The result of handling one message: the reply to send, and the authenticated peer once the handshake is
+ * complete.
+ */
 export interface HandshakeStep {
   readonly reply: HandshakeMessage | null;
   readonly proven: HandshakeResult | null;
@@ -36,15 +39,15 @@ export interface OpenerDeps {
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
   /**
-   * Called once, when the peer has claimed an identity but not yet authenticated. Returns the value for `Prove.previous`, or throws
-   * BondRefused, for example because a bond with the peer exists.
+   * Called once, when the peer has claimed an identity but not yet authenticated. Returns the value for
+   * `Prove.previous`, or throws BondRefused, for example because a bond with the peer exists.
    */
   approach(peer: PeerIdentity, bondId: Uint8Array): Uint8Array;
 }
 
 /**
- * The dialling side of a handshake. Call `start`, then pass each message to `receive`. A throw ends the handshake, and its code is sent to
- * the peer.
+ * The dialling side of a handshake. Call `start`, then pass each message to `receive`. A throw ends the
+ * handshake, and its code is sent to the peer.
  */
 export class Opener {
   readonly #deps: OpenerDeps;
@@ -132,7 +135,8 @@ export class Opener {
   #checkGroup({ group, identity }: Challenge): void {
     const own = this.#open.groups;
     const isInitialized = this.#ownIdentity.cluster !== null;
-    // An uninitialized node provisionally accepts an initialized peer's group id. The peer's proof covers that id.
+    // An uninitialized node provisionally accepts an initialized peer's group id. The peer's proof covers
+    // that id.
     const fits = isInitialized ? group === own[0] : identity.cluster !== null || own.includes(group);
     if (fits) return;
     throw new BondRefused(

@@ -9,14 +9,18 @@ export interface TranscriptInputs {
   readonly challenge: Challenge;
   /** The id of the previous bond, as sent in `Prove.previous`. */
   readonly previous: Uint8Array;
-  /** The channel binding: bytes known only to the two ends of the connection, such as a TLS exporter value, or empty. */
+  /**
+   * The channel binding: bytes known only to the two ends of the connection, such as a TLS exporter value, or
+   * empty.
+   */
   readonly binding: Uint8Array;
 }
 
 /**
- * Encodes the transcript that a proof covers. The first two messages hold the network, the offered and chosen groups, both identities and
- * both nonces. Every field is length-prefixed, so different conversations never give the same bytes. The label names the purpose and the
- * prover, so a proof cannot be reflected or reused for another purpose.
+ * Encodes the transcript that a proof covers. The first two messages hold the network, the offered and chosen
+ * groups, both identities and both nonces. Every field is length-prefixed, so different conversations never
+ * give the same bytes. The label names the purpose and the prover, so a proof cannot be reflected or reused
+ * for another purpose.
  */
 function encodeTranscript(label: string, conversation: TranscriptInputs): Uint8Array {
   return new ByteWriter(2048)
@@ -39,7 +43,10 @@ export function computeProof(
   return hasher.hmacSha256(key, encodeTranscript(`proof of the ${prover}`, conversation));
 }
 
-/** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated connection. */
+/**
+ * Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the
+ * authenticated connection.
+ */
 export function deriveSecret(hasher: Hasher, key: Uint8Array, conversation: TranscriptInputs): Uint8Array {
   return hasher.hmacSha256(key, encodeTranscript('secret of the bond', conversation));
 }

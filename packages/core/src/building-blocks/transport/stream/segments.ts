@@ -1,6 +1,7 @@
 /**
- * The wire format of a link over a byte stream. Each side sends the preface, and then segments. A segment is its kind (1 byte), the length of
- * its payload (2 bytes, big-endian) and the payload. Frames are split into segments, so that the two lanes can take turns.
+ * The wire format of a link over a byte stream. Each side sends the preface, and then segments. A segment is
+ * its kind (1 byte), the length of its payload (2 bytes, big-endian) and the payload. Frames are split into
+ * segments, so that the two lanes can take turns.
  */
 import { DecodeError } from '../../../codec/byte-reader.ts';
 import type { Lane } from '../../../contracts/transport/transport.ts';

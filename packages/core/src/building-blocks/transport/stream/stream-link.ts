@@ -22,17 +22,26 @@ import {
 
 /** The payload that one write takes from each lane, so that neither lane starves the other. */
 const MAX_WRITE_BYTES = 1024 * 1024;
-/** All groups may start their handshakes before the first one ends, so an unauthenticated peer may send this much for each possible bond. */
+/**
+ * All groups may start their handshakes before the first one ends, so an unauthenticated peer may send this
+ * much for each possible bond.
+ */
 const UNAUTHENTICATED_BYTES_PER_BOND = 512;
 const CLOSE_TIMEOUT_MS = 1000;
 
-/** An ordered, reliable stream of bytes in both directions. Every `Duplex` of Node.js is one, such as a TCP, TLS or Unix socket. */
+/**
+ * An ordered, reliable stream of bytes in both directions. Every `Duplex` of Node.js is one, such as a TCP,
+ * TLS or Unix socket.
+ */
 export interface ByteStream {
   /** Subscribes to the bytes that arrive. */
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown;
   /** Subscribes to the end of the stream. */
   on(event: 'end' | 'close' | 'error', listener: (error?: unknown) => void): unknown;
-  /** Sends bytes, and calls `done` when the stream can take more. A stream that is still connecting must buffer the bytes until it has connected. */
+  /**
+   * Sends bytes, and calls `done` when the stream can take more. A stream that is still connecting must
+   * buffer the bytes until it has connected.
+   */
   write(bytes: Uint8Array, done: (error?: unknown) => void): unknown;
   /** Ends the stream after the bytes that were written. */
   end(): unknown;
@@ -59,7 +68,10 @@ export function discard(stream: ByteStream): void {
   }
 }
 
-/** A link over one byte stream. It calls the stream only from the scheduler and from the stream's callbacks, never from a method of `Link`. */
+/**
+ * A link over one byte stream. It calls the stream only from the scheduler and from the stream's callbacks,
+ * never from a method of `Link`.
+ */
 export class StreamLink<Stream extends ByteStream> implements Link {
   readonly address: string;
   /** Resolves after the event `closed`. */
@@ -209,7 +221,10 @@ export class StreamLink<Stream extends ByteStream> implements Link {
     this.#deps.scheduler.endOfTurn(() => this.#write(stream));
   }
 
-  /** Writes one batch. The next follows from its callback, so that long event loop turns do not limit the throughput. */
+  /**
+   * Writes one batch. The next follows from its callback, so that long event loop turns do not limit the
+   * throughput.
+   */
   #write(stream: Stream): void {
     if (this.#isDestroyed) return;
     const pieces = this.#isPrefaceSent ? [] : [PREFACE];

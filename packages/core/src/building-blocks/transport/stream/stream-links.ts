@@ -10,28 +10,35 @@ const MAX_UNAUTHENTICATED_STREAMS = 64;
 /** All unauthenticated streams together may have sent this much, which bounds their pending handshakes. */
 const MAX_UNAUTHENTICATED_BYTES = 8 * 1024 * 1024;
 
-/** The options of {@link StreamLinks}. A node passes the platform ports (`clock`, `scheduler` and so on) to the function in `plugins.transport`. */
+/**
+ * The options of {@link StreamLinks}. A node passes the platform ports (`clock`, `scheduler` and so on) to
+ * the function in `plugins.transport`.
+ */
 export interface StreamLinksOptions<Stream extends ByteStream = ByteStream>
   extends Omit<SwitchboardDeps, 'limits' | 'connect'> {
   /**
-   * Opens a stream to an address. The stream may still be connecting. If this function throws or rejects, the address is dialled again later.
-   * `signal` aborts if the link ends while the returned promise is pending.
+   * Opens a stream to an address. The stream may still be connecting. If this function throws or rejects, the
+   * address is dialled again later. `signal` aborts if the link ends while the returned promise is pending.
    */
   readonly dial: (address: string, signal: AbortSignal) => Stream | Promise<Stream>;
-  /** Returns the channel binding of a connected stream, such as a TLS exporter value. By default there is none. */
+  /**
+   * Returns the channel binding of a connected stream, such as a TLS exporter value. By default there is
+   * none.
+   */
   readonly binding?: (stream: Stream) => Uint8Array;
   /** Overrides the limits. A field that is left out has its default. */
   readonly limits?: Partial<BondLimits>;
   /**
-   * The bulk bytes that may be in flight on one stream: at least 16 KiB, and 256 KiB by default. At most this much bulk data can be ahead
-   * of a heartbeat. A transfer moves at most this much in each round trip.
+   * The bulk bytes that may be in flight on one stream: at least 16 KiB, and 256 KiB by default. At most this
+   * much bulk data can be ahead of a heartbeat. A transfer moves at most this much in each round trip.
    */
   readonly bulkWindowBytes?: number;
 }
 
 /**
- * Turns duplex byte streams into links, with framing, lanes and backpressure, and runs a {@link Switchboard} on them. A transport supplies
- * only a dialler and a listener. Peers are authenticated, but encryption is the stream's job. See the [guide](docs/toolkit/transports.md).
+ * Turns duplex byte streams into links, with framing, lanes and backpressure, and runs a {@link Switchboard}
+ * on them. A transport supplies only a dialler and a listener. Peers are authenticated, but encryption is the
+ * stream's job. See the [guide](docs/toolkit/transports.md).
  */
 export class StreamLinks<Stream extends ByteStream = ByteStream> {
   /** The value for `Transport.maxMessageBytes`. */
@@ -63,7 +70,10 @@ export class StreamLinks<Stream extends ByteStream = ByteStream> {
     });
   }
 
-  /** Takes over a stream that the listener has accepted. `address` names its remote end, as `host:port` if it has a host. */
+  /**
+   * Takes over a stream that the listener has accepted. `address` names its remote end, as `host:port` if it
+   * has a host.
+   */
   accept(stream: Stream, address: string): void {
     if (this.#isClosed) {
       discard(stream);
@@ -80,7 +90,10 @@ export class StreamLinks<Stream extends ByteStream = ByteStream> {
     return this.#board.attach(credentials, events);
   }
 
-  /** Notifies all peers, and resolves when all streams are destroyed, within a second. The transport must close its listener itself. */
+  /**
+   * Notifies all peers, and resolves when all streams are destroyed, within a second. The transport must
+   * close its listener itself.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#board.close();
@@ -104,7 +117,10 @@ export class StreamLinks<Stream extends ByteStream = ByteStream> {
     );
   }
 
-  /** Drops the oldest unauthenticated stream of the host that has most of them, so that one host cannot lock the members out. */
+  /**
+   * Drops the oldest unauthenticated stream of the host that has most of them, so that one host cannot lock
+   * the members out.
+   */
   #limitStrangers(): void {
     const strangers = [...this.#links].filter(({ isStranger }) => isStranger);
     if (strangers.length <= MAX_UNAUTHENTICATED_STREAMS) return;
