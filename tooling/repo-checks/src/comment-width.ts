@@ -122,12 +122,17 @@ function wrapLines(given: readonly string[], width: number): string[] {
   let isInCode = false;
   /** The indentation of a continued line, which is not empty in a list item. */
   let hanging = '';
+  /** A line that is indented further than this is code or a layout, which must keep its line breaks. */
+  let maxIndent = 0;
   for (const [i, line] of lines.entries()) {
     if (line.trimStart().startsWith('```')) isInCode = !isInCode;
     const start = PARAGRAPH_START.exec(line);
     const [indent = ''] = /^ */.exec(line) ?? [];
-    if (start !== null || line === '') hanging = ' '.repeat(start?.[1]?.length ?? 0);
-    const isIndentedCode = start === null && indent.length > hanging.length + 2;
+    if (start !== null || line === '') {
+      hanging = ' '.repeat(start?.[1]?.length ?? 0);
+      maxIndent = start === null ? 0 : hanging.length + 2;
+    }
+    const isIndentedCode = start === null && indent.length > maxIndent;
     if (line.length <= width || isInCode || isIndentedCode || VERBATIM_LINE.test(line)) continue;
     const at = findBreak(line, Math.max(indent.length, start?.[1]?.length ?? 0), width);
     if (at === null) continue;
@@ -135,7 +140,7 @@ function wrapLines(given: readonly string[], width: number): string[] {
     const [nextIndent = ''] = /^ */.exec(next) ?? [];
     const isContinued =
       !(next === '' || PARAGRAPH_START.test(next) || VERBATIM_LINE.test(next) || next.includes('```')) &&
-      nextIndent.length <= hanging.length + 2;
+      nextIndent.length <= maxIndent;
     lines[i] = line.slice(0, at).trimEnd();
     if (isContinued) lines[i + 1] = `${nextIndent}${overflow} ${next.trimStart()}`;
     else lines.splice(i + 1, 0, (start === null ? indent : hanging) + overflow);

@@ -25,6 +25,7 @@ it.each([
 it.each([
   ['a code block', block('```ts', `${FULL} more`, '```')],
   ['a table', block(`| ${FULL} | more |`)],
+  ['an indented layout', block('The format:', `  ${FULL} more`)],
   ['a directive', [`// @ts-expect-error ${FULL}`]],
   ['a string that looks like a comment', ['`', `// ${FULL} more`, '`;']],
 ])('leaves %s', (_, lines) => {
