@@ -1,3 +1,9 @@
+/*
+ * This file delays the resending of a query that may have crashed a node. A *loss* is a connection that ends
+ * abruptly while the node has the query, which then becomes a *suspect*. After its first loss, a query is
+ * resent at once. After further losses, it waits for the start of the next *period*: a span of group time
+ * whose length grows with the number of losses.
+ */
 import type { Clock, Random } from '@smalti/core';
 import { callNameBytes } from '@smalti/machine/internal';
 import type { Link } from './link.ts';
@@ -38,9 +44,9 @@ interface Suspect {
  * Decides when an encoded query may be sent again. A client cannot tell whether its query has ended a node's
  * process. Resending it at once would end each node as soon as it has restarted.
  *
- * A query waits until the next period of group time begins. So all clients try at about the same time, and
- * the group serves in between, however many they are. The name of a service's query shifts its periods, so
- * that harmless queries are tried while the group serves.
+ * A query waits until the next period of group time begins. So any number of clients try at about the same
+ * time, and the group serves in between. The periods of a service's query are offset by a *shift*, which is
+ * derived from the query's name, so that harmless queries are tried while the group serves.
  */
 export class CrashBackoff {
   readonly #deps: CrashBackoffDeps;

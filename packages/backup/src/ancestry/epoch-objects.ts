@@ -9,8 +9,7 @@
  *   epochs/probe-<random>                    asks each running leader for its position
  *   epochs/probe-<random>-<epoch>-<index>    a leader's answer
  *   bridges/<epoch>-<index>-<root>           a checkpoint that the log of layout 1 names too
- *   ends/<epoch>-<index>-<time>              the entry after which this history has written nothing in layout
- *   1
+ *   ends/<epoch>-<index>-<time>              the entry after which this history wrote nothing in layout 1
  */
 import { type ArchiveObject, type ClusterId, SmaltiError, textCodec } from '@smalti/core';
 import type { Epoch } from '@smalti/core/internal';

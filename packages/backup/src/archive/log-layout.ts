@@ -2,8 +2,7 @@
  * The keys of the archived log, under `v2/<cluster>/segments/` in layout 2 and under
  * `log/<cluster>/segments-1/` in layout 1.
  *
- *   <first>-<last>-<first time>-<last
- *   time>-<offset>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip][-start]
+ *   <first>-<last>-<first time>-<last time>-<offset>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip][-start]
  */
 import type { ArchiveObject, ChunkName, ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';

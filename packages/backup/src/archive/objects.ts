@@ -3,7 +3,7 @@
  *
  *   index      for each chunk of the pack, in order: its name and its length
  *   manifest   the checkpoint's manifest as in a backup file, preceded by its length; then the id of each
- *   pack that it may need
+ *              pack that it may need
  */
 import {
   ByteReader,

@@ -7,8 +7,7 @@ import { type ChunkName, fromHex, type Hasher } from '@smalti/core';
  *     first      the manifest
  *     others     one chunk each, the root first; a chunk may occur more than once
  *   trailer    u32 zero, u32 CRC-32, u64 number of chunk records, u64 bytes of chunks, and the 32-byte seal:
- *   a SHA-256
- *              chain over the manifest and the names of all chunks in file order
+ *              a SHA-256 chain over the manifest and the names of all chunks in file order
  */
 
 const MAGIC = new TextEncoder().encode('smalti-backup\n');

@@ -1,3 +1,12 @@
+/*
+ * This file adds *history records* to the upload of checkpoints in archive layout 1. Copies of a cluster can
+ * write to the same archive, and the keys of that layout do not show which copy wrote a checkpoint.
+ *
+ * So an uploader stores a record before each checkpoint's manifest, which is the object that completes the
+ * upload. The record lists the checkpoints of the uploader's own history, with their calendar offsets and
+ * sizes, and the last known checkpoints or log segments of other ("foreign") histories. Restores and
+ * retention use the records to keep the histories apart.
+ */
 import type { ClusterId } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { byIndex } from '../archive/layout.ts';
@@ -15,16 +24,20 @@ import { encodeRecord, listRecordKeys } from './history-record.ts';
 import { OwnHistory } from './own-history.ts';
 
 /**
- * A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a
- * record can date it.
+ * A record keeps at most this many checkpoints whose manifests are not in the archive. A deposed leader may
+ * still finish uploading such a checkpoint, and only a record has the calendar offset that gives its date.
  */
 const MAX_UNLISTED_CHECKPOINTS = 8;
 
 /**
- * Uploads checkpoints to an archive, sending only the chunks that the newest
- * [generation](docs/reference/backups.md#retention) lacks, and applies the retention policy. It needs no lock
- * and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at
- * a time. It writes [layout 1](docs/reference/backups.md#layouts), which releases from 0.3.0 on can read.
+ * Uploads checkpoints to an archive in [layout 1](docs/reference/backups.md#layouts), which releases from
+ * 0.3.0 on can read. Before each checkpoint, it stores a record of the checkpoints that belong to its
+ * history.
+ *
+ * The base class does the rest: it sends only the chunks that the newest
+ * [generation](docs/reference/backups.md#retention) lacks, and applies the retention policy. An uploader
+ * needs no lock and no proof of leadership, so several may use one archive at once. Each runs one upload at a
+ * time.
  */
 export class ArchiveUploader extends CheckpointUploader {
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
@@ -60,6 +73,9 @@ class RecordKeeper implements HistoryKeeper {
     const uploaded = { ...pointOf(pending), leadMs, bytes: stateBytes };
     const client = this.#client;
     const listing = await listCluster(client, cluster, signal, this.#lastHistory?.history.listing);
+    // `evidence` gives access to this node's committed entries, with which the archived objects are compared.
+    // The result has groups of objects ("claims"): `adopted` are those that count as this history's, and
+    // `foreign` are those that certainly belong to another history.
     const history = await OwnHistory.of(listing, uploaded, evidence, signal);
     onListed(history);
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);

@@ -1,6 +1,17 @@
 /*
- * A copy of a data directory has the same cluster id, and can reach the same terms and indexes. So the
- * objects of one cluster can belong to several histories, which only their content tells apart.
+ * This file decides which of a cluster's objects in archive layout 1 can belong to one history. A copy of a
+ * data directory has the same cluster id, and can reach the same terms and indexes, so only the content of
+ * the objects tells histories apart.
+ *
+ * A *state* is a checkpoint, or the end of a log segment. A *claim* is a set of states that belong to one
+ * history: a chain of segments (a *path*) with its checkpoints, a leader's list of its checkpoints (a
+ * *record*), or a sequence of checkpoints that no record lists. A claim's *tip* is its last state. Two claims
+ * *conflict*, and so belong to different histories, in these cases:
+ *
+ * - Group time falls as the index rises, or one index has two times or two different checkpoints.
+ * - A path passes the index of the other claim's checkpoint, but no segment ends there.
+ * - A record lists a state of the other claim as *foreign*, which means part of another history.
+ * - Their objects were read, and have different entries or a falling term (see `comparisons.ts`).
  */
 import type { ClusterId } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
@@ -177,7 +188,10 @@ export class Claim {
   }
 }
 
-/** The claims that are taken to be one history, and those that this rules out. */
+/**
+ * Collects the claims of one history (`members`), and tracks the claims that are *excluded* from it. A claim
+ * is excluded if it conflicts with a member, or shares a state from after the fork with an excluded claim.
+ */
 export class Lineage {
   readonly members: Claim[] = [];
   readonly #claims: readonly Claim[];

@@ -1,3 +1,9 @@
+/*
+ * This file reads objects of archive layout 1 to find the forks between histories that the keys alone do not
+ * show. It compares the last segment of a *path*, which is a chain of log segments, with an overlapping
+ * segment or with the next checkpoint after a gap. The two belong to different histories if their entries
+ * differ, or if the term falls across the gap.
+ */
 import { compareBytes, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';

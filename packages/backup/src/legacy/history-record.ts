@@ -1,9 +1,14 @@
 /*
- * A history record, under `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8
- * bytes.
+ * This file encodes and reads the *history records* of archive layout 1. In a record, a leader lists the
+ * checkpoints of its own history, and names checkpoints and log segments of other ("foreign") histories. A
+ * record whose content does not match the hash in its key is ignored.
  *
- *   the number of checkpoints; for each, in ascending order: its index, group time, calendar offset, size and
- *   short name then the name of each checkpoint or segment that belongs to another history
+ * The key is `log/<cluster>/histories-1/<index>-<hash>`. Numbers are varints, and names have 8 bytes. The
+ * body consists of:
+ *
+ * 1. the number of checkpoints;
+ * 2. for each checkpoint, in ascending order: its index, group time, calendar offset, size and short name;
+ * 3. the name of each foreign checkpoint or segment.
  */
 import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';

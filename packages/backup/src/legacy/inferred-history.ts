@@ -1,3 +1,17 @@
+/*
+ * This file groups a cluster's objects in archive layout 1 into histories. That layout does not record which
+ * copy of the cluster wrote an object, so the histories are inferred from these facts:
+ *
+ * - A *state* is a checkpoint, or the end of a log segment.
+ * - A *path* is a chain of segments, each of which names the one before.
+ * - A *record* is an object in which a leader lists its own checkpoints, and states of other histories.
+ * - A *claim* is a set of states that belong to one history: a path with its checkpoints, a record, or a
+ *   sequence of checkpoints that no record lists. Its *tip* is its last state.
+ *
+ * Two claims *conflict* if one log cannot contain both: for example, one index has two different checkpoints,
+ * or group time falls as the index rises (`claims.ts` lists all cases). A claim joins a history unless
+ * a conflict shows that it may belong elsewhere: see `buildHistory`. Several histories can share a claim.
+ */
 import type { ClusterId } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, byIndex, type Generation, type LogPoint } from '../archive/layout.ts';
@@ -15,11 +29,7 @@ import {
 import { checkpointNamesOn, checkpointsOn, endsOf, type SegmentPath } from './paths.ts';
 import { Timeline } from './timeline.ts';
 
-/**
- * Presents one history of an archive in layout 1 to restores and listings. That layout does not record which
- * copy of a cluster wrote an object. Its histories are therefore inferred: objects that contradict each other
- * belong to different histories (see `claims.ts`).
- */
+/** Presents one inferred history, which consists of `claims`, to restores and listings. */
 export class InferredHistory implements HistoryPart {
   readonly name: string;
   readonly generations: readonly Generation[];
@@ -50,8 +60,8 @@ export class InferredHistory implements HistoryPart {
       .sort((a, b) => a.first - b.first);
     this.#exclusiveStates = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
     this.name = (this.#exclusiveStates[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
-    // A root has the same calendar offset in every history, and the record that has it may be part of another
-    // history than the checkpoint's path.
+    // A checkpoint has the same calendar offset in every history. All records are searched, because the one
+    // that lists the checkpoint may belong to another history.
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
     this.#offsetsByCheckpoint = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
   }
@@ -108,7 +118,8 @@ export async function listInferredHistories(
   signal: AbortSignal,
 ): Promise<{ readonly listing: ClusterListing; readonly histories: readonly InferredHistory[] }> {
   const listing = await listCluster(client, cluster, signal);
-  // Records come first, because only they can name the states of another history.
+  // Each claim that is in no history yet starts one. Records get the first turn, because only a record has a
+  // leader's own list of the states of other histories.
   const claims = buildClaims(listing).sort((a, b) => Number(a.record === null) - Number(b.record === null));
   const groups: Claim[][] = [];
   for (const first of claims) {
@@ -122,14 +133,21 @@ export async function listInferredHistories(
 }
 
 /**
- * Returns the claims that form one history with `first`. Of two that conflict, neither joins unless a shared
- * state proves its place.
+ * Returns the claims that form one history with `first`, which are called its *members*. A claim is
+ * *excluded* if it conflicts with a member, or shares a state from after the fork with an excluded claim. A
+ * claim that is neither a member nor excluded is *open*. Open claims join in two passes:
+ *
+ * 1. A claim joins if a shared state links it: it has the history's last state, or a member has its tip.
+ * 2. The remaining claims join unless they are *disputed*, which means that they may belong to another
+ *    history. So if two of them conflict with each other, neither joins.
  */
 function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   const lineage = new Lineage(claims, first);
   const { members } = lineage;
   const openClaims = () => claims.filter((each) => !members.includes(each) && !lineage.excludes(each));
-  // A record of the common past rules these out, but they may still be this history's past.
+  // A copy can write a record that ends before the fork, and lists the original's later states as another
+  // history's. If that record joins, it excludes the claims with those states, although they may be this
+  // history's past. These *rivals* stay excluded, but an open claim that conflicts with one is disputed.
   const rivals: Claim[] = [];
   for (let { tip } = first; ; ) {
     const linked = openClaims().find(
@@ -142,8 +160,10 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   }
   const open = openClaims();
   const excluded = claims.filter((each) => lineage.excludes(each));
-  // A leader that could not tell which history it continues records only their common past. Its later states
-  // then fit both, and belong to one at most.
+  // A leader that could not tell which of two histories it continues lists only their common past, and then
+  // its own checkpoints. Its record conflicts with neither history, but belongs to one at most. So if any
+  // claim is excluded, an open record is *unrelated* if it ends after the members, and shares no state with
+  // them beyond `commonEnd`. That is the index of the last state that members and excluded claims share.
   const end = Math.max(...members.map(({ tip }) => tip.index));
   const isAmong = (some: readonly Claim[], name: string): boolean =>
     some.some(({ names }) => names.has(name));
@@ -155,6 +175,8 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
     !states.some(({ index, name }) => index > commonEnd && isAmong(members, name));
   const unrelated = excluded.length === 0 ? [] : open.filter(isUnrelated);
   const conflicting = conflictingAmong(open.concat(/* mark: reader-doubts-record */ rivals));
+  // An open claim is disputed if it is conflicting or unrelated. It is also disputed if it names a state that
+  // an excluded or disputed claim names too, after the last state that each shares with the members.
   const disputed = lineage.disputedAmong(open, [...excluded, ...conflicting, ...unrelated]);
   for (const claim of open) if (!disputed.has(claim) && !lineage.excludes(claim)) lineage.add(claim);
   return members;

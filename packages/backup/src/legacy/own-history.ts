@@ -12,7 +12,16 @@ import {
 } from './claims.ts';
 import { checkpointNamesOn, checkpointsOn, endsOf } from './paths.ts';
 
-/** Divides the objects of a cluster into those of the uploader's history, and the others. */
+/**
+ * Divides a cluster's objects in archive layout 1 into those of the uploader's history and the others, so
+ * that retention deletes nothing that another history needs.
+ *
+ * It sorts *claims*, which are groups of checkpoints and log segments that belong to one history (see
+ * `claims.ts`). A claim is *foreign* if it conflicts with this node's log or with a claim that the log
+ * confirms, or if it reaches beyond a commit index that a quorum has confirmed. A claim is *undecided* if it
+ * may belong to another history, and otherwise *adopted*. Only the objects of adopted claims may be deleted,
+ * and only after the last checkpoint that a foreign or undecided claim shares.
+ */
 export class OwnHistory {
   readonly listing: ClusterListing;
   /** The claims of this history. */

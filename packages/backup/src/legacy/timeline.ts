@@ -1,7 +1,11 @@
 /*
- * Finds the state at a calendar time. Calendar time falls when the clocks are set back, so a history can pass
- * one time several times, and can jump over it. Only a pass during which the clock showed that time is
- * certain.
+ * This file finds the state that a history in archive layout 1 had at a calendar time. Clocks can be set back
+ * or forward, so a history can reach one time more than once. Each such occasion is a *pass*, in which the
+ * clock has either *shown* the time or may have jumped over it. A clock is *stale* if it was set back by
+ * mistake, which a later step forward reveals.
+ *
+ * The last pass is chosen if its clock was not stale, and each earlier pass can be a mistaken jump ahead.
+ * Otherwise the time is refused as ambiguous. docs/internals/archive-layout-1.md has the exact rules.
  */
 import { type Entry, EntryKind, payloadOf, readSafeInteger, SmaltiError } from '@smalti/core';
 import { byIndex, type LogPoint } from '../archive/layout.ts';

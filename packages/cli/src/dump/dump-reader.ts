@@ -34,8 +34,11 @@ const ENCODED_FILES: readonly (readonly [hex: RegExp, cause: string])[] = [
 ];
 
 /**
- * Reads, checks and sorts a dump. Call `readHeader`, `readRows` and `sortedRows` in this order. Their errors
- * name the line.
+ * Reads, checks and sorts a *dump*, which is the file of JSON lines that `smalti dump` writes. Call
+ * `readHeader`, `readRows` and `sortedRows` in this order. Their errors name the line.
+ *
+ * The rows of a service's task index are *derived*: the reader computes them from the tasks, and keeps an
+ * index row from the file only if it matches the computed one.
  */
 export class DumpReader {
   readonly #file: BackupFile;

@@ -1,6 +1,6 @@
 import { BackupFile } from '../backup-file/backup-file.ts';
 
-/** A run is written to disk once its rows have this size. */
+/** A *run* is a batch of rows that is sorted in memory. It is written to disk once it has this size. */
 const RUN_BYTES = 16 * 1024 * 1024;
 /** The merge buffers this much of each run, which is 0.2 % of all rows. */
 const READ_BYTES = 32 * 1024;

@@ -1,4 +1,9 @@
-/** Reads the rows of a defined machine from a checkpoint and the entries after it. */
+/**
+ * This file computes the rows of a machine from `defineService` or `defineMachine`, given a checkpoint and
+ * the log entries after it. A service logs its writes, so `replayWrites` needs none of the application's
+ * code. A command in the form of `defineMachine` is logged as a call instead, which only `replayHandlers` can
+ * apply.
+ */
 import type { ChunkSource } from '@smalti/backup';
 import {
   type AnyStateMachine,
@@ -22,7 +27,7 @@ const DELETED = '';
 export interface StoredState {
   readonly root: CheckpointRoot;
   readonly chunks: ChunkSource;
-  /** All skip entries after the checkpoint. */
+  /** All entries that `smalti skip` has logged after the checkpoint. */
   readonly skips: readonly Entry[];
   /** Yields the verified entries after the checkpoint. */
   entries(): AsyncIterable<readonly Entry[]> | Iterable<readonly Entry[]>;
@@ -37,8 +42,8 @@ export interface ReplayedState {
   /** The rows come in the order of their keys, and can be read once. */
   readonly rows: AsyncIterable<StoredRow>;
   /**
-   * The first command in the form of `defineMachine` that needs its handler, or null. After one, only a
-   * replay of the hidden maps is complete.
+   * The name of the first command in the form of `defineMachine` that needs its handler, or null. After such
+   * a command, the rows are complete only for Smalti's own maps, whose keys start with `HIDDEN_PREFIX`.
    */
   readonly unappliedCommand: string | null;
 }

@@ -4,8 +4,7 @@
  *
  *   10:00  Release 0.6.0 writes up to index 6.
  *   10:01  The host `production` is upgraded, and switches to layout 2. Its volume is copied at index 12. Its
- *   clock is set forward by ten
- *          minutes at index 14, and back by three seconds at index 16.
+ *          clock is set forward by ten minutes at index 14, and back by three seconds at index 16.
  *   10:30  The host `staging` starts from the copy.
  *   10:40  The host `restored` runs a new cluster that was restored from staging.
  *   10:50  Production is rolled back to 0.6.0, which adds the objects in `late`.

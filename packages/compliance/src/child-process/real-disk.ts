@@ -1,3 +1,8 @@
+/*
+ * This file injects disk faults for the compliance tests of a log store that runs in a child process.
+ * `strace` delays or fails the store's system calls, and `prlimit` makes its writes fail. If the needed
+ * program does not work on this system, the test case is skipped.
+ */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { open, readFile, rm, writeFile } from 'node:fs/promises';

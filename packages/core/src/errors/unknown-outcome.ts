@@ -1,3 +1,7 @@
+/*
+ * This file builds the error for a call that has failed, but may have changed data. Such an error must never
+ * look safe to retry, because a retry could apply the change twice.
+ */
 import { type ErrorCode, SmaltiError } from './smalti-error.ts';
 
 /** These codes promise that a write had no effect, so programs repeat it without reading `outcome`. */

@@ -25,8 +25,8 @@ class CallPromise extends Promise<unknown> {
 }
 
 /**
- * Sends the calls of one attempt of an action. They have their own handle, so they keep their order and delay
- * no claim.
+ * Sends the calls of one attempt of an action. The calls have their own handle, so they keep their order, and
+ * do not delay the commands with which the leader records the attempts of other tasks.
  */
 export class ActionCalls {
   readonly functions: Pick<ServiceActionContext, 'commands' | 'queries'>;

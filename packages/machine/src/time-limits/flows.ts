@@ -67,7 +67,7 @@ class Flow<Item> {
   }
 }
 
-/** The flows of one handler that have waiting calls, in the order of their turns. */
+/** A *lane* holds flows of one handler that have waiting calls, in the order of their turns. */
 interface Lane<Item> {
   readonly flows: Set<Flow<Item>>;
   waitsForPause: boolean;

@@ -1,10 +1,10 @@
 /**
- * Lets a node wait until another process has released its data directory.
+ * This file lets a starting node wait until another process has released the node's data directory.
  *
- * The wait surrounds the whole start. A start binds its ports before it locks the directory, and it reads
- * files before it has the lock, so a wait at the lock would hold the ports and then act on stale contents.
- * Only a start takes the lock. A poll that took it could be mistaken for a store plugin's own lock by a node
- * that starts at the same time.
+ * The node retries its whole startup, and does not wait at the directory's lock. Startup binds ports and
+ * reads files before it takes the lock, so a node that waited there would block the ports, and then act on
+ * stale files. Between attempts, the node only looks for the lock's holder. If it took the lock as a test,
+ * another starting node could mistake that for the lock of its own store plugin.
  */
 import { type Clock, type Logger, SmaltiError } from '@smalti/core';
 import { findLiveHolder } from '@smalti/platform-node/internal';

@@ -3,7 +3,11 @@ import { ancestryOf } from '@smalti/raft/internal';
 import type { TaskHold } from '../view/view.ts';
 import type { NodeService } from './node-service.ts';
 
-/** Returns the hold on a service's tasks in this node's state, or null if there is none. Never throws. */
+/**
+ * Returns the *hold* on a service's tasks in this node's state, or null if there is none. While a hold is
+ * set, as after `smalti restore --hold-tasks`, no task starts. The result has a warning for each member that
+ * may run a release which ignores holds. This function never throws.
+ */
 export function readTaskHold({ machine, group }: NodeService): TaskHold | null {
   if (group === null) return null;
   let since: number | null = null;

@@ -1,3 +1,9 @@
+/*
+ * This file runs blocking calls, such as the writes and syncs of a log, on a worker thread, so that they do
+ * not wait behind the application's work in the thread pool of Node.js. Calls travel as messages. One synced
+ * write at a time can use the *slot* instead, which is a buffer in shared memory. `thread-program.ts` has the
+ * code that the thread runs.
+ */
 import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { Worker } from 'node:worker_threads';

@@ -1,3 +1,7 @@
+/*
+ * This file lists the file and compression calls that a disk thread (`disk-thread.ts`) can make. It also
+ * implements each call on the thread pool of Node.js, for callers that have no disk thread.
+ */
 import * as fs from 'node:fs';
 import zlib from 'node:zlib';
 import { nextTick } from '../real-timers.ts';

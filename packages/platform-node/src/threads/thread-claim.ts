@@ -15,8 +15,9 @@ const claimsWithThread = new Set<ThreadClaim>();
 const idleThreads = new Map<DiskThread, Timeout>();
 
 /**
- * Gives its owner, such as a disk, a thread of its own for as long as a call is pending or a file is open. A
- * `Disk` is never closed, so nothing else shows when its thread can end.
+ * A *claim* gives its owner, such as a disk, a worker thread for blocking calls. The owner keeps the thread
+ * while a call is pending or a file is open, because a `Disk` has no `close` that could end the thread. If
+ * {@link MAX_THREADS} threads are taken, the calls go to the thread pool of Node.js instead.
  */
 export class ThreadClaim {
   /** The directory in which the owner works, if any. */

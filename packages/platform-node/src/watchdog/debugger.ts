@@ -1,3 +1,7 @@
+/*
+ * This file detects a debugger. Handlers then run without a time limit, so that a breakpoint does not fail a
+ * call. An open inspector is not enough: a flag or an environment variable must also announce the debugger.
+ */
 import { isMainThread } from 'node:worker_threads';
 import { listNodeOptions } from '../process-settings.ts';
 

@@ -1,3 +1,9 @@
+/*
+ * The watchdog terminates a slow handler with a timeout of `node:vm`. Such a timeout opens file descriptors,
+ * and Node.js aborts the process if too few are free. This file detects a shortage beforehand, so that the
+ * watchdog can use the inspector's timeout instead. For a process that cannot use the inspector, this file
+ * keeps *spare* descriptors open, and closes them just before each timeout starts.
+ */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { readSoftLimit } from '../process-settings.ts';

@@ -1,8 +1,13 @@
+/*
+ * This file holds back the writes to stdout and stderr while a handler runs under the watchdog, and sends
+ * them afterwards. The watchdog can terminate the handler at any point, and a stream whose write is
+ * terminated waits for that write for ever. Output beyond `MAX_HELD_BYTES` is dropped, with a notice.
+ */
 import { nextTick } from '../real-timers.ts';
 
 /**
- * Further writes are joined, because the system calls of an endless loop's lines would block the process for
- * seconds.
+ * Held writes beyond this number are joined into one for each stream, because a system call for each line of
+ * an endless loop would block the process for seconds.
  */
 const MAX_SEPARATE_WRITES = 1000;
 /** Output is dropped once this much is held. */
@@ -43,8 +48,7 @@ interface HeldWrite {
 const replacedWrites = new WeakMap<object, OutputStream['write']>();
 
 /**
- * Holds the writes to stdout and stderr back while the watchdog runs. A stream whose write is terminated
- * waits for that write for ever.
+ * Gives each stream a *replacement* for its `write` method, which collects the writes until {@link release}.
  */
 export class HeldOutput {
   readonly #targets: readonly Target[];

@@ -1,3 +1,9 @@
+/*
+ * A command or a query is synchronous, but may still create a promise, whose unhandled rejection would end
+ * the process. This file catches such a rejection, and reports it only if the promise has no *continuation*:
+ * a `then`, `catch`, `finally` or `await`. V8's promise hooks count the continuations. The *late hooks* count
+ * those that are added after the handler has returned.
+ */
 import v8 from 'node:v8';
 import { clearTimeout, nextTick, setTimeout, type Timeout } from '../real-timers.ts';
 
@@ -23,8 +29,8 @@ interface Tracked {
 }
 
 /**
- * Finds the promises of handlers whose rejections no code handles. A listener for `unhandledRejection` would
- * hide the application's own.
+ * Finds the unhandled rejections among the promises that handlers create. A listener for `unhandledRejection`
+ * would also hide the unhandled rejections of the application.
  */
 export class PromiseTracker {
   readonly #tracked = new WeakMap<Promise<unknown>, Tracked>();

@@ -1,6 +1,7 @@
 /*
- * The two ways in which Node.js can terminate synchronous code. Each function here returns false if it has
- * terminated the work.
+ * This file runs synchronous work, and terminates the work at a time limit. It normally uses a timeout of
+ * `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over while descriptors are
+ * scarce. Each `run` function returns false if it has terminated the work.
  */
 import type { Session } from 'node:inspector';
 import { createContext, runInThisContext, Script } from 'node:vm';

@@ -1,3 +1,8 @@
+/*
+ * This file implements the *watchdog*, which runs synchronous code and terminates that code at a time limit.
+ * Handlers run under the watchdog, so that an endless loop cannot block the node. A termination skips every
+ * `catch` and `finally` block of the terminated code, so all cleanup happens outside that code, in `watch`.
+ */
 import { isDebugged } from './debugger.ts';
 import { HeldOutput } from './held-output.ts';
 import { type OnPromise, PromiseTracker } from './promise-tracker.ts';
@@ -5,7 +10,10 @@ import { runWithTimeout } from './timeouts.ts';
 
 const promises = new PromiseTracker();
 
-/** The watchdog of this process, on real time. It cannot interrupt a native call. */
+/**
+ * The watchdog of this process is {@link watch} with two more methods. It measures real time, and cannot
+ * interrupt a native call.
+ */
 export const vmWatchdog: typeof watch & {
   isInspectorOpen(): boolean;
   catchRejection: PromiseTracker['catchRejection'];
@@ -14,6 +22,13 @@ export const vmWatchdog: typeof watch & {
   catchRejection: promises.catchRejection.bind(promises),
 });
 
+/**
+ * Runs `work`, and returns false if `work` was terminated after `ms`. An infinite `ms` sets no limit.
+ *
+ * `onPromise` receives each promise that `work` creates. A service passes `onPromise` for commands and
+ * queries, which must not end the process, so `process.exit` then throws too. An action runs without
+ * `onPromise`, and may exit.
+ */
 function watch(ms: number, work: () => void, onPromise?: OnPromise): boolean {
   const restoreExit = onPromise && replaceExit();
   const endRun = promises.beginRun(onPromise);
@@ -23,8 +38,10 @@ function watch(ms: number, work: () => void, onPromise?: OnPromise): boolean {
       work();
       return true;
     }
+    // A stream never recovers from a terminated write, so output is held back until `work` has ended.
     output = new HeldOutput([process.stdout, process.stderr]);
     const isFinished = runWithTimeout(Math.ceil(ms), work);
+    // The console adds an error listener during each write, and a termination can leave that listener behind.
     if (!isFinished) output.removeNewErrorListeners();
     return isFinished;
   } finally {

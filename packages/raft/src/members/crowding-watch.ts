@@ -25,8 +25,10 @@ interface CrowdingContext
 }
 
 /**
- * Reacts to crowded voters that are over their memory limit while the group keeps writing. Such a voter may
- * crash, so the leader warns of it, or hands over if it is that voter.
+ * Reacts to *crowded* voters that have reached their memory limit. A voter is crowded if its application,
+ * rather than the replicated state, takes its memory (see `crowding.ts`). The group keeps accepting writes if
+ * it has a quorum without such a voter, but the voter may crash. So the leader logs a warning for a follower
+ * in that condition, and transfers leadership after five seconds in that condition itself.
  */
 export class CrowdingWatch {
   readonly #context: CrowdingContext;

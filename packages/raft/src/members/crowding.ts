@@ -1,3 +1,9 @@
+/*
+ * This file decides whether a member is *crowded*, and words the advice for a member that is short of memory.
+ * A member is crowded if its application, rather than the replicated state, takes its memory: the state alone
+ * is below the memory limit, and the *rest* of the process takes at least half of that limit and more than
+ * three times as much as the state.
+ */
 import type { MemoryUse } from '../api/memory.ts';
 
 /** The rest of a crowded member's process takes more than this multiple of the state. */

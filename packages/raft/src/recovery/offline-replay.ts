@@ -32,14 +32,19 @@ export interface OfflineReplayOptions {
   readonly machine: AnyStateMachine;
   readonly root: CheckpointRoot;
   readonly sessions: SessionTable;
-  /** All skip entries after the checkpoint, including those after the last replayed entry. */
+  /**
+   * A *skip entry* keeps replicas from applying one earlier command (see `smalti skip`). This list must have
+   * all that follow the checkpoint, including those after the last replayed entry.
+   */
   readonly skips: readonly Entry[];
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger' | 'hasher'>;
 }
 
 /**
- * Applies the committed entries after a checkpoint without a group. Duplicates, atomic runs, skips and
- * versions work as on a replica.
+ * Applies the committed entries after a checkpoint to a state machine, without a running group. It uses a
+ * replica's {@link Applier}, so the result equals a replica's state: a resent command is applied once, the
+ * commands of one `executeMany` are applied together or not at all, a command that an operator has skipped is
+ * left out, and the machine version changes at the same entries.
  */
 export class OfflineReplay {
   readonly #applier: Applier;

@@ -44,6 +44,10 @@ const STATUS_BY_REASON: ReadonlyMap<string, ContentfulStatusCode> = new Map([
   [ServiceReason.outOfMemory, 507],
 ]);
 
+/**
+ * This query reads nothing and runs no handler. It resolves once the local state has the requested
+ * consistency.
+ */
 export const READ_BARRIER = new GuardedQuery(() => null);
 /** This decoder also drops a byte order mark. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -76,7 +80,10 @@ async function runCommand(
   }
 }
 
-/** Asks the service itself, because the group's handle does not report the running time. */
+/**
+ * Runs a query in two steps. `handle.query` only waits for the requested consistency. `hooks.ask` then runs
+ * the handler, because `ask`, unlike the handle, reports the running time that the tenant pays for.
+ */
 async function runQuery(
   service: NodeService,
   { context, hooks, tenant, call, options }: AcceptedCall,

@@ -20,7 +20,9 @@ interface Queue {
   bytes: number;
 }
 
-/** The draft at position `at` of a proposal has parked an envelope of this session, or taken one. */
+/**
+ * Records that an envelope of this session was parked or taken, for the entry at position `at` of a proposal.
+ */
 export interface ParkingChange {
   readonly type: 'park' | 'take';
   readonly session: SessionKey;
@@ -29,9 +31,11 @@ export interface ParkingChange {
 
 /**
  * Holds the commands that must wait on a leader, and the later envelopes of their client sessions, so that
- * other sessions need not wait for them. An empty entry takes the place of each parked envelope in its
- * proposal, so senders count entries as usual. Senders resend parked envelopes to the next leader, as they do
- * with all that are not applied.
+ * other sessions need not wait for them. A session's envelopes leave in the order in which they were parked.
+ *
+ * The *sender* of an envelope is the member that has queued or forwarded it. It derives the log index of each
+ * envelope from that of its batch, so an empty entry takes the place of a parked one. A sender resends its
+ * parked envelopes only to the next leader, like all that are not applied.
  */
 export class ParkedSessions {
   readonly #now: () => number;
@@ -89,7 +93,7 @@ export class ParkedSessions {
 
   /**
    * Ends a proposal whose first `appended` drafts are in the log, and returns their changes. The other
-   * changes are undone: a sender offers its new envelopes again, but never one that was parked before.
+   * changes are undone. A new envelope then returns to its sender's queue, and an older one stays parked.
    */
   endProposal(appended: number): readonly ParkingChange[] {
     const changes = this.#changes;

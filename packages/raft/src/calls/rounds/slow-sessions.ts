@@ -7,9 +7,13 @@ import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
 /**
- * Keeps the commands of each client session in order while a slow command, such as a long script, waits to
- * run on the leader. The slow command and all later commands of its session are set aside ("parked"), so that
- * other sessions can go on. Once it has run, the rest of its session is proposed.
+ * Keeps the commands of each client session in order while a slow command waits to run on the leader. The
+ * slow command and all later commands of its session are set aside ("parked"), so that other sessions can go
+ * on. Once the slow command has run, the rest of its session is proposed.
+ *
+ * A *round* builds the entries of one proposal, and *prepares* each script: it runs the script, so that the
+ * effects can be logged. A command is *slow* if it runs too long for a round. A command that is too large for
+ * one entry (`mustSplit`) also counts as slow, because only slow commands are split across entries.
  */
 export class SlowSessions {
   readonly #parked: ParkedSessions;
@@ -55,8 +59,10 @@ export class SlowSessions {
       drafts.push({ kind: EntryKind.command, payload: prepared });
       return true;
     }
-    // More slow commands may follow, and finding each takes a round. Commands that need no round must not
-    // wait behind them.
+    // Null means that this round cannot prepare the command, which normally makes the sender's queue wait.
+    // While a slow command is parked, this command is parked instead. It may be slow too, and a round
+    // prepares nothing after a script that proves slow, so the queue would wait one round for each such
+    // script.
     if (prepared === null && /* mark: queue-waits-for-round */ !this.#slow.size) return false;
     const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
     if (prepared === 'slow') this.#markSlow(session);
@@ -127,7 +133,10 @@ export class SlowSessions {
   }
 }
 
-/** An atomic run must be proposed at once. */
+/**
+ * Returns true for a command after the first of an atomic run (one `executeMany`). All commands of a run must
+ * be in the same proposal.
+ */
 function continuesRun(payload: Uint8Array): boolean {
   const envelope = decodeEnvelope(payload);
   return 'part' in envelope && envelope.part > 0;

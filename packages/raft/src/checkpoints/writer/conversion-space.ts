@@ -21,9 +21,10 @@ export interface ConversionSpaceDeps {
 }
 
 /**
- * Decides whether this node's disk has space for the conversion to checkpoint format 2. The start needs space
- * for the whole state, because it cannot be undone, and old chunks are freed only later. Each further step
- * needs space for itself.
+ * Decides whether this node's disk has space for the conversion to checkpoint format 2, which rewrites the
+ * state in steps. Starting the conversion needs free space for the whole state, because the conversion cannot
+ * be undone, and the old chunks are freed only later. Each further step needs space only for the bytes that
+ * it rewrites.
  */
 export class ConversionSpace {
   /** A store that cannot measure its space counts as having enough. */

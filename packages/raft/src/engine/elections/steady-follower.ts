@@ -3,10 +3,13 @@ import type { Core } from '../state/core.ts';
 import { longPauseMs, recurringSilenceMs, slowDelayMs } from '../timing.ts';
 
 /*
- * A leader cannot see whether its followers kept running while it was paused: followers that were paused with
- * it also answer promptly afterwards. So a follower whose leader has been silent for long watches its own
- * event loop, for as long as such silences recur. It is steady if it kept running through the latest
- * silences, and reports that in its heartbeat replies.
+ * This file lets a follower report that it kept running while its leader was paused. The leader cannot see
+ * that itself, because a follower that was paused at the same time also answers promptly afterwards.
+ *
+ * After a long silence of the leader, a follower measures the delays of its own event loop (the *watch*), for
+ * as long as such silences recur. The follower is *steady* if it kept running through the last two silences,
+ * and reports that in its heartbeat replies. Once the steady followers form a quorum, a leader that has
+ * recently paused tries to transfer leadership to one of them: see `noteSteadyFollower` in `slow-leader.ts`.
  */
 
 /** A follower is steady after it has kept running through this many silences in a row. */

@@ -10,9 +10,10 @@ import { groupTime, votersSendClocks } from './group-time.ts';
  * jump in a tick entry, and state machines do not count the jump against their leases.
  *
  * Invariant, for any two entries and any wall clocks:
- *   later stamp - earlier stamp - the jumps logged in between <= MAX_RATE * the real time between their
- * creation + SLACK_MS It holds across leaders because a node measures from the moment at which it appended an
- * entry, which is after the entry was created.
+ *   later stamp - earlier stamp - the jumps logged in between
+ *     <= MAX_RATE * the real time between their creation + SLACK_MS
+ * It holds across leaders because a node measures from the moment at which it appended an entry, which is
+ * after the entry was created.
  */
 
 /**

@@ -14,8 +14,9 @@ import { encodeTextKey, parseTextKey, requireService } from '../../http-requests
 import type { AdminRoute } from './admin-route.ts';
 
 /**
- * The admin routes that read the rows of a service and call its handlers. Their JSON has tags for the values
- * that JSON lacks.
+ * The admin routes that read the rows of a service and call its handlers. Reads of rows are linearizable.
+ * Each call gets an entry in the audit log, which never holds the call's input. Values that JSON lacks, such
+ * as dates and bigints, travel as tagged objects, as in a dump.
  */
 export const SERVICE_ROUTES: readonly AdminRoute[] = [
   {
@@ -85,7 +86,7 @@ function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', an
       const by = describeCaller(context);
       // The service cannot describe itself before it has joined its group.
       await awaitGroup(service);
-      // With misplaced quotes on the command line, the name contains the input.
+      // Only a declared name is audited. With misplaced quotes in `smalti command`, the name holds the input.
       const isDeclared = hooks.describe()[plural].includes(name);
       const order = {
         order: 'calls',

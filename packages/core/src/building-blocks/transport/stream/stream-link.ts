@@ -1,3 +1,10 @@
+/*
+ * This file implements a *link*, which is a connection between two nodes, over one byte stream. A link
+ * carries frames on two *lanes*: `control` for consensus, and `bulk` for state sync and published messages.
+ * Frames are split into segments (`segments.ts`), and each write puts the control segments first. At most
+ * `bulkWindowBytes` of bulk payload may be unacknowledged, which bounds how long a transfer can delay a
+ * heartbeat.
+ */
 import { ByteReader, DecodeError } from '../../../codec/byte-reader.ts';
 import { ByteWriter } from '../../../codec/byte-writer.ts';
 import type { Link, LinkEvents } from '../../../contracts/transport/link.ts';
