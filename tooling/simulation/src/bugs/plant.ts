@@ -7,6 +7,8 @@ import type { PointMutation, TextMutation } from './bug.ts';
 import { findMutationPoints, replaceAtPoint } from './mutation-points.ts';
 
 const ENGINE_FOLDER = 'packages/raft/src/engine/';
+/** The engine keeps its view of the log in the second file. */
+const ENGINE_PATHS = [ENGINE_FOLDER, 'packages/core/src/building-blocks/storage/log-index.ts'];
 const ASSERTIONS_FILE = `${ENGINE_FOLDER}state/invariants.ts`;
 
 /**
@@ -40,7 +42,7 @@ export function mutateSources(bug: TextMutation | PointMutation): ReadonlyMap<st
  */
 export function sourcesForSearch(bug: TextMutation | PointMutation): ReadonlyMap<string, string> {
   const sources = new Map(mutateSources(bug));
-  if ([...sources.keys()].some((file) => file.startsWith(ENGINE_FOLDER)))
+  if ([...sources.keys()].some((file) => ENGINE_PATHS.some((path) => file.startsWith(path))))
     sources.set(ASSERTIONS_FILE, 'export function assertStep() {}\nexport function assertProgress() {}');
   return sources;
 }
