@@ -109,7 +109,10 @@ export type Callback<T = never> = (error: Error | null, value?: T) => void;
 export function settleRead<T>(read: Promise<T>, callback: Callback<T>): void {
   // Only an exception goes through `queueMicrotask`, which the fake timers of Jest stop.
   read
-    .then((value) => callback(null, value), callback)
+    .then(
+      (value) => void callback(null, value),
+      (error) => void callback(error),
+    )
     .catch((error) =>
       queueMicrotask(() => {
         throw error;

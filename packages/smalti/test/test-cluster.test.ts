@@ -101,7 +101,7 @@ it('a loop that retries in the background does not keep the clock moving after a
   void (async () => {
     while (++attempts < 20) await users.set('ada', 1, { timeoutMs: 300 }).catch(() => {});
   })();
-  await cluster.advance(1_000);
+  await Promise.all([cluster.advance(1_000), cluster.advance(10)]);
   const { now } = cluster;
   await new Promise(setImmediate);
   expect([cluster.now, attempts]).toEqual([now, 4]);

@@ -4,8 +4,9 @@
  * clock has either *shown* the time or may have jumped over it. A clock is *stale* if it was set back by
  * mistake, which a later step forward reveals.
  *
- * The last pass is chosen if its clock was not stale, and each earlier pass can be a mistaken jump ahead.
- * Otherwise the time is refused as ambiguous. docs/internals/archive-layout-1.md has the exact rules.
+ * Passes in which a stale clock was only corrected are ignored. The last remaining pass is chosen if its
+ * clock was not stale, and each earlier pass can be a mistaken jump ahead. Otherwise the time is refused as
+ * ambiguous. docs/internals/archive-layout-1.md has the exact rules.
  */
 import { type Entry, EntryKind, payloadOf, readSafeInteger, SmaltiError } from '@smalti/core';
 import { byIndex, type LogPoint } from '../archive/layout.ts';

@@ -29,6 +29,8 @@ interface Driver {
    * The process that has to settle the promise. It is undefined for a wait of the test, such as `advance`.
    */
   readonly process: SimProcess | undefined;
+  /** The position of this driver among all that have begun. */
+  readonly number: number;
 }
 
 /** The pause of one process. */
@@ -64,8 +66,7 @@ export class VirtualTime {
   readonly #testOwner: TimerOwner = { alive: true, post: (...event) => this.simulation.schedule(...event) };
   #skippedMs = 0;
   readonly #drivers = new Set<Driver>();
-  /** The latest wait of the test, until it ends. */
-  #testWait: Driver | null = null;
+  #driverCount = 0;
   readonly #pauses = new WeakMap<SimProcess, Pause>();
   /**
    * The processes that resume once no event is due. Until then, a message in flight could overtake those that
@@ -219,18 +220,16 @@ export class VirtualTime {
    * `resume` ends.
    */
   async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>, process?: SimProcess): Promise<T> {
-    const driver = { process };
+    const driver = { process, number: ++this.#driverCount };
     this.#drivers.add(driver);
-    if (process === undefined) this.#testWait = driver;
-    const waitAtStart = this.#testWait;
     this.wake();
     await (abandoned === undefined ? work : Promise.race([work, abandoned])).catch(() => {});
     this.#drivers.delete(driver);
-    if (this.#testWait === driver) this.#testWait = null;
     await new Promise<void>((resolve) => {
       this.#idleCallbacks.push(() => {
         // If the test has begun a later wait, this promise resumes background work, such as a retry loop.
-        if (this.#testWait === null || this.#testWait === waitAtStart) this.#isWokenByTime = false;
+        const isLaterWait = (each: Driver) => each.process === undefined && each.number > driver.number;
+        if (![...this.#drivers].some(isLaterWait)) this.#isWokenByTime = false;
         resolve();
       });
       this.wake();

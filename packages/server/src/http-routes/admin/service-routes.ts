@@ -15,8 +15,8 @@ import type { AdminRoute } from './admin-route.ts';
 
 /**
  * The admin routes that read the rows of a service and call its handlers. Reads of rows are linearizable.
- * Each call gets an entry in the audit log, which never holds the call's input. Values that JSON lacks, such
- * as dates and bigints, travel as tagged objects, as in a dump.
+ * Each call that reaches the service gets an entry in the audit log, which never holds the call's input.
+ * Values that JSON lacks, such as dates and bigints, travel as tagged objects, as in a dump.
  */
 export const SERVICE_ROUTES: readonly AdminRoute[] = [
   {
