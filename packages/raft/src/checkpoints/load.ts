@@ -26,11 +26,8 @@ export interface InitialState extends InstallableState {
   readonly root: null;
 }
 
-/**
- * A checkpoint that was read from the store and verified. With paging, the state machine's chunks are
- * verified when they are read.
- */
-export interface LoadedCheckpoint extends InstallableState {
+/** The verified parts of a checkpoint that a replica needs in order to replicate and vote. */
+export interface CheckpointMetadata {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
   /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
@@ -39,6 +36,14 @@ export interface LoadedCheckpoint extends InstallableState {
   /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
 }
+
+/**
+ * A checkpoint that was read from the store and verified. With paging, the state machine's chunks are
+ * verified when they are read.
+ */
+export interface LoadedCheckpoint
+  extends Omit<InstallableState, keyof CheckpointMetadata>,
+    CheckpointMetadata {}
 
 /** The dependencies for loading a checkpoint. */
 export interface LoadDeps extends CheckpointReaderDeps {
@@ -74,10 +79,8 @@ export function* loadSteps(
   let snapshot: Snapshot | null = null;
   let view: CheckpointView | null = null;
   try {
-    const root = yield* reader.root();
-    checkSupported(root, machine, reader);
-    const genesisEntry = yield* reader.genesisEntry(root);
-    const configuration = reader.configuration(root, genesisEntry);
+    const metadata = yield* readMetadata(reader, anchor, machine);
+    const { root } = metadata;
     const { version } = root.machine;
     if (views !== undefined) {
       view = views.open({ name: anchor.root, root }, isRepair?.());
@@ -91,13 +94,8 @@ export function* loadSteps(
     }
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
-    const bytes = root.sections.reduce((sum, section) => sum + section.bytes, reader.rootBytes);
     return {
-      anchor,
-      root,
-      bytes,
-      genesisEntry,
-      configuration,
+      ...metadata,
       sessions: sessions.finish(),
       machine: snapshot,
       ...(view === null ? {} : { paged: { view, isOpened } }),
@@ -107,6 +105,20 @@ export function* loadSteps(
     view?.release();
     throw reader.toCallerError(error);
   }
+}
+
+/** Reads a checkpoint without its state. Its errors are those of the reader, before `toCallerError`. */
+export function* readMetadata(
+  reader: CheckpointReader,
+  anchor: Anchor,
+  machine: LoadDeps['machine'],
+): Steps<CheckpointMetadata> {
+  const root = yield* reader.root();
+  checkSupported(root, machine, reader);
+  const genesisEntry = yield* reader.genesisEntry(root);
+  const configuration = reader.configuration(root, genesisEntry);
+  const bytes = root.sections.reduce((sum, section) => sum + section.bytes, reader.rootBytes);
+  return { anchor, root, bytes, genesisEntry, configuration };
 }
 
 /**
