@@ -36,6 +36,8 @@ export interface Bugs {
   readonly hidesEnds?: boolean;
   /** Refuses without a useful reason. */
   readonly refusesWithoutReason?: boolean;
+  /** The promise of `close` never settles. */
+  readonly neverCloses?: boolean;
   /** The transport's descriptor claims that the plugin is a store. */
   readonly liesAboutItself?: boolean;
 }
@@ -158,8 +160,9 @@ class BrokenTransport implements Transport {
     };
   }
 
-  close(): Promise<void> {
-    return this.#inner.close();
+  async close(): Promise<void> {
+    await this.#inner.close();
+    if (this.#bugs.neverCloses) await new Promise(() => {});
   }
 
   #wrapBond(bond: Bond): Bond {

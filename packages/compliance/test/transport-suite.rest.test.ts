@@ -40,6 +40,10 @@ describe('the transport suite', () => {
     );
   });
 
+  it.each(['close-does-not-wait', 'bond'])('names a close that never settles, in the case %s', async (id) => {
+    expect(await failure({ neverCloses: true }, id)).toContain('close() still waits');
+  });
+
   it('rejects unknown abilities', async () => {
     expect(await failure({}, 'abilities', ['kil' as never])).toMatch(
       /unknown abilities: kil; expected some of kill/,

@@ -1,11 +1,13 @@
 import type { BondLimits, Transport } from '@smalti/core';
 import { ComplianceError, check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
-import type { TransportAbility, TransportHarness } from './harness.ts';
+import { type SocketHarness, START_AT, type TransportAbility, type TransportHarness } from './harness.ts';
 import { Listeners } from './listeners.ts';
 import { Member, type MemberOptions } from './member.ts';
 
 const DEADLINE_MS = 10_000;
+/** The time limit for `kill` and `dispose` of a harness, which may have more to stop than its transports. */
+const STOP_DEADLINE_MS = 30_000;
 
 /** Provides the cases with nodes, group members and waits with timeouts. */
 export class TransportFixture {
@@ -33,6 +35,13 @@ export class TransportFixture {
     return this.#start(name, () => this.harness.startAdvertising?.(name, advertise) ?? skip(reason));
   }
 
+  /** Starts a node that listens on `address`. Skips the case if the harness cannot. */
+  startAt(name: string, address: string): Promise<Transport> {
+    const harness: Partial<SocketHarness> = this.harness;
+    const reason = 'this case needs the harness of socketTransport';
+    return this.#start(name, () => harness[START_AT]?.(name, address) ?? skip(reason));
+  }
+
   /** Returns the servers that were opened while a node started. */
   listenersOf(name: string): Listeners {
     const listeners = this.#listeners.get(name) ?? new Listeners();
@@ -40,11 +49,17 @@ export class TransportFixture {
     return listeners;
   }
 
-  /** Disposes of the harness, once. */
-  async dispose(): Promise<void> {
-    this.#disposal ??= this.harness.drive(this.harness.dispose());
-    await this.#disposal;
-    for (const listeners of this.#listeners.values()) listeners.unref();
+  /**
+   * Disposes of the harness, once.
+   * @throws ComplianceError if a transport does not close in time.
+   */
+  async dispose(deadlineMs: number = STOP_DEADLINE_MS): Promise<void> {
+    this.#disposal ??= this.#awaitClose(this.harness.dispose(), deadlineMs);
+    try {
+      await this.#disposal;
+    } finally {
+      for (const listeners of this.#listeners.values()) listeners.unref();
+    }
   }
 
   /** Returns the address of a running node. */
@@ -98,7 +113,7 @@ export class TransportFixture {
   async kill(name: string): Promise<void> {
     this.#requireAbility('kill');
     this.#transports.delete(name);
-    await this.harness.drive(this.harness.kill(name));
+    await this.#awaitClose(this.harness.kill(name), STOP_DEADLINE_MS);
   }
 
   /**
@@ -146,6 +161,17 @@ export class TransportFixture {
     const transport = await this.listenersOf(name).watch(() => this.harness.drive(start()));
     this.#transports.set(name, transport);
     return transport;
+  }
+
+  /** Waits for a method of the harness that calls a transport's `close`. */
+  #awaitClose(closing: Promise<void>, deadlineMs: number): Promise<void> {
+    const message = `the transport's close() still waits after ${deadlineMs} ms, which would hang the stop of a node: destroy the open connections, including idle ones that are no peers, instead of waiting for them`;
+    return this.harness.drive(
+      new Promise<void>((resolve, reject) => {
+        const timer = this.harness.clock.setTimer(deadlineMs, () => reject(new ComplianceError(message)));
+        void closing.then(resolve, reject).then(() => timer.cancel());
+      }),
+    );
   }
 
   #requireAbility(ability: TransportAbility): void {

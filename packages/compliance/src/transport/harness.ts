@@ -35,6 +35,15 @@ export interface TransportHarness {
   dispose(): Promise<void>;
 }
 
+/** A symbol keeps the method out of the public interface, and survives a harness being spread. */
+export const START_AT: unique symbol = Symbol('start at');
+
+/** The harness of `socketTransport`. */
+export interface SocketHarness extends TransportHarness {
+  /** Starts a node that listens on `address`. */
+  [START_AT](name: string, address: string): Promise<Transport>;
+}
+
 /** Creates the harnesses that the suite tests. */
 export interface TransportFactory {
   /** The optional abilities to test. Cases that need an ability that is not listed here are skipped. */

@@ -1,8 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { existsSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 
 const LISTEN_CHANNEL = 'tracing:net.server.listen:asyncStart';
+
+/** Returns the host at which this machine reaches a server that is bound to `host`. */
+export function dialableHost(host: string): string {
+  return ['0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host;
+}
 
 /**
  * Finds the servers that a transport opens, and their connections, without help from the transport or its
@@ -30,6 +36,13 @@ export class Listeners {
   /** The servers that still listen. */
   get open(): readonly Server[] {
     return this.servers.filter(({ listening }) => listening);
+  }
+
+  /** The paths of the Unix sockets on which the servers listen. */
+  get socketFiles(): readonly string[] {
+    return this.open
+      .map((server) => server.address())
+      .filter((place): place is string => typeof place === 'string' && existsSync(place));
   }
 
   /** Destroys all accepted connections. */

@@ -1,12 +1,21 @@
+import { once } from 'node:events';
+import { connect, type Server, type Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 import { compareBytes } from '@smalti/core';
 import { ComplianceError, check } from '../suite/expect.ts';
-import { skip } from '../suite/skip.ts';
+import { CaseSkipped, skip } from '../suite/skip.ts';
 import type { TransportCase } from './case-list.ts';
 import type { TransportFixture } from './fixture.ts';
+import { dialableHost } from './listeners.ts';
 import type { Member } from './member.ts';
 import { SplittingProxy } from './splitting-proxy.ts';
 
 const LEAK_GRACE_MS = 200;
+/** A server accepts a local connection, and reads its first byte, within this time. */
+const READ_GRACE_MS = 100;
+const CLOSE_DEADLINE_MS = 10_000;
+/** A transport that neither listens nor fails within this time is taken to wait for its address. */
+const LISTEN_DEADLINE_MS = 2000;
 
 /** Cases for the ways in which real connections differ from function calls. */
 export const socketCases: readonly TransportCase[] = [
@@ -70,7 +79,77 @@ export const socketCases: readonly TransportCase[] = [
       );
     },
   },
+  {
+    id: 'close-does-not-wait',
+    title: 'closes without waiting for an idle connection that is no peer',
+    async run(fixture) {
+      // No timeout may end the idle connections in place of `close`.
+      await fixture.pair({ handshakeMs: 6 * CLOSE_DEADLINE_MS, deadMs: 6 * CLOSE_DEADLINE_MS });
+      const strangers: Socket[] = [];
+      try {
+        for (const server of fixture.listenersOf('b').open) {
+          // An HTTP server treats a connection differently once a request has begun.
+          for (const text of ['', 'G']) strangers.push(await connectIdle(server, text));
+        }
+        if (strangers.length > 0) await fixture.sleep(READ_GRACE_MS);
+        await fixture.dispose(CLOSE_DEADLINE_MS);
+      } finally {
+        for (const socket of strangers) socket.destroy();
+      }
+    },
+  },
+  {
+    id: 'address-in-use',
+    title: 'does not take over the address of a running node',
+    async run(fixture) {
+      const b = await fixture.member('b');
+      const listeners = fixture.listenersOf('b');
+      if (listeners.servers.length === 0) skip('the transport opens no server of node:net in this thread');
+      const address = fixture.addressOf('b');
+      const bug = `the transport takes over ${address} from a running node: remove a socket file only if it refuses connections`;
+      check((await tryToListen(fixture, address)) !== address, bug);
+      const a = await fixture.member('a');
+      a.dial(address);
+      await fixture.until('a bond', () => b.peers.length === 1 || a.refusals.length > 0);
+      check(b.peers.length === 1, `${bug}. A dial failed with: ${a.refusals[0]?.detail}`);
+    },
+  },
 ];
+
+/** Opens a connection that sends `text` and then nothing, and that never closes its own side. */
+async function connectIdle(server: Server, text: string): Promise<Socket> {
+  const place = server.address() ?? skip('a server of the transport has no address');
+  const target =
+    typeof place === 'string' ? { path: place } : { host: dialableHost(place.address), port: place.port };
+  const socket = connect({ ...target, allowHalfOpen: true });
+  await once(socket, 'connect');
+  socket.on('error', () => {}).write(text);
+  return socket;
+}
+
+/**
+ * Starts another node at an address that is in use. Returns the address that it reports, or null if it fails.
+ */
+async function tryToListen(fixture: TransportFixture, address: string): Promise<string | null> {
+  let reported: string | null = null;
+  let isOver = false;
+  const starting = async (): Promise<void> => {
+    const transport = await fixture.startAt('second', address);
+    reported = transport.address;
+    // The address has become free, because the case has ended.
+    if (isOver) await transport.close();
+  };
+  const waited = delay(LISTEN_DEADLINE_MS, undefined, { ref: false });
+  try {
+    await catchUncaught(() => Promise.race([starting(), waited]));
+  } catch (error) {
+    // Any other error is a refusal, even an uncaught one, which would end the second process.
+    if (error instanceof CaseSkipped) throw error;
+  } finally {
+    isOver = true;
+  }
+  return reported;
+}
 
 /** Sends messages of many lengths on each lane, and checks that they arrive unchanged. */
 async function exchange(fixture: TransportFixture, from: Member, to: Member): Promise<void> {

@@ -1,10 +1,13 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type BondLimits, silentLogger, type Transport } from '@smalti/core';
 import { type NodePlatform, nodePlatform } from '@smalti/platform-node';
+import { ComplianceError } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
-import type { TransportFactory, TransportHarness } from './harness.ts';
+import { type SocketHarness, START_AT, type TransportFactory } from './harness.ts';
 import { Listeners } from './listeners.ts';
 
 /** The object that a node passes to `plugins.transport`, and the limits that a case needs. */
@@ -30,7 +33,8 @@ export interface SocketTransport {
 
 /**
  * Creates a factory that runs every case on a transport that listens with a server of Node.js: TCP, TLS, HTTP
- * or a Unix socket.
+ * or a Unix socket. To kill a node, the harness breaks its connections, closes its transport, and leaves its
+ * socket files behind, as `kill -9` does.
  */
 export function socketTransport(options: SocketTransport): TransportFactory {
   return {
@@ -42,16 +46,30 @@ export function socketTransport(options: SocketTransport): TransportFactory {
 function createHarness(
   { open, listen = () => '127.0.0.1:0' }: SocketTransport,
   directory: string,
-): TransportHarness {
+): SocketHarness {
   // The cases provoke many refusals on purpose.
   const ports = { ...nodePlatform(), logger: silentLogger };
   const running = new Map<string, { transport: Transport; listeners: Listeners }>();
   /** The addresses of the killed nodes, at which they start again. */
   const addresses = new Map<string, string>();
-  const start = async (name: string, given: Pick<SocketTransportContext, 'limits' | 'advertise'>) => {
+  /** The socket files that the killed nodes have left. */
+  const staleSockets = new Map<string, readonly string[]>();
+  const start = async (
+    name: string,
+    given: Pick<SocketTransportContext, 'limits' | 'advertise'>,
+    address = addresses.get(name) ?? listen(name, directory),
+  ) => {
     const listeners = new Listeners();
-    const context = { ...ports, ...given, listen: addresses.get(name) ?? listen(name, directory) };
-    const transport = await listeners.watch(() => open(context));
+    const transport = await listeners
+      .watch(() => open({ ...ports, ...given, listen: address }))
+      .catch((error: unknown) => {
+        const [stale] = staleSockets.get(name) ?? [];
+        if (stale === undefined) throw error;
+        throw new ComplianceError(
+          `the transport cannot restart after kill -9, which leaves the socket file ${stale} behind: remove a socket file that refuses connections. The start failed with ${error}`,
+          { cause: error },
+        );
+      });
     running.set(name, { transport, listeners });
     return transport;
   };
@@ -59,6 +77,7 @@ function createHarness(
     ...ports,
     start: (name, limits = {}) => start(name, { limits }),
     startAdvertising: (name, advertise) => start(name, { limits: {}, advertise }),
+    [START_AT]: (name, address) => start(name, { limits: {} }, address),
     addressOf: (name) => addresses.get(name) ?? null,
     async kill(name) {
       const node = running.get(name);
@@ -67,7 +86,10 @@ function createHarness(
       breakConnections(node.listeners);
       running.delete(name);
       addresses.set(name, node.transport.address);
+      const { socketFiles } = node.listeners;
       await node.transport.close();
+      staleSockets.set(name, socketFiles);
+      for (const path of socketFiles) await leaveStaleSocket(path);
     },
     breakLinks() {
       for (const { listeners } of running.values()) breakConnections(listeners);
@@ -75,9 +97,20 @@ function createHarness(
     drive: (work) => work,
     async dispose() {
       await Promise.all([...running.values()].map(({ transport }) => transport.close()));
-      await rm(directory, { recursive: true, force: true });
+      for (const path of [directory, ...[...staleSockets.values()].flat()])
+        await rm(path, { recursive: true, force: true });
     },
   };
+}
+
+/** Creates a socket file on which nothing listens. A server removes only the path at which it was opened. */
+async function leaveStaleSocket(path: string): Promise<void> {
+  const temporary = `${path.slice(0, -1)}~`;
+  await mkdir(dirname(path), { recursive: true });
+  const server = createServer().listen(temporary);
+  await once(server, 'listening');
+  await rename(temporary, path);
+  await once(server.close(), 'close');
 }
 
 function breakConnections(listeners: Listeners): void {

@@ -11,6 +11,7 @@ import {
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Server as TlsServer } from 'node:tls';
 import { skip } from '../suite/skip.ts';
+import { dialableHost } from './listeners.ts';
 
 /** A proxy that forwards bytes in small pieces, each of which the receiver gets in a read of its own. */
 export class SplittingProxy {
@@ -38,7 +39,7 @@ export class SplittingProxy {
       }
       const port = new RegExp(`\\b${place?.port}\\b`);
       if (place === null || !port.test(address)) continue;
-      const host = ['0.0.0.0', '::'].includes(place.address) ? '127.0.0.1' : place.address;
+      const host = dialableHost(place.address);
       await this.#listen({ host, port: 0 }, { host, port: place.port, noDelay: true });
       return address.replace(port, String((this.#server.address() as AddressInfo).port));
     }

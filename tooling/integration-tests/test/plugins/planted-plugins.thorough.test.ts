@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { logStoreSuite, reportOf, socketTransport, transportSuite } from '@smalti/compliance';
@@ -6,6 +6,7 @@ import { childProcessLogStore } from '@smalti/compliance/child-process';
 import { needs } from '@smalti/config/requirements';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
+  applyEdit,
   type Edit,
   expectFailure,
   type PlantedBug,
@@ -112,9 +113,30 @@ describe('real sockets', { timeout: 120_000 }, () => {
   it.for<PlantedBug>([
     ['ignores advertise', 'advertise', 'ignores advertise', ['index.ts', 'advertise ?? ', '']],
     ['leaks its listener', 'closes-listener', 'leaks its listener', ['index.ts', 'server.close();', '']],
+    [
+      'waits for its connections before it ends them',
+      'close-does-not-wait',
+      'close() still waits',
+      ['index.ts', 'server.close();', "await once(server.close(), 'close');"],
+    ],
+    [
+      'waits for a connection that has sent nothing',
+      'close-does-not-wait',
+      'close() still waits',
+      ['index.ts', 'links.accept(', "socket.once('readable', () => links.accept("],
+      ['index.ts', 'remotePort}`);', 'remotePort}`));'],
+      ['index.ts', 'server.close();', "await Promise.all([once(server.close(), 'close'), links.close()]);"],
+    ],
   ])('expose a transport template that %s', async ([, id, message, ...edits]) =>
     expectFailure(await transportCases(edits), id, message),
   );
+
+  it('pass a transport that leaves the error of an address in use uncaught', async () => {
+    const listening = "await new Promise((resolve) => server.once('listening', resolve));";
+    const cases = await transportCases([['index.ts', "await once(server, 'listening');", listening]]);
+    const report = await reportOf(cases.filter(({ id }) => id === 'transport/address-in-use'));
+    expect(report.cases).toMatchObject([{ outcome: 'passed' }]);
+  });
 
   const reader = 'building-blocks/transport/stream/segments.ts';
   const link = 'building-blocks/transport/stream/stream-link.ts';
@@ -142,17 +164,41 @@ describe('real sockets', { timeout: 120_000 }, () => {
     const blocks = join(plant('core/src', edits), 'building-blocks/transport/index.ts');
     await expectFailure(await transportCases([['index.ts', '@smalti/core/transport', blocks]]), id, message);
   });
+});
 
-  it('pass the template on Unix sockets, and skip no case', async () => {
-    const folder = plant(TRANSPORT_TEMPLATE, [
-      ['index.ts', 'const [, host, port]', 'return { path: address }; const [, host, port]'],
-    ]);
-    const { tcpTransport } = await import(join(folder, 'index.ts'));
-    const factory = socketTransport({
-      open: tcpTransport,
-      listen: (name, directory) => join(directory, `${name}.sock`),
-    });
-    const { cases } = await reportOf(transportSuite(factory));
+/** Returns the cases for the Unix transport of the guide. */
+async function unixCases(...edits: readonly Edit[]) {
+  const guide = readFileSync(join(import.meta.dirname, '../../../../docs/toolkit/transports.md'), 'utf8');
+  const code = /^```ts\n(.*?)^const factory/ms.exec(guide)?.[1];
+  const file = join(plant(TRANSPORT_TEMPLATE, []), 'unix.ts');
+  const program = `${code?.replace(/^import .*'node:test';$/m, '')}export { unixTransport };`;
+  writeFileSync(file, edits.reduce(applyEdit, program));
+  const { unixTransport } = await import(file);
+  const listen = (name: string, directory: string) => join(directory, `${name}.sock`);
+  return transportSuite(socketTransport({ open: unixTransport, listen }));
+}
+
+describe('Unix sockets', { timeout: 120_000 }, () => {
+  it('pass the transport of the guide, and skip no case', async () => {
+    const { cases } = await reportOf(await unixCases());
     expect(cases.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
   });
+
+  it.for<PlantedBug>([
+    [
+      'keeps a stale socket',
+      'restart',
+      'cannot restart after kill -9',
+      ['unix.ts', 'if (isStale)', 'if (false)'],
+    ],
+    ['removes a live socket', 'address-in-use', 'takes over', ['unix.ts', 'if (isStale)', '']],
+    [
+      'removes a live socket before it fails',
+      'address-in-use',
+      'takes over',
+      ['unix.ts', 'if (isStale)', "if (!isStale) throw await rm(path).then(() => new Error('in use')); else"],
+    ],
+  ])('expose a transport that %s', async ([, id, message, ...edits]) =>
+    expectFailure(await unixCases(...edits), id, message),
+  );
 });

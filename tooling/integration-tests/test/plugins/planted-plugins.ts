@@ -16,12 +16,16 @@ export function plant(folder: string, edits: readonly Edit[]): string {
   const copy = mkdtempSync(join(import.meta.dirname, '../../.generated-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   cpSync(join(PACKAGES, folder), copy, { recursive: true });
-  for (const [file, correct, wrong] of edits) {
-    const text = readFileSync(join(copy, file), 'utf8');
-    expect(text).toContain(correct);
-    writeFileSync(join(copy, file), text.replace(correct, wrong));
+  for (const edit of edits) {
+    const file = join(copy, edit[0]);
+    writeFileSync(file, applyEdit(readFileSync(file, 'utf8'), edit));
   }
   return copy;
+}
+
+export function applyEdit(text: string, [, correct, wrong]: Edit): string {
+  expect(text).toContain(correct);
+  return text.replace(correct, wrong);
 }
 
 export async function expectFailure(cases: readonly SuiteCase[], id: string, message: string): Promise<void> {

@@ -40,6 +40,7 @@ export async function tcpTransport({ listen, advertise, namedAt, ...ports }: Tcp
     maxMessageBytes: links.maxMessageBytes,
     attach: (credentials, events) => links.attach(credentials, events),
     async close() {
+      // Do not wait for the server, which waits for every connection. `links.close` ends them.
       server.close();
       await links.close();
     },
