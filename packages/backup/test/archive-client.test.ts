@@ -1,7 +1,7 @@
 import { type ArchiveObject, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { ArchiveClient } from '../src/index.ts';
 import { signal } from './replica.ts';
 import { hasher } from './support.ts';
@@ -65,6 +65,18 @@ it('a refused write counts as done only if the store has the same bytes', async 
   await client.put('locked', Uint8Array.of(1, 2), signal);
   await expect(client.put('locked', Uint8Array.of(1), signal)).rejects.toThrow('is locked');
   await expect(client.put('new', Uint8Array.of(1, 2), signal)).rejects.toThrow('is locked');
+});
+
+it('a refused write is repeated if the comparison fails in passing', async () => {
+  const sim = new Simulation({ microtaskTurns: 64 });
+  const archive = new MemoryArchive();
+  archive.objects.set('locked', Uint8Array.of(1));
+  archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'the object is locked'));
+  vi.spyOn(archive, 'get').mockRejectedValueOnce(
+    new SmaltiError('ARCHIVE_FAILED', 'HTTP 520', { retryable: true }),
+  );
+  const client = new ArchiveClient(archive, { ...sim.node('n1').ports, hasher });
+  await expect(sim.complete(client.put('locked', Uint8Array.of(1), signal))).resolves.toBeUndefined();
 });
 
 const listing = (object: unknown) =>

@@ -16,12 +16,18 @@ export interface S3Response {
 /** An error document has its code and message within this many bytes. */
 const MAX_ERROR_BYTES = 16 * 1024;
 const MAX_MESSAGE_LENGTH = 300;
-const RETRYABLE_STATUS = new Set([408, 409, 429, 500, 502, 503, 504, 509]);
+const RETRYABLE_CLIENT_STATUS = new Set([408, 409, 429]);
+/**
+ * Every other status from 500 on is retried, including those that proxies define, such as Cloudflare's 520.
+ */
+const PERMANENT_SERVER_STATUS = new Set([501, 505, 507]);
+const FULL_CODE_PATTERN = /Quota|(Storage|Disk|Bucket)Full|InsufficientStorage/;
 const RETRYABLE_CODES = new Set([
   'RequestTimeout',
   'SlowDown',
   'InternalError',
   'IncompleteBody',
+  'ClientDisconnect',
   'BadDigest',
   'XAmzContentSHA256Mismatch',
 ]);
@@ -93,7 +99,11 @@ export function explainRefusal(
 ): { readonly reason: string; readonly retryable: boolean } {
   const { status } = response;
   const code = parseErrorCode(response);
-  const isBusy = RETRYABLE_STATUS.has(status) && !LOCKED_CODE_PATTERN.test(code);
+  const isRetryableStatus =
+    status >= 500
+      ? !PERMANENT_SERVER_STATUS.has(status) && !FULL_CODE_PATTERN.test(code)
+      : RETRYABLE_CLIENT_STATUS.has(status);
+  const isBusy = isRetryableStatus && !LOCKED_CODE_PATTERN.test(code);
   const isOutage = isBusy || RETRYABLE_CODES.has(code) || THROTTLING_PATTERN.test(code);
   const isRenewable = isExpiredToken(code) && settings.credentials.expire !== undefined;
   const advice = isOutage ? 'the server is overloaded or unavailable' : adviceFor(response, code, settings);
@@ -142,7 +152,7 @@ function adviceFor(response: S3Response, code: string, settings: S3Settings): st
   if (LOCKED_CODE_PATTERN.test(code)) return 'a retention rule of the bucket protects the object';
   if (code.startsWith('KMS'))
     return 'check sseKmsKeyId, and that the key is enabled and in the region of the bucket';
-  if (status === 507 || /Quota|StorageFull/.test(code))
+  if (status === 507 || FULL_CODE_PATTERN.test(code))
     return 'the store is full: free some space, or raise its quota';
   if (status === 413) return 'a proxy limits the size of uploads: let it accept 16 MiB';
   if (status < 400) {

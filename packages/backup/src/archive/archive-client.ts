@@ -121,7 +121,9 @@ export class ArchiveClient {
       } catch (error) {
         if (!isPermanent(error)) throw error;
         const range = { offset: 0, length: bytes.length + 1 };
-        const stored = await Promise.resolve(this.#archive.get(key, range, attempt)).catch(() => null);
+        const stored = await Promise.resolve(this.#archive.get(key, range, attempt)).catch(
+          (failure: unknown) => (isPermanent(failure) ? null : Promise.reject(failure)),
+        );
         if (!isBytes(stored) || compareBytes(stored, bytes) !== 0) throw error;
       }
     };
