@@ -330,20 +330,42 @@ describe('the handover', () => {
 
   it("suggests the deletion of old objects after the retention period, by the store's clock too", async () => {
     const wallNow = vi.fn(() => START_TIME);
-    const first = await upgrade(new MemoryArchive({ clock: { wallNow } }));
+    const retention = { generations: 1, days: 7 };
+    const first = await upgrade(new MemoryArchive({ clock: { wallNow } }), { retention });
     await first.save();
     const leader = first.elect();
     const suggestsAfter = async (ms: number): Promise<boolean> => {
-      leader.now += ms;
-      await leader.saveAgain();
+      leader.write(1, ms);
+      await leader.save();
       await leader.check();
       return leader.writer.status.mayForgetOld;
     };
-    expect([await suggestsAfter(6 * DAY), await suggestsAfter(2 * DAY)]).toEqual([false, false]);
-    wallNow.mockReturnValue(leader.date);
-    expect(await suggestsAfter(HOUR)).toBe(true);
+    for (let day = 1; day <= 10; day++) expect(await suggestsAfter(DAY)).toBe(false);
+    for (let day = 1; day <= 7; day++) {
+      wallNow.mockReturnValue(START_TIME + day * DAY);
+      expect(await suggestsAfter(DAY)).toBe(day === 7);
+    }
     leader.lose(OLD_KEY);
     expect(await suggestsAfter(0)).toBe(false);
+  });
+
+  it.each([
+    [{ generations: 1, days: 0 }, 0],
+    [{ generations: 2, days: 0 }, 8],
+    [{ generations: 3, days: 0 }, 16],
+    [{ generations: 1, days: 3 }, 3],
+  ])('suggests no deletion while the retention %o keeps an old backup', async (retention, days) => {
+    const released = new Leader(undefined, { retention });
+    await released.backUp();
+    // The last checkpoint of the first day lies in layout 1.
+    const leader = released.elect(undefined, DAY);
+    const start = leader.now;
+    await leader.save();
+    for (await leader.check(); !leader.writer.status.mayForgetOld; await leader.check()) {
+      leader.write(1, DAY);
+      await leader.save();
+    }
+    expect(Math.round((leader.now - start) / DAY)).toBe(days);
   });
 
   it('needs no access to layout 1 once it has ended', async () => {

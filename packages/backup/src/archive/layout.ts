@@ -144,7 +144,11 @@ export function nextGeneration(
   suffix: string,
 ): Generation {
   const number = (highest === undefined ? 0 : generationNumber(highest)) + 1;
-  return emptyGeneration({ layout, cluster, generation: `${String(number).padStart(10, '0')}-${suffix}` });
+  return emptyGeneration({ layout, cluster, generation: generationName(number, suffix) });
+}
+
+export function generationName(number: number, suffix: string): string {
+  return `${String(number).padStart(10, '0')}-${suffix}`;
 }
 
 /** Lists the generations of a cluster, in ascending order. */

@@ -10,13 +10,26 @@ import {
 import type { GroupAccess } from '../ancestry/group-access.ts';
 import { Line } from '../ancestry/lines.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { manifestKey } from '../archive/layout.ts';
+import {
+  byIndex,
+  type Generation,
+  generationName,
+  generationNumber,
+  manifestKey,
+} from '../archive/layout.ts';
 import { shortName } from '../archive/log-layout.ts';
+import type { HistoryPart } from '../download/history-part.ts';
+import { DAY_MS, expiredObjects, type Retention } from '../upload/retention.ts';
 import { listOldObjects, requireRefusal } from './location.ts';
 import { surveyCluster } from './reader.ts';
 
 /** How often a leader lists both layouts while old objects remain after their retention period. */
 const SURVEY_EVERY_MS = 3_600_000;
+
+interface RetentionRules {
+  readonly retention: Retention;
+  readonly maxGapMs: number;
+}
 
 /**
  * Moves a cluster's backups from layout 1 of the archive to layout 2, without a moment that cannot be
@@ -128,11 +141,12 @@ export class Handover {
   }
 
   /**
-   * Updates `mayForgetOld`. The end must be older than `retentionMs` by this node's clock and by the store's.
+   * Updates `mayForgetOld`. Retention must keep none of the old checkpoints, and the end must be older than
+   * the retention's days, by this node's clock and by the store's.
    */
-  async checkOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
+  async checkOldObjects(rules: RetentionRules, signal: AbortSignal): Promise<void> {
     try {
-      await this.#surveyOldObjects(retentionMs, signal);
+      await this.#surveyOldObjects(rules, signal);
     } catch (error) {
       // No backup depends on the old objects any longer, so the nodes may have lost their access to them.
       requireRefusal(error);
@@ -141,9 +155,10 @@ export class Handover {
     }
   }
 
-  async #surveyOldObjects(retentionMs: number, signal: AbortSignal): Promise<void> {
+  async #surveyOldObjects(rules: RetentionRules, signal: AbortSignal): Promise<void> {
     const client = this.#client;
     const { clock } = client.ports;
+    const retentionMs = rules.retention.days * DAY_MS;
     if (this.#expiredKey !== null && !(await client.has(this.#expiredKey, signal))) this.#expiredKey = null;
     if (
       this.#endedAt === null ||
@@ -162,12 +177,53 @@ export class Handover {
       endStoredAt === undefined ||
       [endStoredAt, ...uploadTimes].some((time) => time - endStoredAt >= retentionMs);
     const newest = past[0]?.history.checkpoints.at(-1);
-    this.#expiredKey =
-      newest && isExpired && past.every(({ hasEnded }) => hasEnded) ? manifestKey(newest) : null;
+    const isReplaced =
+      own !== undefined &&
+      past.every(
+        ({ history, hasEnded }) => hasEnded && !keepsOldBackup(history, own, rules, clock.wallNow()),
+      );
+    this.#expiredKey = newest && isExpired && isReplaced ? manifestKey(newest) : null;
     if (old.length === 0) this.#endedAt = null;
   }
 
   #noteEnd({ index, time }: Required<Position>): void {
     this.#endedAt = time - (this.#keeper.ownLine()?.epochAt(index)?.leadMs ?? 0);
   }
+}
+
+/** Returns true if retention would keep a generation of layout 1, if it treated both layouts as one. */
+function keepsOldBackup(
+  old: HistoryPart,
+  current: HistoryPart,
+  { retention, maxGapMs }: RetentionRules,
+  now: number,
+): boolean {
+  const before = generationsOf(old, 0).filter(({ checkpoints }) => checkpoints.length > 0);
+  const after = generationsOf(current, Math.max(0, ...before.map(generationNumber)));
+  const uploaded = after
+    .flatMap(({ checkpoints }) => checkpoints)
+    .sort(byIndex)
+    .at(-1);
+  if (uploaded === undefined) return true;
+  const generations = [...before, ...after];
+  // Without sizes, retention thins out nothing. It also sees no drop in size, for which the days suffice.
+  const objects = { generations, uploaded, segments: [], sizeOf: () => 0, minBudgetBytes: Infinity };
+  const dates = [now, current.pointOf(uploaded).time];
+  const expired = expiredObjects(objects, retention, { dates, maxGapMs }).generations;
+  return before.some((each) => !expired.includes(each));
+}
+
+/** Returns the generations with only the part's own checkpoints, and adds `offset` to their numbers. */
+function generationsOf(part: HistoryPart, offset: number): Generation[] {
+  const own = new Set(part.checkpoints);
+  return part.generations.map((each) => {
+    const generation = generationName(generationNumber(each) + offset, each.generation.slice(-8));
+    const renamed: Generation = { ...each, generation, checkpoints: [], storedAt: new Map() };
+    for (const checkpoint of each.checkpoints.filter((listed) => own.has(listed))) {
+      const [copy, time] = [{ ...checkpoint, generation }, each.storedAt.get(manifestKey(checkpoint))];
+      renamed.checkpoints.push(copy);
+      if (time !== undefined) renamed.storedAt.set(manifestKey(copy), time);
+    }
+    return renamed;
+  });
 }

@@ -225,9 +225,9 @@ export class ArchiveWriter {
   }
 
   async #checkLog(layout: Layout, signal: AbortSignal): Promise<readonly string[]> {
-    const { days } = this.#options.retention ?? DEFAULT_RETENTION;
+    const { retention = DEFAULT_RETENTION, maxGapMs = DAY_MS } = this.#options;
     const foreign = await this.#logs[layout].check(signal);
-    await this.#handover.checkOldObjects(days * DAY_MS, signal);
+    await this.#handover.checkOldObjects({ retention, maxGapMs }, signal);
     return foreign;
   }
 

@@ -14,6 +14,7 @@ import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
+import { showCommand } from '../settings/shell-quoting.ts';
 import { ArchiveCalendar } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
 import { LogArchiver } from './log-archiver.ts';
@@ -65,6 +66,8 @@ export interface ArchiverDeps {
   readonly group: AnyGroup;
   readonly checkpoints: KvCheckpoints;
   readonly client: Pick<ArchiveClient, 'location' | 'trouble'>;
+  /** The arguments that give a `smalti` command access to this archive. Default: the client's location. */
+  readonly commandArguments?: readonly string[];
   /** Creates the writer for this node's leadership in `term`. */
   readonly createWriter: (source: LogSource, term: number) => Writer;
   readonly memory: ArchiveMemory;
@@ -150,7 +153,7 @@ export class Archiver {
     | 'waitsFor'
     | 'advice'
   > {
-    const { client, platform } = this.#deps;
+    const { client, platform, commandArguments = [client.location] } = this.#deps;
     const leadership = this.#leadership;
     const uploads = { ...this.#uploadCounts };
     if (leadership === null) return { ...NON_LEADER_STATUS, uploads };
@@ -178,7 +181,7 @@ export class Archiver {
       layout,
       waitsFor,
       advice: mayForgetOld
-        ? `the backups in layout 1 are past their retention period; to delete them, run: smalti forget ${client.location} --cluster ${cluster} --old-layout`
+        ? `the backups in layout 1 are past their retention period; to delete them, run: ${showCommand(['smalti', 'forget', ...commandArguments, '--cluster', cluster, '--old-layout'])}`
         : null,
     };
   }

@@ -10,7 +10,7 @@ import type { KvEarlierBackups } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { showCommand } from '../settings/shell-quoting.ts';
 import { describeCluster } from './archive-labels.ts';
-import { isS3Url, openArchive } from './open-archive.ts';
+import { locationForCommand, openArchive } from './open-archive.ts';
 
 /** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
 const MIN_RETRY_MS = 1_000;
@@ -130,7 +130,7 @@ function restoreAdvice(settings: AllSettings, cluster: string | null, hasKey: bo
   const notes =
     cluster === null ? ['CLUSTER is the id of the lost cluster, which need not have the newest backup'] : [];
   const show = (): string => `${notes.length === 0 ? '' : ` (${notes.join('; ')})`}: ${showCommand(words)}`;
-  if (archive !== undefined) words.push(isS3Url(archive) ? archive : resolve(archive));
+  if (archive !== undefined) words.push(locationForCommand(archive));
   words.push('--cluster', cluster ?? 'CLUSTER', '--id', id, '--data', data === '' ? 'DIR' : resolve(data));
   if (hasKey) words.push('--listen', listen || PLACEHOLDER_ADDRESS);
   if (address !== listen) words.push('--advertise', address);

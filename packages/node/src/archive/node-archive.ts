@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { ArchiveClient, chunkArchive, DEFAULT_RETENTION } from '@smalti/backup';
 import { ArchiveWriter } from '@smalti/backup/internal';
 import {
@@ -20,7 +21,7 @@ import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import { ArchiveMemory } from './archive-memory.ts';
 import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
-import { openArchive, withLoggedWarnings } from './open-archive.ts';
+import { locationForCommand, openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
 /**
@@ -45,6 +46,7 @@ export class NodeArchive {
   readonly #platform: Platform;
   readonly #writerOptions: Omit<ConstructorParameters<typeof ArchiveWriter>[3], 'term'>;
   readonly #store: CheckpointArchive;
+  readonly #commandArguments: readonly string[];
   #archiver: Archiver | null = null;
   #ancestry: AncestryPort | null = null;
   /** The writer of the newest leadership, whose caches and counters the next one takes over. */
@@ -66,6 +68,12 @@ export class NodeArchive {
     this.#archiveMemory = memory;
     this.#platform = { ...platform, logger };
     this.#store = archive;
+    // Only a plugin's module knows how to reach its store.
+    const { archive: location, configFile } = settings;
+    this.#commandArguments =
+      location === undefined
+        ? ['--config', configFile === undefined ? 'MODULE_WITH_THE_ARCHIVE_PLUGIN' : resolve(configFile)]
+        : [locationForCommand(location)];
     const everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
     this.#writerOptions = {
       everyMs,
@@ -138,6 +146,7 @@ export class NodeArchive {
       group,
       checkpoints,
       client: this.#client,
+      commandArguments: this.#commandArguments,
       createWriter: (source, term) => {
         const options = { ...this.#writerOptions, term, previous: this.#writer };
         this.#writer = new ArchiveWriter(this.#client, source, ancestry, options);

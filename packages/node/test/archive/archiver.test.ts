@@ -125,6 +125,7 @@ class Harness {
         readBarrier: async () => {},
       } as unknown as AnyGroup,
       client: { location: 'memory', trouble: null },
+      commandArguments: ['s3://b?endpoint=e&region=r'],
       createWriter: () => Object.assign(this.writer, { checkpoints, log: logUploader }),
       memory,
       ancestry: {
@@ -263,7 +264,9 @@ describe('the layout of a leader', () => {
     expect(harness.uploaded).toEqual([1, 2]);
     expect(harness.archiver.status).toMatchObject({ layout: 2, advice: null });
     writer.status.mayForgetOld = true;
-    expect(harness.archiver.status.advice).toContain('smalti forget memory --cluster c --old-layout');
+    expect(harness.archiver.status.advice).toMatch(
+      /smalti forget .s3:\/\/b\?endpoint=e&region=r. --cluster c --old-layout/,
+    );
   });
 
   it('fails the backup while the location cannot be inspected, and no longer', async () => {
