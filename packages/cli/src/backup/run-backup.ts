@@ -1,13 +1,16 @@
 import { type VerifiedBackup, verifyBackup } from '@smalti/backup';
+import { isBackup } from '@smalti/backup/internal';
 import { EntryKind, payloadOf } from '@smalti/core';
 import { decodeMachineVersion } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { type BackupSummary, showSummary, summarizeBackup } from '../backup-file/summary.ts';
+import { describeDump } from '../dump/dump-format.ts';
+import { verifyDump } from '../dump/dump-reader.ts';
 import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { BackupSettings, VerifySettings } from '../settings/backup-settings.ts';
-import { showDuration } from '../terminal/format.ts';
+import { jsonText, showDuration } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
@@ -74,7 +77,7 @@ export async function runBackup(
 }
 
 /**
- * Verifies every byte of a backup. Returns the exit code.
+ * Verifies every byte of a backup, or every line of a dump. Returns the exit code.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`,
  * `ARCHIVE_FAILED`.
@@ -89,7 +92,14 @@ export async function runVerify(settings: VerifySettings, output: Output, stdin?
   }
   const source = await BackupFile.openInput(file, stdin);
   try {
-    printSummary(summarizeBackup(file, await verify(source, json, output)), 'whole', json, output);
+    if (await isBackup(source))
+      printSummary(summarizeBackup(file, await verify(source, json, output)), 'whole', json, output);
+    else {
+      const dump = await withProgress('verifying', json ? null : output, (progress) =>
+        verifyDump(source, progress),
+      );
+      output.out(json ? jsonText({ file, ...dump }) : `${file}: a whole dump with ${describeDump(dump)}\n`);
+    }
   } finally {
     await source.close();
   }

@@ -5,7 +5,7 @@ import { definedNameOf } from '@smalti/machine/offline';
 import { UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile } from '../backup-file/backup-file.ts';
-import { type DumpHeader, writeDump } from '../dump/dump-format.ts';
+import { type DumpSummary, describeDump, writeDump } from '../dump/dump-format.ts';
 import { type ReplayedState, replayHandlers, replayWrites, type StoredState } from '../dump/stored-state.ts';
 import { type Failure, sendRequest } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
@@ -13,7 +13,7 @@ import type { BackupSettings, BackupSource, DumpSettings } from '../settings/bac
 import { cell } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
-import { ArchiveSource, formatTime, signal } from './archive-source.ts';
+import { ArchiveSource, signal } from './archive-source.ts';
 import { type Destination, openDestination, refuseOverwriting, type Stdout } from './destination.ts';
 import { download } from './run-backup.ts';
 import { checkMachine } from './run-restore.ts';
@@ -31,10 +31,6 @@ interface DumpSource extends StoredState {
   readonly location: string;
   /** Returns the calendar offset, given the group time after the last entry. */
   leadAt(time: number): number | null;
-}
-
-interface DumpSummary extends DumpHeader {
-  readonly counts: Readonly<Record<string, number>>;
 }
 
 /**
@@ -64,7 +60,11 @@ export async function runDump(
     });
     if ('code' in result) return printFailure(result, json, output);
     await destination.deliver(() => {});
-    output.out(json ? `${JSON.stringify({ file, ...result }, null, 2)}\n` : showSummary(file, result));
+    output.out(
+      json
+        ? `${JSON.stringify({ file, ...result }, null, 2)}\n`
+        : `${file}: dumped ${describeDump(result)}\n`,
+    );
     return ExitCode.done;
   } finally {
     await destination.close();
@@ -157,10 +157,4 @@ async function replayWithConfig(
     const text = `${location}: ${error.message}. Use the code that the cluster ran, or --to ${Number(error.details.index) - 1} for the state before that entry`;
     throw new SmaltiError(error.code, text, { cause: error });
   });
-}
-
-function showSummary(file: string, { name, version, index, time, leadMs, counts }: DumpSummary): string {
-  const rows = Object.values(counts).reduce((sum, count) => sum + count, 0);
-  const date = formatTime({ time: time - (leadMs ?? 0) });
-  return `${file}: dumped ${rows} ${rows === 1 ? 'row' : 'rows'} of ${cell(name)}, version ${version}, at index ${index} (${date})\n`;
 }

@@ -4,6 +4,7 @@
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
 import { isOptionsObject } from '@smalti/core/internal';
 import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/offline';
+import { cell } from '../terminal/format.ts';
 
 const DUMP_FORMAT = 1;
 /** Lines are written together once they have this many characters. */
@@ -21,6 +22,11 @@ export interface DumpHeader {
   readonly time: number;
   /** The calendar offset, or null if the source does not store it. */
   readonly leadMs: number | null;
+}
+
+export interface DumpSummary extends DumpHeader {
+  /** The number of rows in each map. */
+  readonly counts: Readonly<Record<string, number>>;
 }
 
 type Field = readonly [rule: string, accepts: (value: unknown) => boolean];
@@ -109,6 +115,12 @@ export function checkEnd(
 
 export function formatEnd(counts: ReadonlyMap<string, number>): string {
   return JSON.stringify({ end: true, counts: Object.fromEntries(counts) });
+}
+
+export function describeDump({ name, version, index, time, leadMs, counts }: DumpSummary): string {
+  const rows = Object.values(counts).reduce((sum, count) => sum + count, 0);
+  const date = new Date(time - (leadMs ?? 0)).toISOString();
+  return `${rows} ${rows === 1 ? 'row' : 'rows'} of ${cell(name)}, version ${version}, at index ${index} (${date})`;
 }
 
 function checkFields<T>(subject: string, line: Line, fields: Record<string, Field>): T {

@@ -14,7 +14,14 @@ import {
 import type { BackupFile } from '../backup-file/backup-file.ts';
 import { printable } from '../terminal/format.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
-import { checkEnd, checkHeader, checkRow, type DumpHeader, formatEnd } from './dump-format.ts';
+import {
+  checkEnd,
+  checkHeader,
+  checkRow,
+  type DumpHeader,
+  type DumpSummary,
+  formatEnd,
+} from './dump-format.ts';
 import { asBuffer, RowSorter, type SequencedRow } from './row-sorter.ts';
 
 const MAX_LINE_BYTES = 256 * 1024 * 1024;
@@ -66,8 +73,11 @@ export class DumpReader {
     return this.#check(() => checkHeader(line));
   }
 
-  /** @throws SmaltiError `STORAGE_CORRUPT`. */
-  async readRows(): Promise<void> {
+  /**
+   * Returns the number of rows in each map.
+   * @throws SmaltiError `STORAGE_CORRUPT`.
+   */
+  async readRows(): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>();
     const firstLines = new Map<string, number>();
     for (;;) {
@@ -83,7 +93,8 @@ export class DumpReader {
           throw this.#error(
             `the dump has already ended in line ${endLine}: the line with the counts must be the last`,
           );
-        return this.#check(() => checkEnd(line, counts, firstLines), endLine);
+        this.#check(() => checkEnd(line, counts, firstLines), endLine);
+        return counts;
       }
       const map = this.#check(() => this.#addRow(line));
       if (!counts.has(map)) firstLines.set(map, this.#lineNumber);
@@ -95,7 +106,7 @@ export class DumpReader {
    * Yields the rows in the order of the store.
    * @throws SmaltiError `STORAGE_CORRUPT` for a duplicate key.
    */
-  async *sortedRows(): AsyncGenerator<StoredRow> {
+  async *sortedRows(activity = 'storing rows'): AsyncGenerator<StoredRow> {
     const rows = this.#sorter.sorted();
     let done = 0;
     for (let next = (await rows.next()).value; next !== undefined; ) {
@@ -106,7 +117,7 @@ export class DumpReader {
         if (given !== undefined) throw this.#duplicateError(given, next);
         if (next.sequence === DERIVED_SEQUENCE) derived = next.value;
         else given = next;
-        this.#progress(++done, this.#sorter.size, 'storing rows', 'entries');
+        this.#progress(++done, this.#sorter.size, activity, 'entries');
       }
       if (derived !== undefined) yield [key, reconcileDerived(derived, given?.value ?? derived)];
       else if (given !== undefined && !isDerivedKey(key)) yield [key, given.value];
@@ -193,6 +204,23 @@ export class DumpReader {
           `${file} is not a Smalti backup or dump (line ${line}): ${cause}`,
           options,
         );
+  }
+}
+
+/**
+ * Makes the checks of a restore that need no state machine.
+ * @throws SmaltiError as {@link DumpReader} does.
+ */
+export async function verifyDump(file: BackupFile, progress: ProgressCallback): Promise<DumpSummary> {
+  const reader = new DumpReader(file, progress);
+  try {
+    const { name, version, cluster, group, index, time, leadMs } = await reader.readHeader();
+    const counts = Object.fromEntries(await reader.readRows());
+    // Only the sorted rows show a duplicate key.
+    for await (const _ of reader.sortedRows('comparing keys'));
+    return { name, version, cluster, group, index, time, leadMs, counts };
+  } finally {
+    await reader.close();
   }
 }
 

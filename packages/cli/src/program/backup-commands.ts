@@ -39,7 +39,7 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
   addSelectorFlags(addDownloadFlags(dump));
   const verify = define(
     'verify',
-    'Verify a backup offline: a file, - (stdin), or an archive in a directory or at s3://.',
+    'Verify a backup offline: a backup file, a dump, - (stdin), or an archive in a directory or at s3://.',
     '[file]',
   );
   addSelectorFlags(verify.option(...CONFIG_FLAG)).option(

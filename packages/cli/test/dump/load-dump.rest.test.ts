@@ -9,6 +9,7 @@ import { defineMachine, defineService } from '@smalti/machine';
 import { holdCommand } from '@smalti/machine/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { runVerify } from '../../src/backup/run-backup.ts';
 import { runDump } from '../../src/backup/run-dump.ts';
 import { runRestore } from '../../src/backup/run-restore.ts';
 import { BackupFile } from '../../src/backup-file/backup-file.ts';
@@ -88,6 +89,35 @@ describe('the reader of dumps', () => {
     ],
     [/:8: invalid JSON.*truncated/, SAMPLE.slice(0, -20)],
   ])('reports %s', (message, dump) => expect(rewrite(dump)).rejects.toThrow(message));
+});
+
+describe('smalti verify of a dump', () => {
+  async function verify(dump: string, json = false): Promise<string> {
+    let printed = '';
+    await runVerify(
+      { file: '-', json },
+      { out: (text) => (printed += text), error: expect.fail },
+      pipe(dump),
+    );
+    return printed;
+  }
+
+  it('prints the header and the counts', async () => {
+    expect(await verify(SAMPLE)).toMatch(
+      '-: a whole dump with 6 rows of example.com/board, version 2, at index 912',
+    );
+    expect(JSON.parse(await verify(SAMPLE, true))).toMatchObject({
+      file: '-',
+      index: 912,
+      counts: { cards: 2 },
+    });
+  });
+
+  it.each([
+    [/the dump is truncated/, withLines(1, 2, 3)],
+    [/already has the key "a"/, WITH_DUPLICATE],
+    [/is not a Smalti backup or dump/, `loaded 3 variables\n${SAMPLE}`],
+  ])('reports %s', (message, dump) => expect(verify(dump)).rejects.toThrow(message));
 });
 
 describe('smalti restore of a dump', () => {
