@@ -14,6 +14,7 @@ import { runRecover, terminalPrompt } from './recover/run-recover.ts';
 import type { NodeConfig } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { ExitCode } from './terminal/output.ts';
+import { ResultStream } from './terminal/result-stream.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
 import { bufferedStreams, standardStreams } from './terminal/streams.ts';
 
@@ -32,7 +33,8 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
  */
 export async function runCommand(deps: NodeDeps): Promise<void> {
   guardStartup();
-  const output = standardStreams();
+  const stdout = new ResultStream();
+  const output = standardStreams(stdout);
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
   const withPlugins = <Settings extends NodeConfig>(settings: Settings): Settings => ({
@@ -49,8 +51,8 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       copy: async (settings) =>
         (await import('./copy/run-copy.ts')).runCopy(settings, output, interruptSignal()),
       doctor: (settings) => runDoctor(withPlugins(settings), output),
-      backup: (settings) => runBackup(settings, output),
-      dump: (settings) => runDump(settings, output, process.stdout, interruptSignal()),
+      backup: (settings) => runBackup(settings, output, stdout),
+      dump: (settings) => runDump(settings, output, stdout, interruptSignal()),
       verify: (settings) => runVerify(settings, output),
       forget: (settings) => runForget(settings, output),
       restore: (settings, keys) =>
@@ -68,6 +70,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
     output,
     { [INCLUDES_TRANSPORT]: isTransportPlugin(deps.plugins?.transport) },
   );
+  await stdout.flush();
   // Keep an exit code that is already set, which happens if the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
   // Everything has been closed, and a leaked handle must not keep the process alive.

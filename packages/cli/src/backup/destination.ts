@@ -1,18 +1,21 @@
 import { constants, fstatSync, type Stats } from 'node:fs';
 import { type FileHandle, lstat, open, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '@smalti/node/internal';
 import { syncFolder } from '@smalti/platform-node';
 import { BackupFile, toWriteError } from '../backup-file/backup-file.ts';
+import type { ResultStream } from '../terminal/result-stream.ts';
 
 /** How long to wait for a named pipe to get a reader, and how often to check for a reader. */
 const PIPE_READER_WAIT_MS = 5_000;
 const PIPE_READER_POLL_MS = 50;
 
 /** The standard output of the process. */
-export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
+export interface Stdout extends Partial<Pick<ResultStream, 'isTTY' | 'movedFile'>> {
+  readonly fd?: number;
+  write(bytes: Uint8Array, done: (error?: Error | null) => void): unknown;
+}
 
 /**
  * The destination of a backup. The backup is downloaded to a staging file and verified there, so the
@@ -189,7 +192,7 @@ function statOrNull(name: string): Promise<Stats | null> {
 }
 
 /** Recognizes other names of standard output, such as `/dev/stdout`. */
-function isStdoutFile({ dev, ino }: Stats, { fd }: Stdout): boolean {
-  const opened = fd === undefined ? null : fstatSync(fd);
-  return opened !== null && ino !== 0 && opened.dev === dev && opened.ino === ino;
+function isStdoutFile({ dev, ino }: Stats, { fd, movedFile }: Stdout): boolean {
+  const opened = fd === undefined ? undefined : fstatSync(fd);
+  return ino !== 0 && [opened, movedFile].some((each) => each?.dev === dev && each.ino === ino);
 }

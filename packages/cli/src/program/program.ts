@@ -24,7 +24,7 @@ import {
   verifySettings,
 } from '../settings/backup-settings.ts';
 import { type BenchSettings, benchSettings } from '../settings/bench-settings.ts';
-import { withConfigModule, withNodeConfig } from '../settings/config-module.ts';
+import { configModuleOf, withConfigModule, withNodeConfig } from '../settings/config-module.ts';
 import { type CopySettings, copySettings } from '../settings/copy-settings.ts';
 import { type DoctorSettings, doctorSettings } from '../settings/doctor-settings.ts';
 import { newNodeFlags } from '../settings/new-node-flags.ts';
@@ -61,6 +61,7 @@ export async function runProgram(
   presets: Flags = {},
 ): Promise<number> {
   let code: number = ExitCode.done;
+  const reserveOutput = (flags: Flags) => output.reserve?.(configModuleOf(flags) !== null);
   const program = build(args, output, {
     node: async (flags) => {
       const settings = await nodeSettings(await withConfigModule({ ...presets, ...flags }));
@@ -79,9 +80,11 @@ export async function runProgram(
       code = await actions.copy(copySettings(direction, url, flags));
     },
     doctor: async (path, flags) => {
+      await reserveOutput(flags);
       code = await actions.doctor(doctorSettings(path, await withNodeConfig(flags, [])));
     },
     backup: async (name, file, flags) => {
+      await reserveOutput(flags);
       code = await runBackupCommand(name, file, { ...presets, ...flags }, actions);
     },
   });

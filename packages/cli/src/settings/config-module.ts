@@ -14,14 +14,20 @@ import {
 
 const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
 
+/** Returns the path of the config module that `--config` or `SMALTI_CONFIG` names, or null. */
+export function configModuleOf(flags: Flags, environment: Environment = process.env): string | null {
+  const file = flags.config ?? environment.SMALTI_CONFIG;
+  return typeof file === 'string' && MODULE_FILE_PATTERN.test(file) ? file : null;
+}
+
 /**
  * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with the module's
  * default export added. A JSON file is left to `SettingsSource`.
  * @throws UsageError.
  */
 export async function withConfigModule(flags: Flags, environment: Environment = process.env): Promise<Flags> {
-  const file = flags.config ?? environment.SMALTI_CONFIG;
-  if (typeof file !== 'string' || !MODULE_FILE_PATTERN.test(file)) return flags;
+  const file = configModuleOf(flags, environment);
+  if (file === null) return flags;
   const where = flags.config === undefined ? 'SMALTI_CONFIG' : '--config';
   if (!existsSync(file)) throw new UsageError(where, file, `is not found in ${process.cwd()}`);
   let config: unknown;

@@ -19,6 +19,8 @@ export interface Output {
   error(text: string): void;
   /** The status line of an interactive terminal; undefined if there is none. */
   readonly statusLine?: StatusLine | undefined;
+  /** Keeps other code in this process from writing to standard output: see `ResultStream.reserve`. */
+  reserve?(guardsDescriptor: boolean): Promise<void>;
 }
 
 /**

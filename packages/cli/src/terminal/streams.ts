@@ -1,21 +1,22 @@
 import { fstatSync } from 'node:fs';
 import { type LogOutput, standardOutput } from './log-output.ts';
 import { ExitCode, type Output } from './output.ts';
+import type { ResultStream } from './result-stream.ts';
 import { openStatusLine } from './status-line.ts';
 
 type Stream = Pick<LogOutput, 'write'>;
 
 /** Returns standard output and standard error for a command that fails if its result cannot be written. */
-export function standardStreams(): Output {
-  const output = createOutput(process.stdout, process.stderr);
-  process.stderr.on('error', () => {});
-  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
+export function standardStreams(stdout: ResultStream): Output {
+  const onWritten = (error?: NodeJS.ErrnoException | null): void => {
     // A reader such as `head` may exit early once it has what it needs. That is not an error.
-    if (code === 'EPIPE' || process.exitCode === ExitCode.failed) return;
+    if (error == null || error.code === 'EPIPE' || process.exitCode === ExitCode.failed) return;
     process.exitCode = ExitCode.failed;
-    output.error(`smalti: STORAGE_ACCESS the result cannot be written to standard output (${code})\n`);
-  });
-  return output;
+    output.error(`smalti: STORAGE_ACCESS the result cannot be written to standard output (${error.code})\n`);
+  };
+  const output = createOutput({ write: (text) => stdout.write(text, onWritten) }, process.stderr);
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  return { ...output, reserve: (guardsDescriptor) => stdout.reserve(guardsDescriptor) };
 }
 
 /**
