@@ -4,6 +4,7 @@ import {
   isSnapshotStateMachine,
   type Logger,
   type SmaltiError,
+  type SnapshotStore,
   silentMeter,
 } from '@smalti/core';
 import {
@@ -364,7 +365,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { node, ...opened } = await this.#open(keys, transport, platform, withSpace, events, stores);
     // From now on the node owns the transport and closes it, so drop the cleanup function.
     closers.pop();
-    let checkpoints: WatchedLeases | null = null;
+    let checkpoints: SnapshotStore | null = null;
     let saver: DivergedStates | null = null;
     // The audit log closes after the node, whose shutdown settles the admin operations in flight.
     closers.push(async () => await this.audit?.close());
@@ -388,8 +389,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     await this.#machineHost.open(withSpace, signal);
     if (servers.http !== null) this.#machineHost.warnOfUncheckedInput(servers.tickets !== null, logger);
     if (hasOpener) await this.#openArchive(settings, platform);
-    if (isSnapshotStateMachine(this.checkedMachine))
-      checkpoints = new WatchedLeases(await opened.openCheckpoints(), platform.clock);
+    if (isSnapshotStateMachine(this.checkedMachine)) checkpoints = await opened.openCheckpoints();
+    const leases = checkpoints && new WatchedLeases(checkpoints, platform.clock);
     if (settings.data !== '')
       this.audit = await watch.during(AuditLog.open(settings.data, settings.id, platform));
     saver = checkpoints && (await watch.during(DivergedStates.open(settings.data, checkpoints, platform)));
@@ -427,7 +428,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       });
     const group = await retryWhileFull(join, platform, signal);
     this.#fileWatch?.start();
-    this.#serveGroup(group, checkpoints, platform, events);
+    this.#serveGroup(group, leases, platform, events);
   }
 
   async #openArchive(settings: AllSettings, platform: Platform): Promise<void> {
@@ -513,7 +514,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   #serveGroup(
     group: AnyGroup,
-    store: WatchedLeases | null,
+    leases: WatchedLeases | null,
     platform: Platform,
     events: NodeEvents<Machine>,
   ): void {
@@ -531,7 +532,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         if (type === 'configuration') this.#directory.lastStart?.update(this.online, group.status());
       },
     };
-    this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
+    this.checkpoints = leases === null ? null : servedCheckpoints(group, leases, platform);
     const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
     if (archiver) this.#shutdown.closers.push(() => archiver.finish());
     const schedules = serveSchedules(this as NodeService, platform);

@@ -9,14 +9,18 @@ import type { WatchedLeases } from './watched-leases.ts';
 const PROGRESS_CHECK_MS = 1_000;
 
 /** The checkpoints of a group on this node, as its servers use them. */
-export function servedCheckpoints(group: AnyGroup, store: WatchedLeases, platform: Platform): KvCheckpoints {
+export function servedCheckpoints(
+  group: AnyGroup,
+  watched: WatchedLeases,
+  platform: Platform,
+): KvCheckpoints {
   const { clock, hasher } = platform;
   return {
-    store,
+    store: watched.store,
     clock,
     hasher,
     get leases() {
-      return store.leases;
+      return watched.leases;
     },
     take: async ({ timeoutMs, quorumTimeoutMs = timeoutMs, signal }) => {
       // The checkpoint includes the entries that this node has applied, so the node must first apply the

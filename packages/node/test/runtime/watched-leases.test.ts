@@ -9,21 +9,13 @@ import { WatchedLeases } from '../../src/runtime/watched-leases.ts';
 
 const ROOT = 'ab'.repeat(32) as never;
 
-it('reports that the store has failed', async () => {
-  const store = new MemorySnapshotStore(nodePlatform());
-  const fault = new Promise<string>((resolve) => {
-    new WatchedLeases(store, { now: () => 0 }).onFault(({ code }) => resolve(code));
-  });
-  store.fail();
-  expect(await fault).toBe('STORAGE_FAILED');
-});
-
 describe('checkpoint leases', () => {
   it('are reported for as long as they last', () => {
     let time = 1_000;
-    const store = new WatchedLeases(new MemorySnapshotStore(nodePlatform()), { now: () => time });
+    const store = new MemorySnapshotStore(nodePlatform());
+    const watched = new WatchedLeases(store, { now: () => time });
     const [cut, read] = [store.lease(null, 1_500), store.lease(ROOT, 2_000)];
-    expect(store.leases).toEqual([
+    expect(watched.leases).toEqual([
       { root: null, leftMs: 500 },
       { root: ROOT, leftMs: 1_000 },
     ]);
@@ -31,22 +23,21 @@ describe('checkpoint leases', () => {
     // Renewing never shortens the lease.
     read.renew(1_010);
     time += 600;
-    expect(store.leases).toEqual([
+    expect(watched.leases).toEqual([
       { root: null, leftMs: 100 },
       { root: ROOT, leftMs: 400 },
     ]);
     read.release();
-    expect(store.leases).toEqual([{ root: null, leftMs: 100 }]);
+    expect(watched.leases).toEqual([{ root: null, leftMs: 100 }]);
     time += 100;
     cut.renew(10_000);
-    expect(store.leases).toEqual([]);
+    expect(watched.leases).toEqual([]);
   });
 });
 
-describe.each([
-  ['the lease watcher', (store: SnapshotStore): SnapshotStore => new WatchedLeases(store, { now: () => 0 })],
-  ['the checks of a store', (store: SnapshotStore) => checkedSnapshotStore(store, nodePlatform())],
-])('%s', (_, wrap) => {
+describe('the checks of a store', () => {
+  const wrap = (store: SnapshotStore) => checkedSnapshotStore(store, nodePlatform());
+
   it('passes on checkpointVersion, hasTree, collectNow and the progress of a commit', async () => {
     const store = new MemorySnapshotStore(nodePlatform());
     expect('hasTree' in wrap(store)).toBe(false);

@@ -2,14 +2,7 @@
  * Validates and calls the factories of plugins, for `composeNode` and for the `plugins` option of a
  * ready-made node.
  */
-import {
-  type ContractName,
-  type PluginDescriptor,
-  SmaltiError,
-  type SnapshotStore,
-  silentLogger,
-  type Transport,
-} from '@smalti/core';
+import { type ContractName, type PluginDescriptor, SmaltiError, type Transport } from '@smalti/core';
 import {
   checkDescriptor,
   checkedLogStore,
@@ -30,13 +23,7 @@ const MAX_CLOSE_MS = 5_000;
  */
 export const FACTORY_KINDS = {
   logStore: { contract: 'log-store', example: 'openSqlite', guard: checkedLogStore },
-  checkpointStore: {
-    contract: 'snapshot-store',
-    example: 'openChunks',
-    // The Raft node warns of slow calls, which must not be logged twice.
-    guard: (store: SnapshotStore, platform: Platform): SnapshotStore =>
-      checkedSnapshotStore(store, { ...platform, logger: silentLogger }),
-  },
+  checkpointStore: { contract: 'snapshot-store', example: 'openChunks', guard: checkedSnapshotStore },
   transport: {
     contract: 'transport',
     example: 'wsTransport',

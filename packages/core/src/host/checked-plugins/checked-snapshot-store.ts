@@ -32,14 +32,17 @@ const LEASE_SHAPE = fields({ release: FUNCTION });
 const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
 const NO_CHUNK = '0'.repeat(64) as ChunkName;
 
+const checkedStores = new WeakSet<SnapshotStore>();
+
 /**
  * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for
  * a log store. It logs a warning if a call takes long, because only checkpoints wait for it, and the node
- * would seem healthy.
+ * would seem healthy. A store that this function has returned is returned as it is.
  *
  * @throws PluginMismatch if the descriptor, a property, or the result of `manifests` or `has` is invalid.
  */
 export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & SlowCallPorts): SnapshotStore {
+  if (checkedStores.has(store)) return store;
   const { descriptor } = store;
   checkDescriptor(descriptor, 'snapshot-store');
   const guard = new PluginGuard(descriptor, ports);
@@ -76,7 +79,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
   manifests();
   has(NO_CHUNK);
-  return {
+  const checked: SnapshotStore = {
     descriptor,
     ...(durable === undefined ? {} : { durable }),
     ...(checkpointVersion === undefined ? {} : { checkpointVersion }),
@@ -112,6 +115,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),
   };
+  checkedStores.add(checked);
+  return checked;
 }
 
 /** Returns true if the store's `getMany` may be called. */
