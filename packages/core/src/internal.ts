@@ -107,6 +107,7 @@ export { loneHost, prepareAlone } from './host/checked-plugins/lone-service.ts';
 export * from './host/checked-plugins/machine-hooks.ts';
 export type { GuardPorts } from './host/checked-plugins/plugin-guard.ts';
 export * from './host/checked-plugins/service-hooks.ts';
+export { type ClosePorts, limitClose, warnOfSlowClose } from './host/checked-plugins/slow-calls.ts';
 export { HandlerSlice } from './host/handlers/handler-slice.ts';
 export { describeTerminations, wasTerminated } from './host/handlers/terminations.ts';
 export {

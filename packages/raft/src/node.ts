@@ -17,6 +17,7 @@ import {
   checkMachineDescriptor,
   diagnosticsOf,
   SERVICE_CONTRACT_VERSION,
+  warnOfSlowClose,
 } from '@smalti/core/internal';
 import {
   type CheckpointOptions,
@@ -274,7 +275,7 @@ export class Node implements SmaltiNode {
       rollbackDetector: this.#rollbackDetector,
       machine,
       // After a failed join the machine stays with the caller, who may try again.
-      closeMachine: () => (isJoined ? machine.close() : undefined),
+      closeMachine: () => (isJoined ? machine.close(platform) : undefined),
       ...hooks,
       sync: join.sync,
       namedBy: signatures.strategies,
@@ -390,7 +391,7 @@ export class Node implements SmaltiNode {
    * node.
    */
   async #close(): Promise<void> {
-    const { store, transport } = this.#options;
+    const { store, transport, platform } = this.#options;
     const failures: unknown[] = [];
     const end = async (close: () => Promise<void>): Promise<void> => {
       await close().catch((error: unknown) => failures.push(error));
@@ -401,7 +402,11 @@ export class Node implements SmaltiNode {
     // directory.
     await this.#logOperationQueue;
     await end(() => transport.close());
-    if (this.#fault === null) await new Promise<void>((resolve) => this.#rollbackDetector.close(resolve));
+    if (this.#fault === null) {
+      const slowWrite = warnOfSlowClose(`record.replace of ${store.descriptor.name}`, platform);
+      await new Promise<void>((resolve) => this.#rollbackDetector.close(resolve));
+      slowWrite.cancel();
+    }
     await end(
       () =>
         new Promise<void>((resolve, reject) => {

@@ -143,6 +143,66 @@ describe('a checkpoint store', () => {
   });
 });
 
+describe('a stop', () => {
+  const hanging: Mistake = () => (_done: unknown) => {};
+  const neverSettling = () => new Promise(() => {});
+
+  /** Closes a node, and returns the state of that call after a minute, with the warnings since the call. */
+  async function stop(mistakes: Mistakes, options?: object) {
+    const { sim, ports, logged, open } = world(mistakes);
+    const { node, join } = open(options);
+    await sim.complete((await sim.complete(join())).execute('a word'));
+    logged.length = 0;
+    let state = 'waiting';
+    void node.close().then(() => {
+      state = 'closed';
+    });
+    await sim.complete(new Promise<void>((resolve) => ports.clock.setTimer(60_000, resolve)), 120_000);
+    return [state, ...logged];
+  }
+
+  it('logs nothing if all plugins close', async () => {
+    expect(await stop({})).toEqual(['closed']);
+  });
+
+  it('goes on without a transport that does not close, and closes the store', async () => {
+    const closeStore = vi.fn((correct) => correct);
+    expect(await stop({ 'transport.close': () => neverSettling, 'store.close': closeStore })).toEqual([
+      'closed',
+      expect.stringMatching(/^close of wires timed out after 5000 ms/),
+    ]);
+    expect(closeStore).toHaveBeenCalled();
+  });
+
+  it.each([
+    ['store.close', 'close of @smalti/storage-memory'],
+    ['log.close', 'log.close of @smalti/storage-memory'],
+    ['snapshots.close', 'close of @smalti/storage-memory'],
+  ])('waits for %s, and names it once', async (member, name) => {
+    expect(await stop({ [member]: hanging })).toEqual([
+      'waiting',
+      expect.stringMatching(`^${name} has not finished after 5000 ms`),
+    ]);
+  });
+
+  it('waits for the last write of the node record, and names it once', async () => {
+    let writes = 0;
+    const replace = (_bytes: unknown, done: (error: null) => void) => void (writes++ === 0 && done(null));
+    expect(await stop({ 'store.record': () => ({ bytes: null, replace }) })).toEqual([
+      'waiting',
+      expect.stringMatching(/^record.replace of @smalti\/storage-memory has not finished/),
+    ]);
+  });
+
+  it('waits for a state machine, and names it once', async () => {
+    const machine = Object.assign(new ListMachine(), { close: neverSettling });
+    expect(await stop({}, { machine })).toEqual([
+      'waiting',
+      expect.stringMatching(`^close of the state machine ${machine.signature} has not finished`),
+    ]);
+  });
+});
+
 describe('a store', () => {
   const methods = [
     'store.openGroup',

@@ -17,6 +17,7 @@ import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
 import type { AdminOperation, GroupEvent, LeaveOptions, Platform } from '@smalti/raft';
+import { closeRefused } from '@smalti/raft/internal';
 import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
@@ -139,9 +140,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
-  protected constructor(settings: MemberSettings, deps: NodeDeps) {
+  protected constructor(settings: MemberSettings, deps: NodeDeps, logger: Logger) {
     const { id, listen, resp, http, timing, plugins } = settings;
-    this.#machineHost = new MachineHost(settings);
+    this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
+    this.#machineHost = new MachineHost(settings, { clock: this.ports.clock, logger });
     this.#shutdown.closers.push(() => this.#machineHost.close());
     this.electionMinMs = timing.electionMinMs;
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
@@ -150,7 +152,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.requireCheckedInput = this.#settings.requireCheckedInput;
     this.clientQueryTimeoutMs = this.#settings.clientQueryTimeoutMs;
     this.#deps = deps;
-    this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);
     this.plugins = new NodePlugins(deps.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
@@ -228,7 +229,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     signal?: AbortSignal,
     deps: NodeDeps = {},
   ): Promise<KvNode<Machine>> {
-    const node = new KvNode<Machine>(settings, deps);
+    const node = new KvNode<Machine>(settings, deps, logger);
     // Simulated nodes share no directories or ports with other nodes of the process.
     const isReal = deps.ports === undefined;
     const watch = new StartWatch(settings.data, isReal ? nodeClock : null, logger);
@@ -359,7 +360,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const stores = new DirectoryStores(settings.data, this.plugins);
     closers.push(() => stores.release());
     if (settings.data !== '') this.#fileWatch = stores.watchFiles(platform, watch);
-    closers.push(() => transport.close());
+    closers.push(() => closeRefused('transport', transport, platform));
     events.listening?.();
     const withSpace: RetryWhileFull = (work) => retryWhileFull(() => watch.during(work()), platform, signal);
     const { node, ...opened } = await this.#open(keys, transport, platform, withSpace, events, stores);

@@ -8,7 +8,13 @@ import {
   onAbort,
   SmaltiError,
 } from '@smalti/core';
-import { abortedError, CheckedMachine, inputCheckOf, serviceOf } from '@smalti/core/internal';
+import {
+  abortedError,
+  CheckedMachine,
+  type ClosePorts,
+  inputCheckOf,
+  serviceOf,
+} from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
 import { makeDirectory } from '../data-directory/create.ts';
 import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
@@ -28,11 +34,12 @@ export class MachineHost {
   /** Rejects if the start's signal aborts while `open` is pending. */
   readonly abandoned: Promise<never>;
   readonly #settings: AllSettings;
+  readonly #ports: ClosePorts;
   #tempDirectory: string | null = null;
   #rejectOpening: (error: SmaltiError) => void = () => {};
 
   /** @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`, or what the `machine` function throws. */
-  constructor(settings: AllSettings) {
+  constructor(settings: AllSettings, ports: ClosePorts) {
     const { machine } = settings;
     if (settings.paging && machine === undefined) {
       const text =
@@ -40,6 +47,7 @@ export class MachineHost {
       throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
     }
     this.#settings = settings;
+    this.#ports = ports;
     this.machine = CheckedMachine.of(
       typeof machine === 'object'
         ? placeholderFor(machine)
@@ -67,7 +75,7 @@ export class MachineHost {
     if (signal?.aborted) throw abortedError();
     const unlisten = onAbort([signal], () => this.#rejectOpening(aborted()));
     this.machine = CheckedMachine.of(
-      markUsed(await openMachine(opener, { id, directory }).finally(unlisten)),
+      markUsed(await openMachine(opener, { id, directory }, this.#ports).finally(unlisten)),
     );
     if (signal?.aborted) throw aborted();
   }
@@ -98,7 +106,7 @@ export class MachineHost {
   /** Closes the state machine unless its group has, and removes a temporary directory. Idempotent. */
   async close(): Promise<void> {
     try {
-      await this.machine.close();
+      await this.machine.close(this.#ports);
     } finally {
       if (this.#tempDirectory !== null) await rm(this.#tempDirectory, { recursive: true, force: true });
     }

@@ -5,6 +5,7 @@
 import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
 import {
   CheckedMachine,
+  type ClosePorts,
   checkMachineDescriptor,
   isMarkedAsService,
   isThenable,
@@ -74,7 +75,11 @@ export function markUsed(machine: AnyStateMachine): AnyStateMachine {
  * `smalti restore` rely.
  * @throws SmaltiError `MACHINE_FAILED`, `PLUGIN_MISMATCH`. No machine is left open then.
  */
-export async function openMachine(opener: MachineOpener, context: MachineContext): Promise<AnyStateMachine> {
+export async function openMachine(
+  opener: MachineOpener,
+  context: MachineContext,
+  ports?: ClosePorts,
+): Promise<AnyStateMachine> {
   const method = `open of the state machine ${opener.signature}`;
   let machine: AnyStateMachine;
   try {
@@ -92,7 +97,7 @@ export async function openMachine(opener: MachineOpener, context: MachineContext
     const text = `${method} returned a machine with ${found}, but the option machine declares ${declared}: make them equal`;
     throw new PluginMismatch('PLUGIN_MISMATCH', text);
   } catch (error) {
-    await closeRefusedMachine(machine);
+    await closeRefusedMachine(machine, ports);
     throw error;
   }
 }
@@ -115,10 +120,10 @@ export function declaredMachine(
  * Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of
  * `close`.
  */
-async function closeRefusedMachine(machine: AnyStateMachine): Promise<void> {
+async function closeRefusedMachine(machine: AnyStateMachine, ports?: ClosePorts): Promise<void> {
   if (usedMachines.has(machine) || typeof machine?.close !== 'function') return;
   await CheckedMachine.of(machine)
-    .close()
+    .close(ports)
     ?.catch(() => {});
 }
 

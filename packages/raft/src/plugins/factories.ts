@@ -8,13 +8,11 @@ import {
   checkedLogStore,
   checkedSnapshotStore,
   checkedTransport,
+  limitClose,
 } from '@smalti/core/internal';
 import type { Platform } from '../api/options.ts';
 import type { PluginFactory, TransportHub } from '../api/plugin-factories.ts';
 import type { AnyStateSync } from '../api/sync.ts';
-
-/** How long a plugin that was refused may take to close. */
-const MAX_CLOSE_MS = 5_000;
 
 /**
  * The kinds of plugin that a factory opens. `guard` checks an opened plugin, and returns the plugin to use.
@@ -88,23 +86,20 @@ export async function openPlugin<Context extends Platform, Plugin>(
 }
 
 /**
- * Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong
- * too.
+ * Closes a plugin that was refused or whose node did not start, so that it keeps neither its lock nor its
+ * port. Its `close` may be wrong too. Never rejects.
  */
-export function closeRefused(kind: string, plugin: unknown, { clock }: Platform): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
-    const done = (): void => {
-      timer.cancel();
-      resolve();
-    };
+export function closeRefused(kind: string, plugin: unknown, platform: Platform): Promise<void> {
+  const { contract = kind, name = `plugins.${kind}` } = descriptorOf(plugin) ?? {};
+  const closing = new Promise<void>((resolve) => {
     const close = async (): Promise<void> => {
-      await (plugin as { close(done: () => void): unknown }).close(done);
+      await (plugin as { close(done: () => void): unknown }).close(() => resolve());
       // A store calls `done` itself.
-      if ((descriptorOf(plugin)?.contract ?? kind) === 'transport') done();
+      if (contract === 'transport') resolve();
     };
-    close().catch(done);
+    close().catch(() => resolve());
   });
+  return limitClose(`close of ${name}`, closing, platform);
 }
 
 /**

@@ -77,7 +77,6 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/episode',
   ],
   'used only by a closing ephemeral voter, which the deployment scenarios test': ['raft/change-planner'],
-  'used only to close a refused plugin, before a node starts': ['raft/factories'],
   'reached only after more elections than a run has': ['raft/ancestry-in-log', 'raft/ancestry-keeper'],
   'concerns only the actions of a service, which no run of the core has': [
     'raft/action-drain',

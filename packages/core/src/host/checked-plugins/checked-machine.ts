@@ -17,6 +17,7 @@ import { SmaltiError } from '../../errors/smalti-error.ts';
 import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import { CheckedSnapshot } from './checked-snapshot.ts';
 import { GuardedQuery } from './machine-hooks.ts';
+import { type ClosePorts, warnOfSlowClose } from './slow-calls.ts';
 
 const METHODS = [
   'apply',
@@ -199,21 +200,26 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   /**
    * Releases the remaining snapshots, and closes the state machine once. Returns undefined if the machine has
    * no `close`.
+   * @param ports log a warning if `close` takes long.
    * @throws SmaltiError `MACHINE_FAILED`.
    */
-  close(): Promise<void> | undefined {
-    if (typeof this.inner.close === 'function') this.#closePromise ??= this.#close();
+  close(ports?: ClosePorts): Promise<void> | undefined {
+    if (typeof this.inner.close === 'function') this.#closePromise ??= this.#close(ports);
     return this.#closePromise;
   }
 
-  async #close(): Promise<void> {
+  async #close(ports: ClosePorts | undefined): Promise<void> {
     this.finishBatch();
     for (const snapshot of this.#snapshots) snapshot.release();
     this.#refusalError = new SmaltiError('GROUP_CLOSED', `the state machine ${this.signature} was closed`);
+    const method = `close of the state machine ${this.signature}`;
+    const slowClose = ports && warnOfSlowClose(method, ports);
     try {
       await this.inner.close?.();
     } catch (error) {
-      throw machineError(`close of the state machine ${this.signature}`, error);
+      throw machineError(method, error);
+    } finally {
+      slowClose?.cancel();
     }
   }
 

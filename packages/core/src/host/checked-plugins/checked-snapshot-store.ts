@@ -58,7 +58,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     onProgress?.();
   };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
-  const [getMany, drop, close] = [method('getMany'), method('drop'), method('close')];
+  const [getMany, drop] = [method('getMany'), method('drop')];
+  const close = new StoreMethod(guard, store, '', 'close');
   const checkedGetMany: NonNullable<SnapshotStore['getMany']> = (names, allocate, done) =>
     getMany.call(
       [names, isBorrower(store.getMany) ? allocate : allocateWithHeadroom],

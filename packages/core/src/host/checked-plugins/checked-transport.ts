@@ -23,6 +23,7 @@ import type {
 } from '../../contracts/transport/transport.ts';
 import { SmaltiError } from '../../errors/smalti-error.ts';
 import { bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
+import { limitClose } from './slow-calls.ts';
 
 const GROUP_SHAPE = fields({ close: FUNCTION });
 const PEER_SHAPE = fields({
@@ -45,7 +46,7 @@ const SEND_RESULT_SHAPE = shape('a boolean', (result) => result !== undefined);
 
 /**
  * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls
- * and events are passed on without delay.
+ * and events are passed on without delay. `close` has a time limit, because a transport holds no data.
  *
  * @param onViolation receives an error that names the first missing method, throw, rejection or value of the
  *   wrong shape. It is called at the end of that event loop turn. `attach` throws such an error instead, and
@@ -97,13 +98,7 @@ export function checkedTransport(
       const group = synchronous(call('attach', credentials, checkedEvents(events, bondOf, guard)), name);
       return checkedGroup(withShape(group, GROUP_SHAPE, name) as TransportGroup, bondOf, guard);
     },
-    close() {
-      try {
-        return Promise.resolve(call('close') as Promise<void>);
-      } catch (error) {
-        return Promise.reject(error);
-      }
-    },
+    close: async () => limitClose(guard.nameOf('close'), Promise.resolve(call('close')), ports),
   };
 }
 

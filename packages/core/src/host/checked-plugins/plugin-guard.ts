@@ -3,13 +3,13 @@ import { type Shape, withShape } from '../../building-blocks/validation/shapes.t
 import { type PluginDescriptor, PluginMismatch } from '../../contracts/descriptor.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
 import { messageOf } from '../../errors/smalti-error.ts';
-import type { Clock, Scheduler } from '../../ports/clock.ts';
+import type { Scheduler } from '../../ports/clock.ts';
+import type { ClosePorts } from './slow-calls.ts';
 
 /**
  * The ports that the checks of a plugin use. They use them only for a plugin that departs from its contract.
  */
-export interface GuardPorts {
-  readonly clock: Pick<Clock, 'setTimer'>;
+export interface GuardPorts extends ClosePorts {
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>;
 }
 

@@ -4,6 +4,36 @@ import type { Logger } from '../../ports/logger.ts';
 
 /** A call is reported when it has been pending for this long. */
 const SLOW_CALL_MS = 10_000;
+/** The same for a `close`. It leaves time for the warning before the command line gives up a stop. */
+const SLOW_CLOSE_MS = 5_000;
+
+export interface ClosePorts {
+  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly logger?: Pick<Logger, 'warn'>;
+}
+
+/**
+ * Logs a warning unless the result is cancelled in time. It is for the `close` of a store or a state machine,
+ * which may still write to the data directory, so that the node must keep waiting and keep its lock.
+ */
+export function warnOfSlowClose(method: string, { clock, logger }: ClosePorts): Timer {
+  return clock.setTimer(SLOW_CLOSE_MS, () => {
+    const text = `${method} has not finished after ${SLOW_CLOSE_MS} ms, and the node still waits for it: check the disk, and that the method ends on every path`;
+    logger?.warn(text, { method });
+  });
+}
+
+/** Settles as `closing` does, but logs a warning and resolves if that takes too long. */
+export function limitClose(method: string, closing: Promise<unknown>, ports: ClosePorts): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = ports.clock.setTimer(SLOW_CLOSE_MS, () => {
+      const text = `${method} timed out after ${SLOW_CLOSE_MS} ms, so the node stops without it, and its port or files may stay open: the method must end its connections instead of waiting for them`;
+      ports.logger?.warn(text, { method });
+      resolve();
+    });
+    void closing.finally(() => timer.cancel()).then(() => resolve(), reject);
+  });
+}
 
 export interface SlowCallPorts {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;

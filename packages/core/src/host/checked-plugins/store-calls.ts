@@ -6,6 +6,7 @@ import { InvariantError } from '../../errors/invariant.ts';
 import { type ErrorCode, messageOf, SmaltiError } from '../../errors/smalti-error.ts';
 import type { Timer } from '../../ports/clock.ts';
 import { bindMethod, type PluginGuard, toPluginError } from './plugin-guard.ts';
+import { warnOfSlowClose } from './slow-calls.ts';
 
 /**
  * How many seconds `done` may take after the promise of an asynchronous method has resolved. The short limit
@@ -63,12 +64,14 @@ export class StoreMethod {
     let isCalling = true;
     let isOver = false;
     let timer: Timer | null = null;
+    const slowClose = this.#isClose ? warnOfSlowClose(this.#name, guard.ports) : null;
     const deliver = (error: SmaltiError | null, value: T): void =>
       done(this.#isClose ? error : (guard.violation ?? error), value);
     const finish = (error: SmaltiError | null, value?: T): void => {
       if (isOver) return;
       isOver = true;
       timer?.cancel();
+      slowClose?.cancel();
       if (isCalling) guard.ports.scheduler.endOfTurn(() => deliver(error, value as T));
       else deliver(error, value as T);
     };
