@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 import { withFullPool } from '@smalti/config/full-pool';
 import { needs } from '@smalti/config/requirements';
-import type { DiskCallback, DiskError, DiskFile } from '@smalti/core';
+import { type DiskCallback, type DiskError, type DiskFile, toHex } from '@smalti/core';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type NodeDiskOptions, openDisk } from '../src/index.ts';
+import { type NodeDiskOptions, nodeHasher, openDisk } from '../src/index.ts';
 import { replaceTimers } from '../src/real-timers.ts';
+import type { HashedBytes } from '../src/threads/system-calls.ts';
 import { examinePath, MAX_IDLE_MS, MAX_THREADS, ThreadClaim } from '../src/threads/thread-claim.ts';
 
 beforeAll(() => replaceTimers(globalThis));
@@ -282,6 +283,70 @@ describe('a failure on the thread', () => {
     faults = '';
     await write(await createFile());
     expect(workers).toHaveLength(2);
+  });
+});
+
+describe('a hashed read', () => {
+  const CONTENT = Uint8Array.from({ length: 100 }, (_, i) => i);
+  const RANGES = [
+    [0, 10],
+    [20, 50],
+    [50, 90],
+  ] as const;
+  const HASHES = RANGES.map(([from, to]) => toHex(nodeHasher.sha256(CONTENT.subarray(10 + from, 10 + to))));
+  const readHashed = (file: DiskFile, hasher = nodeHasher) =>
+    call<HashedBytes>((done) => file.readHashed?.(10, 90, RANGES, hasher, done));
+
+  async function createFilled(options?: NodeDiskOptions, length = 100): Promise<DiskFile> {
+    const file = await createFile(options);
+    await write(file, CONTENT.subarray(0, length));
+    return file;
+  }
+
+  it('gives the bytes and the hash of each range, also from a parked file', async () => {
+    const file = await createFilled();
+    expect(await readHashed(file)).toEqual({ bytes: CONTENT.slice(10), hashes: HASHES });
+    file.park?.();
+    for (let i = 0; i < 2; i++)
+      expect(await readHashed(file)).toEqual({ bytes: CONTENT.slice(10), hashes: HASHES });
+  });
+
+  it('hashes no range that passes the end of the file', async () => {
+    const file = await createFilled({}, 99);
+    expect(await readHashed(file)).toEqual({ bytes: CONTENT.slice(10, 99), hashes: HASHES.slice(0, 2) });
+  });
+
+  it('reads on after a short read, and leaves the later ranges to the caller', async () => {
+    faults = `replaceOnce('readSync', (real, file, bytes, at, length, offset) => real(file, bytes, at, 30, offset))`;
+    const file = await createFilled();
+    expect(await readHashed(file)).toEqual({ bytes: CONTENT.slice(10), hashes: HASHES.slice(0, 1) });
+  });
+
+  it('hashes nothing for a custom hasher, or without a thread', async () => {
+    const unhashed = { bytes: CONTENT.slice(10), hashes: [] };
+    expect(await readHashed(await createFilled(), { ...nodeHasher, sha256Hex: () => '' })).toEqual(unhashed);
+    expect(await readHashed(await createFilled({ sync: 'pool' }))).toEqual(unhashed);
+  });
+
+  it('fails after an I/O error, if the thread dies, and once the file is closed', async () => {
+    faults = `fs.readSync = () => process.exit(7); failOnce('readSync', 'EIO')`;
+    const file = await createFilled();
+    await expect(readHashed(file)).rejects.toMatchObject({ code: 'io', cause: { code: 'EIO' } });
+    const failure = { code: 'io', message: 'the disk thread has exited (exit code 7)' };
+    for (let i = 0; i < 2; i++) await expect(readHashed(file)).rejects.toMatchObject(failure);
+    await call((done) => file.close(done));
+    expect(await errorCode(readHashed(file))).toBe('closed');
+  });
+
+  it('delays a synced write on the same thread by one read at most', async () => {
+    faults = `hangOnce('readSync')`;
+    const file = await createFilled();
+    const order: string[] = [];
+    const reads = Array.from({ length: 8 }, () => readHashed(file).then(() => order.push('read')));
+    const written = write(file).then(() => order.push('write'));
+    endHang();
+    await Promise.all([...reads, written]);
+    expect(order.slice(0, 2)).toContain('write');
   });
 });
 

@@ -1,4 +1,12 @@
-import { BufferPool, type ChunkName, type Disk, DiskError, type SnapshotStore } from '@smalti/core';
+import {
+  BufferPool,
+  type ChunkName,
+  type Disk,
+  DiskError,
+  declareBorrower,
+  type SnapshotStore,
+} from '@smalti/core';
+import { isCachedAsVerified } from '@smalti/core/checkpoint';
 import { run } from '@smalti/core/steps';
 import { describe, expect, it, vi } from 'vitest';
 import { ChunkIndex } from '../src/chunk-index.ts';
@@ -189,6 +197,60 @@ describe('chunks that are requested in one turn', () => {
     const names = [...chunks.keys()].slice(0, 10);
     world.node.disk.fail({ kind: 'read', code: 'io' });
     expect(readAll(world, store, names)).toEqual(names.map((name) => chunks.get(name)));
+  });
+});
+
+describe('chunks that the disk hashes', () => {
+  const { manifest, chunks } = checkpoint(1, 300);
+  const names = [...chunks.keys()];
+
+  /** The disk reports the hashes that `report` selects. `sha256` counts the hashes of the store itself. */
+  function setUp(report = (hashes: readonly string[]) => hashes, isReadAtWrapped = false) {
+    const world = new World();
+    const { hasher } = world.node.ports;
+    const sha256 = vi.fn(hasher.sha256);
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readAt: isReadAtWrapped ? file.readAt.bind(file) : declareBorrower(file.readAt.bind(file)),
+      readHashed: (offset, length, ranges, _, done) =>
+        file.readHashed?.(offset, length, ranges, hasher, (error, found) =>
+          done(error, { ...found, hashes: report(found.hashes) }),
+        ),
+    }));
+    const store = world.open({}, { disk, hasher: { ...hasher, sha256 } });
+    world.keep(store, { manifest, chunks });
+    sha256.mockClear();
+    return { world, store, sha256 };
+  }
+
+  it.each([1, 9])('are hashed neither by the store nor by its caller: one in %i is read', (step) => {
+    const { world, store, sha256 } = setUp();
+    const some = names.filter((_, i) => i % step === 0);
+    const found = readAll(world, store, some);
+    expect(found).toEqual(some.map((name) => chunks.get(name)));
+    expect(some.filter((name, i) => !isCachedAsVerified(name, found[i] as Uint8Array))).toEqual([]);
+    expect(sha256).not.toHaveBeenCalled();
+  });
+
+  it('are hashed by the store if the disk gives no hash, or a wrong one', () => {
+    const { world, store, sha256 } = setUp((hashes) => ['wrong', ...hashes.slice(1, 5)]);
+    expect(readAll(world, store, names)).toEqual([...chunks.values()]);
+    expect(sha256).toHaveBeenCalledTimes(names.length - 4);
+  });
+
+  it('are read with readAt if a wrapper has replaced it', () => {
+    const { world, store, sha256 } = setUp(undefined, true);
+    expect(readAll(world, store, names)).toEqual([...chunks.values()]);
+    expect(sha256).toHaveBeenCalledTimes(names.length);
+  });
+
+  it('are forgotten if they are damaged', () => {
+    const { world, store } = setUp();
+    const rotten = names[10] as ChunkName;
+    const pack = Buffer.from(world.node.disk.contents('pack-0000000001'));
+    world.node.disk.corrupt('pack-0000000001', pack.indexOf(chunks.get(rotten) as Uint8Array) + 9);
+    const found = readAll(world, store, names);
+    expect(names.filter((_, i) => found[i] === null)).toEqual([rotten]);
+    expect(names.filter((name) => !store.has(name))).toEqual([rotten]);
   });
 });
 

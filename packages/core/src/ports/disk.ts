@@ -1,4 +1,5 @@
 import { brand } from '../errors/brand.ts';
+import type { Hasher } from './hasher.ts';
 
 /** Why a disk operation failed. */
 export type DiskErrorCode =
@@ -70,6 +71,24 @@ export interface DiskFile {
    * @throws DiskError. The code `full` means a temporary lack of resources.
    */
   readNow?(offset: number, length: number): Uint8Array;
+  /**
+   * Reads as `readAt` does, and hashes ranges of the result on another thread, which spares the caller's.
+   * `hashes` has the SHA-256 in lower-case hex of the first ranges. It may have fewer elements than `ranges`,
+   * or none, and the caller then hashes the other ranges itself.
+   *
+   * A store calls this method only if `readAt` was passed to `declareBorrower`, so that a wrapper which
+   * replaces `readAt` sees every read.
+   *
+   * @param ranges pairs of a start and an exclusive end, counted from `offset`.
+   * @param hasher the caller's hasher. Hash nothing unless the other thread runs the same implementation.
+   */
+  readHashed?(
+    offset: number,
+    length: number,
+    ranges: readonly (readonly [from: number, to: number])[],
+    hasher: Hasher,
+    done: DiskCallback<{ readonly bytes: Uint8Array; readonly hashes: readonly string[] }>,
+  ): void;
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**
@@ -89,7 +108,7 @@ export interface DiskFile {
   size(done: DiskCallback<number>): void;
   /**
    * Lets the disk close the file's descriptor between reads, so that many files can stay open. No operation
-   * that changes the file may be in flight. Afterwards the caller uses only `readAt`, `readNow` and `close`,
+   * that changes the file may be in flight. Afterwards the caller only reads and closes the file,
    * and does not read the file once it is renamed or unlinked.
    */
   park?(): void;

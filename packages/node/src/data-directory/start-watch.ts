@@ -64,6 +64,10 @@ export class StartWatch {
       readAt: forwardingTo<DiskFile['readAt']>([file.readAt], (offset, length, done, ...target) =>
         file.readAt(offset, length, this.track(done), ...target),
       ),
+      ...(file.readHashed && {
+        readHashed: (offset, length, ranges, hasher, done) =>
+          file.readHashed?.(offset, length, ranges, hasher, this.track(done)),
+      }),
       writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, this.track(done)),
       writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, this.track(done)),
       sync: (done) => file.sync(this.track(done)),

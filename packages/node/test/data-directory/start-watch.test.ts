@@ -1,5 +1,5 @@
 import { type DiskCallback, type DiskFile, silentLogger } from '@smalti/core';
-import { nodeClock } from '@smalti/platform-node';
+import { nodeClock, nodeHasher } from '@smalti/platform-node';
 import { replaceTimers } from '@smalti/platform-node/internal';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { StartWatch } from '../../src/data-directory/start-watch.ts';
@@ -27,6 +27,19 @@ describe('the watch over a start', () => {
     finish();
     expect(watch.isStalled).toBe(false);
     expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('passes a hashed read on, and watches it', () => {
+    const { watch } = setUp();
+    const readHashed = vi.fn<NonNullable<DiskFile['readHashed']>>();
+    const done = vi.fn();
+    watch.trackFile({ readHashed } as unknown as DiskFile).readHashed?.(1, 2, [[0, 2]], nodeHasher, done);
+    vi.advanceTimersByTime(60_000);
+    expect(watch.isStalled).toBe(true);
+    expect(readHashed).toHaveBeenCalledExactlyOnceWith(1, 2, [[0, 2]], nodeHasher, expect.any(Function));
+    const found = { bytes: new Uint8Array(2), hashes: [] };
+    readHashed.mock.lastCall?.[4](null, found);
+    expect([watch.isStalled, done.mock.calls]).toEqual([false, [[null, found]]]);
   });
 
   it('raises no alarm as long as a slow step advances', () => {

@@ -1,9 +1,17 @@
 import * as fs from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { type DiskCallback, DiskError, type DiskFile, declareBorrower, invariant } from '@smalti/core';
+import {
+  type DiskCallback,
+  DiskError,
+  type DiskFile,
+  declareBorrower,
+  type Hasher,
+  invariant,
+} from '@smalti/core';
+import { nodeHasher } from '../hasher.ts';
 import { setImmediate } from '../real-timers.ts';
 import type { DiskThread } from '../threads/disk-thread.ts';
-import type { Done } from '../threads/system-calls.ts';
+import type { ByteRanges, Done, HashedBytes } from '../threads/system-calls.ts';
 import type { ThreadClaim } from '../threads/thread-claim.ts';
 import { closeQuietly, type DescriptorPool, type ParkedFile } from './descriptor-pool.ts';
 import { isResourceError, mayBeBusy, toDiskError, toSyncError } from './disk-errors.ts';
@@ -13,7 +21,7 @@ import { SyncedWriter } from './synced-writer.ts';
 /** How `writeAndSync` waits for the device: see `NodeDiskOptions.sync`. */
 export type SyncMode = 'pool' | 'inline';
 
-const NO_BYTES = new Uint8Array(0);
+const NOTHING_READ: HashedBytes = { bytes: new Uint8Array(0), hashes: [] };
 /**
  * A large allocation writes this many zeros in one call, because each call waits for a turn of the event
  * loop.
@@ -81,37 +89,61 @@ export class NodeFile implements DiskFile {
   }
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>, target?: Uint8Array): void {
-    const finished = this.#beginOperation(target === undefined ? done : movingTo(target, done), true);
+    const onRead = target === undefined ? done : movingTo(target, done);
+    this.#read(offset, length, [], (error, found) => onRead(error, found?.bytes));
+  }
+
+  readHashed(
+    offset: number,
+    length: number,
+    ranges: ByteRanges,
+    hasher: Hasher,
+    done: DiskCallback<HashedBytes>,
+  ): void {
+    this.#read(offset, length, hasher.sha256Hex === nodeHasher.sha256Hex ? ranges : [], done);
+  }
+
+  #read(offset: number, length: number, ranges: ByteRanges, done: DiskCallback<HashedBytes>): void {
+    const finished = this.#beginOperation(done, true);
     if (finished === null) return;
     const parked = this.#parked;
     if (parked === null) {
-      this.#read(this.#descriptor, offset, length, finished);
+      this.#readFrom(this.#descriptor, offset, length, ranges, finished);
       return;
     }
-    const released: DiskCallback<Uint8Array> = (error, bytes) => {
+    const released: DiskCallback<HashedBytes> = (error, found) => {
       this.#pool.release(parked);
-      finished(error, bytes);
+      finished(error, found);
     };
     this.#pool.acquire(parked, (error, descriptor) => {
-      if (error === null) this.#read(descriptor, offset, length, released);
-      else released(toDiskError(error, this.path), NO_BYTES);
+      if (error === null) this.#readFrom(descriptor, offset, length, ranges, released);
+      else released(toDiskError(error, this.path), NOTHING_READ);
     });
   }
 
-  #read(descriptor: number, offset: number, length: number, finished: DiskCallback<Uint8Array>): void {
-    const read = (start: Uint8Array): void => {
-      retryTemporaryErrors<Uint8Array>(
-        (done) => this.#claim.call('read', [descriptor, length - start.length, offset + start.length], done),
-        (error, more) => {
-          if (error !== null) return finished(toDiskError(error, this.path), NO_BYTES);
-          if (more.length === 0) return finished(null, start);
-          const bytes = start.length === 0 ? more : new Uint8Array(Buffer.concat([start, more]));
-          if (bytes.length === length) finished(null, bytes);
-          else read(bytes);
-        },
-      );
-    };
-    read(NO_BYTES);
+  /** Reads on after a short read, until the end of the file. Only the first call hashes. */
+  #readFrom(
+    descriptor: number,
+    offset: number,
+    length: number,
+    ranges: ByteRanges,
+    finished: DiskCallback<HashedBytes>,
+  ): void {
+    retryTemporaryErrors<HashedBytes>(
+      (done) => this.#claim.call('read', [descriptor, length, offset, ranges], done),
+      (error, found) => {
+        if (error !== null) return finished(toDiskError(error, this.path), NOTHING_READ);
+        // Under Jest, the arrays in a thread's message belong to another realm.
+        const bytes = new Uint8Array(found.bytes.buffer, found.bytes.byteOffset, found.bytes.length);
+        const { hashes } = found;
+        if (bytes.length === length || bytes.length === 0) return finished(null, { bytes, hashes });
+        this.#readFrom(descriptor, offset + bytes.length, length - bytes.length, [], (restError, rest) => {
+          if (restError !== null) return finished(restError, rest);
+          const all = rest.bytes.length === 0 ? bytes : new Uint8Array(Buffer.concat([bytes, rest.bytes]));
+          finished(null, { bytes: all, hashes });
+        });
+      },
+    );
   }
 
   readNow(offset: number, length: number): Uint8Array {

@@ -13,13 +13,23 @@ export interface FileFacts {
   readonly isDirectory: boolean;
 }
 
+/** Pairs of a start and an exclusive end. */
+export type ByteRanges = readonly (readonly [from: number, to: number])[];
+
+/** The bytes of a read, and the SHA-256 in hex of the first of the requested ranges. */
+export interface HashedBytes {
+  readonly bytes: Uint8Array;
+  readonly hashes: readonly string[];
+}
+
 /**
  * The blocking calls that both a disk thread and the thread pool can make. A read or a write may be short.
  */
 export interface SystemCalls {
   open(path: string, flags: string, mode: number): number;
   close(descriptor: number): void;
-  read(descriptor: number, length: number, offset: number): Uint8Array;
+  /** A disk thread hashes the ranges up to the first one that it has not read fully. The pool hashes none. */
+  read(descriptor: number, length: number, offset: number, ranges: ByteRanges): HashedBytes;
   write(descriptor: number, bytes: Uint8Array, offset: number): number;
   writeZeros(descriptor: number, length: number, offset: number): number;
   size(descriptor: number): number;
@@ -55,7 +65,9 @@ const POOL_CALLS: { [Name in CallName]: (args: CallArguments<Name>, done: Done<C
     close: (args, done) => fs.close(...args, done),
     read([descriptor, length, offset], done) {
       const bytes = new Uint8Array(length);
-      fs.read(descriptor, bytes, 0, length, offset, (error, count) => done(error, bytes.subarray(0, count)));
+      fs.read(descriptor, bytes, 0, length, offset, (error, count) =>
+        done(error, { bytes: bytes.subarray(0, count), hashes: [] }),
+      );
     },
     write: ([descriptor, bytes, offset], done) => fs.write(descriptor, bytes, 0, bytes.length, offset, done),
     writeZeros: ([descriptor, length, offset], done) =>

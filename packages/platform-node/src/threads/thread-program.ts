@@ -57,9 +57,15 @@ const calls = {
     const { dev, ino } = fs.fstatSync(descriptor);
     return { descriptor, dev, ino };
   },
-  read(descriptor, length, offset) {
+  read(descriptor, length, offset, ranges) {
     const bytes = new Uint8Array(length);
-    return bytes.subarray(0, fs.readSync(descriptor, bytes, 0, length, offset));
+    const count = fs.readSync(descriptor, bytes, 0, length, offset);
+    const hashes = [];
+    for (const [from, to] of ranges) {
+      if (to > count) break;
+      hashes.push(process.getBuiltinModule('node:crypto').hash('sha256', bytes.subarray(from, to), 'hex'));
+    }
+    return { bytes: bytes.subarray(0, count), hashes };
   },
   write: (descriptor, bytes, offset) => fs.writeSync(descriptor, bytes, 0, bytes.length, offset),
   writeZeros(descriptor, length, offset) {
@@ -98,7 +104,10 @@ function answer(id, name, args) {
     return false;
   }
   if (value === undefined) parentPort.postMessage(id);
-  else parentPort.postMessage([id, null, value], ArrayBuffer.isView(value) ? [value.buffer] : []);
+  else {
+    const bytes = name === 'read' ? value.bytes : value;
+    parentPort.postMessage([id, null, value], ArrayBuffer.isView(bytes) ? [bytes.buffer] : []);
+  }
   return true;
 }
 

@@ -21,15 +21,17 @@ import {
   StateSection,
   type Walk,
   type WalkAnswer,
-  walkTree,
 } from '@smalti/core/checkpoint';
-import { NEWEST_CHECKPOINT_VERSION, rootVersionOf } from '@smalti/core/internal';
-import { call, type Steps, TimeSlice } from '@smalti/core/steps';
+import { NEWEST_CHECKPOINT_VERSION, observeWalk, rootVersionOf } from '@smalti/core/internal';
+import { call, run, type Steps, TimeSlice } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;
+
+/** The bytes of chunks, with null for a missing or damaged one. */
+type Chunks = readonly (Uint8Array | null)[];
 
 /** The dependencies of a checkpoint reader. */
 export interface CheckpointReaderDeps {
@@ -41,8 +43,9 @@ export interface CheckpointReaderDeps {
 
 /**
  * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to
- * the event loop regularly. Damage is thrown as {@link DamagedChunk} or `DecodeError`, which
- * {@link toCallerError} converts into errors for callers.
+ * the event loop regularly. It reads one batch of chunks ahead, so that the disk works while items are
+ * processed. Damage is thrown as {@link DamagedChunk} or `DecodeError`, which {@link toCallerError} converts
+ * into errors for callers.
  */
 export class CheckpointReader {
   readonly #deps: CheckpointReaderDeps;
@@ -50,6 +53,8 @@ export class CheckpointReader {
   /** Returns true once the result is no longer needed. */
   readonly #isCancelled: () => boolean;
   readonly #timeSlice: TimeSlice;
+  /** The batches that the walk has announced and not yet requested, by the name of their first chunk. */
+  readonly #readsAhead = new Map<ChunkName | undefined, Steps<Chunks>>();
   #rootBytes = 0;
 
   constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean, sliceFactor = 1) {
@@ -118,7 +123,9 @@ export class CheckpointReader {
   ): Steps<void> {
     const section = root.sections.find((each) => each.name === name);
     if (section === undefined) throw this.#invalidContentError(`it has no section ${name}`);
-    const walk: Walk = walkTree(section, root.format, this.#deps.hasher);
+    const walk: Walk = observeWalk(section, root.format, this.#deps.hasher, {
+      onUpcoming: (names) => this.#readsAhead.set(names[0], readAhead(this.#deps, names)),
+    });
     let answer: WalkAnswer;
     for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
       if ('items' in step.value) {
@@ -153,8 +160,10 @@ export class CheckpointReader {
     return new SmaltiError('STORAGE_VERSION', text);
   }
 
-  *#readChunks(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
-    const found = yield* getChunks(this.#deps.store, names);
+  *#readChunks(names: readonly ChunkName[]): Steps<Chunks> {
+    const read = this.#readsAhead.get(names[0]) ?? getChunks(this.#deps.store, names);
+    this.#readsAhead.delete(names[0]);
+    const found = yield* read;
     this.#timeSlice.begin();
     return found;
   }
@@ -175,13 +184,28 @@ export class CheckpointReader {
 }
 
 /**
+ * Starts to read chunks, and returns the steps that wait for them. Only those steps throw an error of the
+ * store. They always end the current turn of the event loop, because a store starts the next read only then.
+ */
+function readAhead({ store, scheduler }: CheckpointReaderDeps, names: readonly ChunkName[]): Steps<Chunks> {
+  let result: [Error | null, Chunks] | null = null;
+  let onRead: ((error: Error | null, chunks: Chunks) => void) | null = null;
+  run(getChunks(store, names), (error, chunks) => {
+    result = [error, chunks ?? []];
+    onRead?.(...result);
+  });
+  return call((done) => {
+    const known = result;
+    if (known === null) onRead = done;
+    else scheduler.nextTurn(() => done(...known));
+  });
+}
+
+/**
  * Reads one or more chunks at once. A missing or damaged one gives null.
  * @throws the store's errors.
  */
-export function* getChunks(
-  store: Pick<SnapshotStore, 'get'>,
-  names: readonly ChunkName[],
-): Steps<readonly (Uint8Array | null)[]> {
+export function* getChunks(store: Pick<SnapshotStore, 'get'>, names: readonly ChunkName[]): Steps<Chunks> {
   const found: (Uint8Array | null)[] = [];
   yield* call<void>((done) => {
     let left = names.length;

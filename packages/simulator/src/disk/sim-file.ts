@@ -1,4 +1,13 @@
-import { type DiskCallback, DiskError, type DiskFile, declareBorrower, invariant } from '@smalti/core';
+import {
+  type DiskCallback,
+  DiskError,
+  type DiskFile,
+  declareBorrower,
+  type Hasher,
+  invariant,
+  toHex,
+} from '@smalti/core';
+import { simHasher } from '../random/sim-hasher.ts';
 import { blockBytes, type SectorFile } from './sector-file.ts';
 import type { DiskUser, SimDisk, Submission } from './sim-disk.ts';
 
@@ -53,6 +62,23 @@ export class SimFile implements DiskFile {
       return target?.subarray(0, bytes.length) ?? bytes;
     };
     this.#submit({ kind: 'read', path: this.path, offset, length, effect }, done);
+  }
+
+  readHashed(
+    offset: number,
+    length: number,
+    ranges: readonly (readonly [from: number, to: number])[],
+    hasher: Hasher,
+    done: DiskCallback<{ readonly bytes: Uint8Array; readonly hashes: readonly string[] }>,
+  ): void {
+    this.readAt(offset, length, (error, bytes) => {
+      const hashes: string[] = [];
+      for (const [from, to] of error === null && hasher === simHasher ? ranges : []) {
+        if (to > bytes.length) break;
+        hashes.push(toHex(hasher.sha256(bytes.subarray(from, to))));
+      }
+      done(error, { bytes, hashes });
+    });
   }
 
   readNow(offset: number, length: number): Uint8Array {

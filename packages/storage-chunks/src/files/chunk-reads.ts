@@ -1,5 +1,5 @@
-import { type ChunkName, type DiskCallback, DiskError, isBorrower } from '@smalti/core';
-import { isNameOf } from '@smalti/core/checkpoint';
+import { type ChunkName, DiskError, isBorrower } from '@smalti/core';
+import { cacheAsVerified, isNameOf } from '@smalti/core/checkpoint';
 import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex, ChunkLocation } from '../chunk-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
@@ -29,6 +29,8 @@ interface ChunkRequest extends ChunkLocation {
 interface ReadResult {
   readonly bytes: Uint8Array;
   readonly at: number;
+  /** The hashes of the first chunks, if the disk has computed them. */
+  readonly hashes: readonly string[] | undefined;
   readonly kept: (chunk: Uint8Array) => Uint8Array;
 }
 
@@ -107,7 +109,7 @@ export class ChunkReads {
     const [{ pack, at, response }] = run as readonly [ChunkRequest];
     const length = endOf(run) - at;
     const isSparse = 2 * run.reduce((sum, chunk) => sum + chunk.length, 0) < length;
-    const onRead: DiskCallback<Uint8Array> = (error, bytes) => {
+    const onRead = (error: DiskError | null, bytes: Uint8Array, hashes?: readonly string[]): void => {
       if (error !== null && run.length > 1) {
         // Retry each chunk separately, so that one unreadable sector does not lose the neighbouring chunks.
         for (const one of run) this.#read([one]);
@@ -116,12 +118,21 @@ export class ChunkReads {
       pack.reading -= run.length;
       // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
       const kept = (chunk: Uint8Array): Uint8Array => (isSparse ? chunk.slice() : chunk);
-      runSteps(this.#deliver(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
+      runSteps(this.#deliver(run, error === null ? { bytes, at, hashes, kept } : null, error), (thrown) => {
         // An exception from a caller's callback is a bug, and must not be swallowed.
         if (thrown !== null) throw thrown;
       });
     };
-    const { crc32, sha256, sha256Hex = sha256 } = this.#env.hasher;
+    const { hasher } = this.#env;
+    // A chunk for a peer seldom needs a hash: see `#verify`.
+    if (response === undefined && pack.file.readHashed !== undefined && isBorrower(pack.file.readAt)) {
+      const ranges = run.map((chunk) => [chunk.at - at, chunk.at - at + chunk.length] as const);
+      pack.file.readHashed(at, length, ranges, hasher, (error, found) =>
+        onRead(error, found?.bytes, found?.hashes),
+      );
+      return;
+    }
+    const { crc32, sha256, sha256Hex = sha256 } = hasher;
     const mayLend = [pack.file.readAt, crc32, sha256Hex].every(isBorrower);
     // The chunks of a sparse run are copied, so the response need not keep a buffer for it.
     if (response === undefined || isSparse || !mayLend) pack.file.readAt(at, length, onRead);
@@ -136,9 +147,10 @@ export class ChunkReads {
   *#deliver(run: readonly ChunkRequest[], found: ReadResult | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
-    for (const one of run) {
+    for (const [i, one] of run.entries()) {
       const from = one.at - (found?.at ?? 0);
       const chunk = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
+      if (chunk !== null && found?.hashes?.[i] === one.name) cacheAsVerified(one.name, chunk);
       const isGood = chunk !== null && this.#verify(one.name, one, chunk, one.response !== undefined);
       if (!isGood) this.#onReadFailed(one.name, one, error);
       one.done(isGood ? chunk : null);

@@ -26,6 +26,7 @@ function withRelativePath(file: DiskFile, path: string): DiskFile {
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),
     readAt: forwardingTo([file.readAt], file.readAt.bind(file)),
     ...(file.readNow === undefined ? {} : { readNow: file.readNow.bind(file) }),
+    ...(file.readHashed === undefined ? {} : { readHashed: file.readHashed.bind(file) }),
     ...(file.park === undefined ? {} : { park: file.park.bind(file) }),
     sync: (done) => file.sync(done),
     writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, done),

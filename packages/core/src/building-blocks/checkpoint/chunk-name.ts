@@ -50,6 +50,15 @@ export function isCachedAsVerified(name: ChunkName, bytes: Uint8Array): boolean 
 }
 
 /**
+ * Records that `name` is the hash of this array, so that {@link isNameOf} does not hash it again. The caller
+ * must have computed the hash from these bytes, as `DiskFile.readHashed` does, and must not modify them
+ * afterwards.
+ */
+export function cacheAsVerified(name: ChunkName, bytes: Uint8Array): void {
+  nameCache.set(bytes, name);
+}
+
+/**
  * Hashes a newly built chunk and caches the name for {@link isNameOf}. The caller must not modify the bytes
  * afterwards.
  */

@@ -10,7 +10,7 @@ export {
 } from './checkpoint-cutter.ts';
 export { MAX_ITEM_BYTES } from './chunk-codec.ts';
 export { type ChunkMemory, ReusedChunkMemory } from './chunk-memory.ts';
-export { isCachedAsVerified, isNameOf, nameOfChunk, toChunkName } from './chunk-name.ts';
+export { cacheAsVerified, isCachedAsVerified, isNameOf, nameOfChunk, toChunkName } from './chunk-name.ts';
 export { ChunkPlan, type ChunkPlanOptions, type PlanBytes } from './chunk-plan.ts';
 export { DamagedChunk } from './damaged-chunk.ts';
 export {

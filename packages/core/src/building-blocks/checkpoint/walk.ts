@@ -44,10 +44,26 @@ const MAX_YIELD_BYTES = 256 * 1024;
  * @throws DamagedChunk naming the chunk that is missing or invalid.
  */
 export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher): Walk {
+  yield* observeWalk(tree, format, hasher, {});
+}
+
+/** Receives what a walk knows besides its steps. */
+export interface WalkObserver {
+  /** Announces the chunks of a later `get`, so that they can be read while earlier items are processed. */
+  readonly onUpcoming?: (names: readonly ChunkName[]) => void;
+}
+
+/** Walks a tree as {@link walkTree} does, and notifies an observer. */
+export function* observeWalk(
+  tree: Tree,
+  format: CheckpointFormat,
+  hasher: Hasher,
+  observer: WalkObserver,
+): Walk {
   if (tree.top === null) return;
-  const walker = new TreeWalker(format, hasher);
+  const walker = new TreeWalker(format, hasher, observer);
   const { top, items, bytes } = tree;
-  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }]);
+  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }], []);
 }
 
 /** The items of a leaf that has no split items. */
@@ -72,19 +88,30 @@ class LeafStep {
 class TreeWalker {
   readonly #format: CheckpointFormat;
   readonly #hasher: Hasher;
+  readonly #observer: WalkObserver;
   #lastKey: Uint8Array | null = null;
 
-  constructor(format: CheckpointFormat, hasher: Hasher) {
+  constructor(format: CheckpointFormat, hasher: Hasher, observer: WalkObserver) {
+    this.#observer = observer;
     this.#format = format;
     this.#hasher = hasher;
   }
 
-  *walk(nodes: readonly ExpectedChunk[]): Walk {
+  /** @param following the children of the next parent, if that parent has been read. */
+  *walk(nodes: readonly ExpectedChunk[], following: readonly ExpectedChunk[]): Walk {
     for (let at = 0; at < nodes.length; at += MAX_BATCH_CHUNKS) {
-      const some = nodes.slice(at, at + MAX_BATCH_CHUNKS);
-      for (const [i, { chunk, below }] of (yield* this.#fetchChunks(some)).entries()) {
+      const end = at + MAX_BATCH_CHUNKS;
+      const some = nodes.slice(at, end);
+      const next =
+        end < nodes.length ? nodes.slice(end, end + MAX_BATCH_CHUNKS) : following.slice(0, MAX_BATCH_CHUNKS);
+      if (next.length > 0) this.#observer.onUpcoming?.(next.map(({ name }) => name));
+      const chunks = yield* this.#fetchChunks(some);
+      let below = chunks[0]?.below ?? [];
+      for (const [i, { chunk }] of chunks.entries()) {
+        const belowNext = chunks[i + 1]?.below ?? [];
         if (chunk.kind === 'leaf') yield* this.#walkLeaf(some[i] as ExpectedChunk, chunk, below);
-        else yield* this.walk(below);
+        else yield* this.walk(below, belowNext);
+        below = belowNext;
       }
     }
   }
