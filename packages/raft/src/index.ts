@@ -5,6 +5,7 @@ export type {
   CheckpointStatus,
   Checkpoints,
   DivergedStateSaver,
+  LoadProgress,
   PagingStatus,
   RootReport,
   TakenCheckpoint,

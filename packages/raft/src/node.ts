@@ -5,11 +5,13 @@ import {
   type GroupLog,
   type Incarnation,
   isSnapshotStateMachine,
+  onAbort,
   type PeerId,
   SmaltiError,
   toHex,
 } from '@smalti/core';
 import {
+  abortedError,
   CheckedMachine,
   checkedLogStore,
   checkedSnapshotStore,
@@ -44,11 +46,12 @@ import {
   parseJoinAddresses,
   parsePeers,
 } from './api/join-options.ts';
+import { checkSignal } from './api/wait-for.ts';
 import { awaitCallback } from './async/await-callback.ts';
 import { refuseLogUnderOtherId, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
 import { checkStrategies, requireCheckpointStrategy } from './catch-up/strategy-codecs.ts';
-import { type Restored, restore } from './checkpoints/restore.ts';
+import { type Restored, restore } from './checkpoints/start/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
@@ -100,6 +103,8 @@ export class Node implements SmaltiNode {
   #resolveFailed: (error: SmaltiError) => void = () => {};
   #fault: SmaltiError | null = null;
   #closePromise: Promise<void> | null = null;
+  /** Aborts when the node begins to close. */
+  readonly #closeController = new AbortController();
   readonly #runtimes = new Set<Pick<GroupRuntime, 'fail' | 'options'>>();
   readonly #spaceReclaimer: SpaceReclaimer;
   readonly #storedClusters: StoredClusters;
@@ -178,7 +183,7 @@ export class Node implements SmaltiNode {
     opener: CheckpointOpener | null,
   ): Promise<Group<Command, Query, Result>> {
     if (this.#fault !== null) throw this.#fault;
-    if (this.#closePromise !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
+    if (this.#closePromise !== null) throw nodeClosedError();
     checkMachineDescriptor(join.machine.descriptor, SERVICE_CONTRACT_VERSION);
     checkVersions(join.machine);
     const machine = CheckedMachine.of(join.machine);
@@ -218,6 +223,7 @@ export class Node implements SmaltiNode {
     const contacts = parseJoinAddresses(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
+    checkSignal(join.signal);
     if (voters !== null) checkVoterCount(voters);
     if (bootstrap && !named.has(this.id)) {
       const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;
@@ -320,6 +326,8 @@ export class Node implements SmaltiNode {
     checkpoints?.store.onFault?.((error) => runtime.fail(error));
     try {
       runtime.start(restored);
+      if (restored.type === 'deferred')
+        await /* mark: join-awaits-state */ this.#awaitLoad(runtime, join.signal);
     } catch (error) {
       await facade.close();
       throw error;
@@ -327,6 +335,21 @@ export class Node implements SmaltiNode {
     isJoined = true;
     platform.meter.joined?.(facade);
     return facade;
+  }
+
+  /**
+   * Waits until a group with a deferred load has a state, or has been removed or stopped.
+   * @throws the error of the load, or SmaltiError `ABORTED` or `GROUP_CLOSED`.
+   */
+  async #awaitLoad(runtime: GroupRuntime, signal: AbortSignal | undefined): Promise<void> {
+    const unlisten = onAbort([signal, this.#closeController.signal], () =>
+      runtime.endLoadWait(signal?.aborted ? abortedError() : nodeClosedError()),
+    );
+    const failure = await runtime.loadEnded;
+    unlisten();
+    if (failure === null) return;
+    runtime.shutdown.abandon();
+    throw failure;
   }
 
   /**
@@ -383,6 +406,7 @@ export class Node implements SmaltiNode {
 
   close(): Promise<void> {
     this.#closePromise ??= this.#close();
+    this.#closeController.abort();
     return this.#closePromise;
   }
 
@@ -419,4 +443,8 @@ export class Node implements SmaltiNode {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
+}
+
+function nodeClosedError(): SmaltiError {
+  return new SmaltiError('GROUP_CLOSED', 'the node was closed');
 }

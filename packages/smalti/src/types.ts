@@ -118,6 +118,7 @@ export type {
   GroupTopics,
   LeaveOptions,
   Limits,
+  LoadProgress,
   MachineFailureStatus,
   MachineVersionStatus,
   MaxAge,

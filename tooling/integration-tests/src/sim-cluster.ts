@@ -89,6 +89,12 @@ export interface Member<C, Q, R, Machine> extends Replica<C, Q, R, Machine> {
   data: MemoryData | null;
 }
 
+/** A process whose node is joining its group. */
+export interface Launch<Joined> {
+  readonly node: SmaltiNode;
+  readonly joined: Promise<Joined>;
+}
+
 /**
  * A cluster of bare Raft groups, for tests of the consensus core that need their own state machine, stores or
  * join options.
@@ -116,6 +122,11 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   }
 
   async boot(id: string, join: JoinExtras = {}, address = id): Promise<Member<C, Q, R, Machine>> {
+    return await this.sim.complete((await this.launch(id, join, address)).joined);
+  }
+
+  /** Starts a node's process, but does not advance time until its `join` has settled. */
+  async launch(id: string, join: JoinExtras = {}, address = id): Promise<Launch<Member<C, Q, R, Machine>>> {
     const sim = this.sim.node(id);
     const ports = sim.running && !this.members.has(id) ? sim.ports : sim.restart();
     const old = this.members.get(id);
@@ -155,14 +166,16 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
         checkpoints: { ...options.checkpoints, store: wrap?.chunks?.(chunks) ?? chunks },
       };
     }
-    const group = await this.sim.complete(node.join({ ...options, machine, ...join }));
     const faults: string[] = [];
     void node.failed.then((error) => faults.push(`${error.code}: ${error.message}`));
     const data = store instanceof MemoryStore ? store.data : null;
     const { process } = sim;
-    const member = { id, address, sim, process, machine, group, node, store, faults, data };
-    this.members.set(id, member);
-    return member;
+    const joined = node.join({ ...options, machine, ...join }).then((group) => {
+      const member = { id, address, sim, process, machine, group, node, store, faults, data };
+      this.members.set(id, member);
+      return member;
+    });
+    return { node, joined };
   }
 
   /** Returns a node's join options, and opens its checkpoint store. */

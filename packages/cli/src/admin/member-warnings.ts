@@ -26,7 +26,11 @@ export function memberWarnings(body: Body): string {
   });
   const stalled = members
     .filter((member) => member.stalled === true)
-    .map(({ id }) => `${cell(id)} is stalled, and counts as down: its own status names what it waits for`);
+    .map(({ id, loading }) =>
+      loading
+        ? `${cell(id)} is loading its state: its own status shows the progress`
+        : `${cell(id)} is stalled, and counts as down: its own status names what it waits for`,
+    );
   return [...stalled, ...describeDownVoters(body), ...twice].map((line) => `${line}\n`).join('');
 }
 

@@ -76,6 +76,13 @@ export async function runNodeProcess(
       listening: () => paceCollector(processHeap, process.execArgv),
       online: (each, online) => reportOnline(each, logger, online),
       reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
+      loading: ({ source, bytesDone: done, bytesTotal: all }) =>
+        reporter.report({
+          what: source === 'disk' ? 'loading the state' : 'catching up',
+          unit: 'bytes',
+          done,
+          all,
+        }),
     };
     const signal = signals.stopping;
     const started = startWhenDirectoryIsFree(settings, { clock: nodeClock, logger, signal }, () =>

@@ -68,8 +68,15 @@ export class FileWatch {
    * Starts the periodic checks. Until then, a missing file is an ordinary error of the store that opens it.
    */
   start(): void {
+    if (this.#timer === null) this.#scheduleCheck();
+  }
+
+  #scheduleCheck(): void {
     if (this.#isClosed) return;
-    this.#timer = this.#clock.setTimer(CHECK_EVERY_MS, () => void this.check().then(() => this.start()));
+    this.#timer = this.#clock.setTimer(
+      CHECK_EVERY_MS,
+      () => void this.check().then(() => this.#scheduleCheck()),
+    );
   }
 
   /** Watches the file that is at `path` now, unless that path is watched already. Never rejects. */

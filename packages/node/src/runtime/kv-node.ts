@@ -16,7 +16,7 @@ import {
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
-import type { AdminOperation, GroupEvent, LeaveOptions, Platform } from '@smalti/raft';
+import type { AdminOperation, GroupEvent, LeaveOptions, LoadProgress, Platform } from '@smalti/raft';
 import { closeRefused } from '@smalti/raft/internal';
 import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
@@ -59,7 +59,7 @@ import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import { blamePermissionModel, checkPermissions } from './permissions.ts';
-import { describeAwaitedPeers, Readiness, whyWaiting } from './readiness.ts';
+import { describeAwaitedPeers, describeLoad, Readiness, whyWaiting } from './readiness.ts';
 import { createResultTrimmer } from './result-trimmer.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
 import { SHUTDOWN_REQUESTER, Shutdown } from './shutdown.ts';
@@ -89,6 +89,8 @@ export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
   online(node: KvNode<Machine>, online: boolean): void;
   /** Reports how many bytes of the log have been read during startup. */
   reading?(done: number, all: number): void;
+  /** Reports the progress of a large state's load, during which the node is already connected. */
+  loading?(progress: LoadProgress): void;
 }
 
 /** Objects from `@opentelemetry/api`. */
@@ -135,6 +137,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly #readiness = new Readiness();
   readonly #shutdown = new Shutdown(this, this.#readiness, (maxMs) => this.#servers?.drain(maxMs));
   readonly #directory: NodeDirectory;
+  #loadProgress: LoadProgress | null = null;
   #fileWatch: FileWatch | null = null;
   #startWatch: StartWatch | null = null;
   #servers: NodeServers | null = null;
@@ -199,6 +202,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#startWatch?.isStalled ?? false;
   }
 
+  get loading(): string | null {
+    return this.#loadProgress === null || this.group !== null ? null : describeLoad(this.#loadProgress);
+  }
+
   get awaitedPeers(): string | null {
     // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a
     // rollout would go on to stop the nodes that hold the data.
@@ -209,15 +216,17 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   /** The reason why the node is not online, as far as it is known. */
   get waitsFor(): string {
-    return this.fileLoss ?? whyWaiting(this.group?.status() ?? null);
+    return (
+      this.fileLoss ?? (this.loading && `it is ${this.loading}`) ?? whyWaiting(this.group?.status() ?? null)
+    );
   }
 
   /**
    * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is
    * open; the node may still be waiting for its peers.
-   * @param signal aborts the wait for space on a full disk, and for the state machine's `open`. In the second
-   *   case the node keeps its directory and ports until `open` has settled, and then closes. A later start
-   *   that needs them waits for that.
+   * @param signal aborts the wait for space on a full disk, a deferred load, and the state machine's `open`.
+   *   In the last case the node keeps its directory and ports until `open` has settled, and then closes. A
+   *   later start that needs them waits for that.
    * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing
    * else is left running after a failure.
    */
@@ -426,6 +435,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         ...claim,
         ...warning,
         ...(preparer === null ? {} : { preparer }),
+        ...(signal === undefined ? {} : { signal }),
+        onLoadProgress: (progress) => {
+          // The node acknowledges entries from now on.
+          this.#fileWatch?.start();
+          this.#loadProgress = progress;
+          events.loading?.(progress);
+        },
       });
     const group = await retryWhileFull(join, platform, signal);
     this.#fileWatch?.start();

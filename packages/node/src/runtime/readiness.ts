@@ -1,6 +1,6 @@
 import type { Clock, Refusal, SmaltiError } from '@smalti/core';
 import { clearTimeout, setTimeout } from '@smalti/platform-node/internal';
-import { describeCatchUp, type GroupStatus } from '@smalti/raft';
+import { describeCatchUp, type GroupStatus, type LoadProgress } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import { OnlineTracker } from './online-tracker.ts';
 
@@ -122,9 +122,15 @@ export function whyWaiting(status: GroupStatus | null): string {
   return trouble ?? 'it cannot reach a leader';
 }
 
+/** Describes the load of a starting node, as a phrase that follows "this node is". */
+export function describeLoad({ source, bytesDone, bytesTotal }: LoadProgress): string {
+  const what = source === 'disk' ? 'loading its state' : 'fetching a newer state from its peers';
+  return `${what}: ${bytesDone} of ${bytesTotal} bytes`;
+}
+
 /** The progress of a slow startup stage, before the node is online. */
 export interface StartStage {
-  readonly what: 'reading the log' | 'catching up' | 'applying the log';
+  readonly what: 'reading the log' | 'loading the state' | 'catching up' | 'applying the log';
   readonly unit: 'bytes' | 'entries';
   readonly done: number;
   readonly all: number;

@@ -92,6 +92,8 @@ export interface NodeService<Machine = AnyStateMachine> {
    * lost none.
    */
   readonly fileLoss?: string | null;
+  /** Describes the load of the state while the node is connected, but has no group yet; otherwise null. */
+  readonly loading?: string | null;
   /** True while the node's start is stalled, because its data directory does not respond. */
   readonly waitsForDirectory?: boolean;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */

@@ -28,6 +28,8 @@ export interface AncestryKeeperDeps {
   readonly machine: Pick<AnyCheckedMachine, 'calendarLead' | 'checkReads'>;
   /** Returns true if an archive or a repeating task uses calendar time. */
   readonly needsDates: () => boolean;
+  /** Returns true while the state machine has no state yet. */
+  readonly isLoading: () => boolean;
   readonly driver: Pick<Driver, 'hasClockStepped'>;
   readonly applier: Pick<Applier, 'at' | 'version' | 'stopped' | 'fail'>;
   readonly ticker: Pick<Ticker, 'isChangingCalendarOffset'>;
@@ -208,6 +210,7 @@ export class AncestryKeeper implements AncestryPort {
   #machineOffsetMs(): number | null | undefined {
     const { machine, applier } = this.#deps;
     if (machine.calendarLead === undefined) return null;
+    if (this.#deps.isLoading()) return undefined;
     let leadMs: number | null | undefined;
     try {
       leadMs = machine.calendarLead(applier.version.current);

@@ -140,3 +140,13 @@ export interface RootReport {
   readonly incarnation: Incarnation;
   readonly root: ChunkName;
 }
+
+/** The progress of a starting node that has connected to its peers, but has no state yet. */
+export interface LoadProgress {
+  /** `disk` while the node loads its own checkpoint, and `peers` while it fetches a newer one. */
+  readonly source: 'disk' | 'peers';
+  /** The bytes of that checkpoint that the node has so far. The number starts again when `source` changes. */
+  readonly bytesDone: number;
+  /** The size of that checkpoint. */
+  readonly bytesTotal: number;
+}

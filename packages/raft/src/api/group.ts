@@ -22,7 +22,7 @@ import type {
 import type { ClientSessionId, CommandId } from '@smalti/core/client-session';
 import type { AdminOperation } from './admin-operations.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';
-import type { Checkpoints } from './checkpoints.ts';
+import type { Checkpoints, LoadProgress } from './checkpoints.ts';
 import type { EventOptions, GroupEvent } from './events.ts';
 import type { Members } from './members.ts';
 import type { MembershipPolicy } from './membership-policy.ts';
@@ -236,6 +236,16 @@ export interface JoinOptions<Command, Query, Result> {
    * Default false.
    */
   readonly leasesAreOrphaned?: boolean;
+  /**
+   * Receives the progress of a [deferred load](docs/reference/members.md#loading-members) when it begins, and
+   * then once in each heartbeat interval, until `join` settles. It must not throw.
+   */
+  readonly onLoadProgress?: (progress: LoadProgress) => void;
+  /**
+   * Ends a deferred load. The group then closes, and `join` rejects with `ABORTED`. The signal has no effect
+   * on any other part of `join`, or after it.
+   */
+  readonly signal?: AbortSignal;
   /**
    * The id of the cluster that this node must belong to: 32 hex digits, from `status().cluster`. The node
    * then rejects a log of another cluster with `STORAGE_FOREIGN`, ignores another cluster's genesis entry,

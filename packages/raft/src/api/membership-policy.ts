@@ -30,7 +30,10 @@ export interface MemberView {
    * once it stops responding.
    */
   readonly ephemeral?: boolean;
-  /** True if the member is not responding because it stopped cleanly. */
+  /**
+   * True if the member is not responding because it stopped cleanly, or is loading its state after such a
+   * stop.
+   */
   readonly departed?: boolean;
   /** True if the member has announced that it is about to stop. */
   readonly leaving?: boolean;

@@ -227,6 +227,8 @@ export interface MemberStatus {
    * connected. Releases up to 0.5.0 report no stalls.
    */
   readonly stalled?: boolean;
+  /** Set, together with `stalled`, while a starting member is connected, but has not loaded its state yet. */
+  readonly loading?: true;
   /** On the leader, including for itself: the last index known to be on the member's disk. */
   readonly match: Index | null;
   /**

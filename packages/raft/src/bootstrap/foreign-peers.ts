@@ -22,8 +22,8 @@ export interface ForeignPeersDeps {
   isForming(): boolean;
   /** Returns the result of discovery, or null if this node does not use it. */
   discovered(): Pick<DiscoveredAddresses, 'addresses' | 'problem'> | null;
-  /** Stops this node from leading, or lets it lead again if `reason` is null. */
-  suspend(reason: string | null): void;
+  /** Called when {@link ForeignPeers.suspension} has changed. */
+  onSuspensionChanged(): void;
 }
 
 /**
@@ -164,7 +164,7 @@ export class ForeignPeers {
   #suspend(reason: string | null): void {
     if (reason === this.#suspensionReason) return;
     this.#suspensionReason = reason;
-    this.#deps.suspend(reason);
+    this.#deps.onSuspensionChanged();
   }
 }
 

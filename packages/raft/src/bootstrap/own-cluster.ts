@@ -35,8 +35,8 @@ export interface OwnClusterDeps extends InvitationsDeps {
   nodeAt(address: string): MemberKey | null;
   /** Replaces the dialled addresses that come from discovery. */
   dial(addresses: readonly string[]): void;
-  /** Stops this node from leading, or lets it lead again if `reason` is null. */
-  suspend(reason: string | null): void;
+  /** Called when foreign peers have suspended this node, or no longer do. */
+  onSuspensionChanged(): void;
   /**
    * The oldest state machine version that this node supports. A cluster that this node bootstraps starts at
    * that version.

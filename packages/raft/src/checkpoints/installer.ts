@@ -16,6 +16,7 @@ import { excludeIntactChunks, findLostChunks } from './chunk-check.ts';
 import { EarlyLoad } from './early-load.ts';
 import { type InitialState, type LoadedCheckpoint, loadSteps } from './load.ts';
 import { isContinuedByLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
+import type { DeferredLoad } from './start/deferred-load.ts';
 
 /** How long chunks stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
@@ -25,6 +26,8 @@ export interface InstallerDeps extends LocalRepairDeps {
   readonly driver: LocalRepairDeps['driver'] &
     Pick<Driver, 'syncSession' | 'mayInstall' | 'install' | 'step'>;
   readonly applier: Pick<Applier, 'paused' | 'pause' | 'resume' | 'install'>;
+  /** Returns the load of this node's own checkpoint while the node has no state yet; otherwise null. */
+  deferredLoad(): Pick<DeferredLoad, 'yieldToFetch' | 'yieldToInstall'> | null;
   /** Returns why this node's own state may not be replaced by the checkpoint yet, or null. */
   refusal(anchor: Anchor): string | null;
   /** Called when the checkpoint has replaced the state, before any later entry is applied. */
@@ -64,9 +67,15 @@ export class Installer {
   /** Starts loading a checkpoint while a session fetches its chunks. */
   beginEarlyLoad(anchor: Anchor): EarlyLoad | null {
     if (this.#closed || this.#busy || this.#deps.views !== undefined) return null;
-    this.#earlyLoad?.stop();
+    if (this.#deps.deferredLoad()?.yieldToFetch() === false) return null;
+    this.stopEarlyLoad();
     this.#earlyLoad = new EarlyLoad(anchor, this.#deps);
     return this.#earlyLoad;
+  }
+
+  /** Frees the memory of the early load. An install then reads the checkpoint from the store. */
+  stopEarlyLoad(): void {
+    this.#earlyLoad?.stop();
   }
 
   /**
@@ -152,11 +161,13 @@ export class Installer {
 
   close(): void {
     this.#closed = true;
-    this.#earlyLoad?.stop();
+    this.stopEarlyLoad();
   }
 
   *#installSteps(sessionNumber: number, anchor: Anchor, onRead: () => void): Steps<void> {
     const { store, applier, views, driver } = this.#deps;
+    const deferredLoad = this.#deps.deferredLoad();
+    if (deferredLoad !== null) yield* deferredLoad.yieldToInstall();
     const wasPaused = applier.paused;
     let loaded: LoadedCheckpoint | null = null;
     // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from

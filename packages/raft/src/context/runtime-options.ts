@@ -14,6 +14,7 @@ import type {
 } from '@smalti/core';
 import type { AuditCallback } from '../api/admin-operations.ts';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
+import type { LoadProgress } from '../api/checkpoints.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { MembershipPolicy } from '../api/membership-policy.ts';
 import type { Platform, Timing } from '../api/options.ts';
@@ -47,6 +48,8 @@ export interface RuntimeOptions {
   readonly leadsAloneAtOnce?: boolean;
   /** The join option of the same name. */
   readonly leasesAreOrphaned?: boolean;
+  /** The join option of the same name. It never throws. */
+  readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
   /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
   readonly bootstrapDelayMs: number;
   /** Addresses of members to dial, in addition to those in `configuredPeers`. */

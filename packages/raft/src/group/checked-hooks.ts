@@ -12,14 +12,17 @@ import { errorMessage } from '../catch-up/errors.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 
-type Hooks = Pick<RuntimeOptions, 'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'bootstrapWarning'>;
+type Hooks = Pick<
+  RuntimeOptions,
+  'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'bootstrapWarning' | 'onLoadProgress'
+>;
 
 /** @throws PluginMismatch if a hook lacks a method or property. */
 export function checkedHooks<Command, Query, Result>(
   join: JoinOptions<Command, Query, Result> & Pick<Hooks, 'policy'>,
   logger: Logger,
 ): Hooks {
-  const { preparer, policy, checkJoiner, ordered, bootstrapWarning, checkpoints } = join;
+  const { preparer, policy, checkJoiner, ordered, bootstrapWarning, onLoadProgress, checkpoints } = join;
   const reported = new Set<string>();
   // Hooks are called for every command or several times a second, so only the first mistake of each method is
   // logged.
@@ -31,7 +34,7 @@ export function checkedHooks<Command, Query, Result>(
     logger.error(text, { code: 'PLUGIN_MISMATCH', method });
   };
   if (checkpoints?.saver) checkSaver(checkpoints.saver);
-  for (const [name, hook] of Object.entries({ checkJoiner, ordered, bootstrapWarning }))
+  for (const [name, hook] of Object.entries({ checkJoiner, ordered, bootstrapWarning, onLoadProgress }))
     if (typeof (hook ?? report) !== 'function') throw missingMethod(name);
   return {
     preparer: preparer && checkedPreparer(preparer, report),
@@ -39,6 +42,8 @@ export function checkedHooks<Command, Query, Result>(
     checkJoiner,
     ordered: ordered ? catchCallbackErrors(ordered, (error) => report('ordered', error)) : null,
     bootstrapWarning,
+    onLoadProgress:
+      onLoadProgress && catchCallbackErrors(onLoadProgress, (error) => report('onLoadProgress', error)),
   };
 }
 

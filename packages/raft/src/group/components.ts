@@ -92,6 +92,14 @@ export interface GroupComponents extends GroupContext {
   readonly needsDates: boolean;
   /** Null unless the state machine is a service. */
   readonly serviceLeadership: { update(): void } | null;
+  /**
+   * Suspends the engine while foreign peers or a missing state require it, and otherwise ends the suspension.
+   */
+  updateSuspension(): void;
+  /**
+   * Ends the wait of `join` for a deferred load, with the load's error or null. Only the first call counts.
+   */
+  endLoadWait(error: SmaltiError | null): void;
   /** Retries the forwarded commands and reads that were held back. */
   retryHeldCalls(): void;
 }

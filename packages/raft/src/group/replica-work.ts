@@ -27,6 +27,7 @@ export interface ReplicaWorkDeps {
     'steps' | 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'
   > | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
+  readonly isLoading?: () => boolean;
   readonly replayLag?: Pick<ReplayLag, 'holdsApplying'> | null;
   /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
   readonly views: { readonly coldReads: number } | undefined;
@@ -164,6 +165,7 @@ export class ReplicaWork implements WorkSource {
     // A node that starts without a state searches its log first, like any other.
     const hasAdvanced = moved('searched') || this.#hasSyncAdvanced(moved);
     if (checkpoints?.isQuarantined) return { hasAdvanced, waitsFor: 'the repair of its state' };
+    if (this.#deps.isLoading?.()) return { hasAdvanced, waitsFor: 'the load of its state' };
     if (applier.paused || this.#deps.replayLag?.holdsApplying)
       return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
     if (checkpoints?.pager?.isWaiting) return this.#sampleCheckpointWrite(moved);

@@ -1,6 +1,7 @@
 import {
   type Cursor,
   type Index,
+  invariant,
   isSnapshotStateMachine,
   type MemberKey,
   type SmaltiError,
@@ -14,9 +15,10 @@ import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
-import { openInitialState } from '../checkpoints/load.ts';
+import { type CheckpointMetadata, openInitialState } from '../checkpoints/load.ts';
 import { ReplayLag } from '../checkpoints/replay-lag.ts';
-import type { Restored } from '../checkpoints/restore.ts';
+import { DeferredLoad } from '../checkpoints/start/deferred-load.ts';
+import { checkpointOf, type Restored, type StartState } from '../checkpoints/start/restore.ts';
 import { Driver, type DriverEvent } from '../driver/driver.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
@@ -77,6 +79,8 @@ export class Replica implements ReplicaComponents {
   readonly #clockWatch: ClockWatch;
   /** Retries failed sends and proposals. */
   readonly #retry: Retry;
+  /** Null unless this node is starting, and has no state yet. */
+  #deferredLoad: DeferredLoad | null = null;
   /** A commit index that the applier has not been given yet, or null. */
   #deferredCommit: Index | null = null;
 
@@ -110,6 +114,7 @@ export class Replica implements ReplicaComponents {
       applier,
       checkpoints,
       views,
+      isLoading: () => group.health.isLoading,
       replayLag: this.#replayLag,
       skipsInLog: this.#skipsInLog,
     });
@@ -171,6 +176,7 @@ export class Replica implements ReplicaComponents {
       identity,
       machine: group.options.machine,
       needsDates: () => group.needsDates,
+      isLoading: () => group.health.isLoading,
       driver: this.driver,
       applier: this.applier,
       ticker: this.#ticker,
@@ -294,20 +300,16 @@ export class Replica implements ReplicaComponents {
 
   #makeInstaller(): Installer | null {
     const group = this.#group;
-    const { checkpoints, machine, log } = group.options;
+    const { checkpoints, machine } = group.options;
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return null;
-    const get: SnapshotStore['get'] = (name, done) =>
-      checkpoints.store.get(name, (error, bytes) => {
-        if (bytes != null) this.work.syncAdvanced();
-        done(error, bytes);
-      });
     return new Installer({
       ...group.platform,
       machine,
-      store: { ...checkpoints.store, get },
+      store: this.#countReads(checkpoints.store),
+      deferredLoad: () => this.#deferredLoad,
       views: checkpoints.paging?.views,
       isRepair: () => this.checkpoints?.isQuarantined === true,
-      findSkips: (index, done) => this.#skipsInLog.searchBack({ ...group.platform, log }, index, done),
+      findSkips: (index, done) => this.#findSkips(index, done),
       note: (text) => group.note('warn', text),
       genesisEntry: this.genesisEntry,
       driver: this.driver,
@@ -316,12 +318,28 @@ export class Replica implements ReplicaComponents {
       installed: (loaded) => {
         this.checkpoints?.installed(loaded.root === null ? null : loaded);
         this.#replayLag?.onInstalled();
+        this.#endLoading();
         // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
         group.retryHeldCalls();
       },
       fault: (error) => group.fail(error),
     });
+  }
+
+  /** Returns a store whose reads count as the progress of a load. */
+  #countReads(store: SnapshotStore): SnapshotStore {
+    const get: SnapshotStore['get'] = (name, done) =>
+      store.get(name, (error, bytes) => {
+        if (bytes != null) this.work.syncAdvanced();
+        done(error, bytes);
+      });
+    return { ...store, get };
+  }
+
+  #findSkips(index: Index, done: (error: Error | null) => void): void {
+    const { platform, options } = this.#group;
+    this.#skipsInLog.searchBack({ ...platform, log: options.log }, index, done);
   }
 
   /**
@@ -439,11 +457,16 @@ export class Replica implements ReplicaComponents {
   /** Called at the end of each event loop turn. */
   poll(): void {
     const { clock } = this.#group.platform;
-    this.#clockWatch.check(clock.now(), () => this.driver.clock);
+    const { isLoading } = this.#group.health;
+    // The calendar offset is a part of the state.
+    if (!isLoading) this.#clockWatch.check(clock.now(), () => this.driver.clock);
     this.#versionRaiser.poll();
     this.ancestry.poll();
-    if (this.checkpoints !== null) this.checkpoints.poll();
-    else {
+    // A node without a state keeps its checkpoints and its log. It sends no report, so that the leader raises
+    // neither the machine version nor the checkpoint format.
+    if (this.checkpoints !== null) {
+      if (!(/* mark: loading-sends-no-report */ isLoading)) this.checkpoints.poll();
+    } else {
       const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#machineReport() };
       if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#retry.schedule();
     }
@@ -498,19 +521,79 @@ export class Replica implements ReplicaComponents {
     if (options.log.base.index === 0) recordInitialItems(options.machine, platform.logger);
     for (const [peer] of bonds.entries()) this.stalls.update(peer);
     if (restored.type !== 'log') this.applier.pause();
-    if (restored.type === 'checkpoint') {
-      // Everything in the checkpoint is committed, even if the log's commit index is lower.
-      this.#updatePosition('committed', restored.loaded.anchor.at);
-      if (this.applier.install(restored.loaded)) this.applier.resume();
-    }
+    const start = checkpointOf(restored)?.anchor.at;
+    // Everything in the checkpoint is committed, even if the log's commit index is lower.
+    if (start !== undefined) this.#updatePosition('committed', start);
+    if (restored.type === 'checkpoint' && this.applier.install(restored.loaded)) this.applier.resume();
     if (restored.type === 'log') this.#installInitialState();
     if (restored.type === 'needs-state') this.checkpoints?.onStateMissing(restored.anchor, restored.why);
     // Publish the stored commit index now, because the search for skip entries may take a while.
     this.#reportCommitted(this.driver.commit);
-    this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
+    const searchesAfter = restored.type === 'deferred' ? restored.metadata.anchor.at : this.applier.at;
+    this.#skipsInLog.search({ ...platform, log: options.log }, searchesAfter.index, (error) => {
       if (error !== null) this.#group.fail(error);
       else if (this.driver.commit > 0) this.#onCommitted(this.driver.commit);
     });
+    if (restored.type === 'deferred' && !this.#group.health.isEnded)
+      this.#beginDeferredLoad(restored.metadata);
+  }
+
+  #beginDeferredLoad({ bytes }: CheckpointMetadata): void {
+    const group = this.#group;
+    const { installer } = this;
+    const { machine, checkpoints, log, timing, identity, rollbackDetector, onLoadProgress } = group.options;
+    invariant(
+      checkpoints !== null && installer !== null && isSnapshotStateMachine(machine),
+      'the node has a checkpoint',
+    );
+    group.updateSuspension();
+    this.stalls.announceOwnState();
+    this.#deferredLoad = new DeferredLoad({
+      ...group.platform,
+      machine,
+      log,
+      timing,
+      bytes,
+      self: identity.node,
+      store: this.#countReads(checkpoints.store),
+      genesisFrames: rollbackDetector.genesisFrames,
+      driver: this.driver,
+      fetch: {
+        sync: () => group.sync?.summary() ?? null,
+        steps: () => this.work.syncSteps,
+        isInstalling: () => installer.isBusy,
+        stopEarlyLoad: () => installer.stopEarlyLoad(),
+      },
+      findSkips: (index, done) => this.#findSkips(index, done),
+      note: (text) => group.note('warn', text),
+      onProgress: (progress) => onLoadProgress?.(progress),
+      loaded: (state) => this.#onOwnStateLoaded(state),
+      failed: (error) => group.endLoadWait(error),
+    });
+    this.#deferredLoad.begin();
+  }
+
+  #onOwnStateLoaded(state: StartState): void {
+    if (state.type === 'needs-state') this.checkpoints?.onStateMissing(state.anchor, state.why);
+    else {
+      if (state.type === 'checkpoint') this.applier.install(state.loaded);
+      this.checkpoints?.installed(state.type === 'checkpoint' ? state.loaded : null);
+    }
+    this.#endLoading();
+    if (state.type !== 'needs-state') this.applier.resume();
+  }
+
+  #endLoading(): void {
+    if (this.#deferredLoad === null) return;
+    const group = this.#group;
+    this.#deferredLoad.close();
+    this.#deferredLoad = null;
+    group.health.setLoading(false);
+    this.stalls.announceOwnState();
+    group.updateSuspension();
+    group.endLoadWait(null);
+    // By then, the caller of `join` can listen.
+    group.platform.scheduler.nextTurn(() => group.events.release());
   }
 
   #installInitialState(): void {
@@ -527,6 +610,7 @@ export class Replica implements ReplicaComponents {
     this.skips.close(why);
     this.ancestry.close(why);
     this.installer?.close();
+    this.#deferredLoad?.close();
     this.#replayLag?.close();
     this.#retry.close();
     this.stallDetector.close();

@@ -48,7 +48,7 @@ import { ScriptRounds } from '../calls/rounds/script-rounds.ts';
 import { ServiceRounds } from '../calls/rounds/service-rounds.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
-import { genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/restore.ts';
+import { genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/start/restore.ts';
 import { type Consensus, UNINITIALIZED_CONSENSUS } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { Watches } from '../machine/watches.ts';
@@ -118,6 +118,11 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly serviceLeadership: ServiceLeadership | null;
   readonly actionDrain: ActionDrain | undefined;
   readonly shutdown = new Shutdown(this);
+  /**
+   * Resolves when a deferred load has ended, with its error or null. It also resolves when the group ends.
+   */
+  readonly loadEnded: Promise<SmaltiError | null>;
+  endLoadWait: (error: SmaltiError | null) => void = () => {};
   needsDates: boolean;
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
@@ -135,6 +140,9 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.platform = platform;
     this.limits = limits;
     this.machine = machine;
+    this.loadEnded = new Promise((resolve) => {
+      this.endLoadWait = resolve;
+    });
     machine.listener = {
       failed: (error) => this.replica?.applier.fail(error),
       releaseFailed: (error) => platform.logger.error(error.message),
@@ -211,10 +219,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       nodeAt: (address) => this.#nodeAtAddress(address),
       dial: (addresses) => this.membership.discovered(addresses),
       invite: (member, asOf) => this.membership.invite(member, asOf),
-      suspend: (reason) => {
-        this.replica?.driver.step({ type: 'suspend', reason });
-        this.wake();
-      },
+      onSuspensionChanged: () => this.updateSuspension(),
       oldestVersion: versionsOf(machine).oldest,
       initialMembersListedBy: (bond) => this.hellos.initialMembersListedBy(bond),
       begin: (genesisEntry) => this.#readStampAndStart(genesisEntry),
@@ -234,6 +239,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
    */
   start(restored: Restored): void {
     this.#restoredState = restored;
+    if (restored.type === 'deferred') {
+      this.health.setLoading(true);
+      this.events.hold();
+      // The first connections may precede the replica.
+      this.presences.announce({ stalled: true, loading: true });
+    }
     this.ownCluster.start(genesisEntryOf(restored));
     this.transportGroup = this.options.transport.attach(
       this.ownCluster.credentials(),
@@ -241,6 +252,15 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     );
     this.membership.open(this.transportGroup);
     this.ownCluster.open();
+  }
+
+  updateSuspension(): void {
+    const ownReason = /* mark: loading-suspends */ this.health.isLoading ? 'its state is being loaded' : null;
+    this.replica?.driver.step({
+      type: 'suspend',
+      reason: this.ownCluster.foreignPeers.suspension ?? ownReason,
+    });
+    this.wake();
   }
 
   /** Returns the node that answers at an address: this node, a connected peer, or null. */

@@ -23,6 +23,7 @@ export class Shutdown implements GroupShutdown {
   readonly #group: GroupComponents;
   #closePromise: Promise<void> | null = null;
   #isRemoved = false;
+  #closesStore = true;
 
   constructor(group: GroupComponents) {
     this.#group = group;
@@ -57,7 +58,7 @@ export class Shutdown implements GroupShutdown {
       events.close(groupClosedError('none'));
       checkpoints?.paging?.views.close();
       log.close((error) => {
-        if (checkpoints === null) closeMachine(error);
+        if (checkpoints === null || !this.#closesStore) closeMachine(error);
         else checkpoints.store.close((later) => closeMachine(error ?? later));
       });
     };
@@ -70,6 +71,15 @@ export class Shutdown implements GroupShutdown {
     if (draining !== null) void draining.then(depart);
     else depart();
     return this.#closePromise;
+  }
+
+  /**
+   * Makes `close` undo a `join` that has failed. The node then stays a member even if it is ephemeral, and
+   * the checkpoint store stays open for the caller, who may try again.
+   */
+  abandon(): void {
+    this.#closesStore = false;
+    this.#group.health.close();
   }
 
   /**
@@ -187,5 +197,6 @@ export class Shutdown implements GroupShutdown {
     reads.close();
     commands.close();
     this.#group.rounds.close();
+    this.#group.endLoadWait(null);
   }
 }

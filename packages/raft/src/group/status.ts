@@ -65,6 +65,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
             self,
             (key) => bonds.get(key) !== undefined,
             (key) => !health.isEnded && replica?.stalls.has(key) === true,
+            (key) => group.presences.stateOf(key).loading === true,
             (key) => memory.useOf(key),
             platform.clock.now(),
           ),
@@ -202,6 +203,7 @@ function membersStatus(
   self: MemberKey,
   isBonded: (key: MemberKey) => boolean,
   isStalled: (key: MemberKey) => boolean,
+  isLoading: (key: MemberKey) => boolean,
   memoryOf: (key: MemberKey) => MemoryUse | null,
   now: number,
 ): MemberStatus[] {
@@ -228,6 +230,7 @@ function membersStatus(
       bonded: isBonded(key),
       heard: key === self || (peer?.responsive ?? isBonded(key)),
       stalled: isStalled(key),
+      ...(isStalled(key) && isLoading(key) && { loading: true }),
       match,
       lag: match === null ? null : Math.max(0, view.last.index - match),
       mode: peer?.mode ?? null,

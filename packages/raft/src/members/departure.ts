@@ -110,6 +110,7 @@ export class Departure {
       return (
         member.preference !== 'observer' &&
         presences.isConnected(key) &&
+        !facts.isStalled(key) &&
         /* mark: reserve-is-durable */ !facts.isEphemeral(key)
       );
     });

@@ -3,8 +3,9 @@ import { keyOf, membersOf } from '@smalti/core/internal';
 import { type GroupMessage, MAX_QUESTION_BYTES } from '@smalti/wire';
 import type { Answerer, GroupQuestions } from '../api/questions.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { Bonds } from '../peers/bonds.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
+import type { Presences } from './presences.ts';
 
 /** The first group protocol version that supports application-defined questions between members. */
 const MIN_QUESTIONS_PROTOCOL = 2;
@@ -19,20 +20,20 @@ interface PendingQuestion {
   end(answer: Uint8Array | null): void;
 }
 
+interface QuestionContext extends Pick<GroupContext, 'platform' | 'note' | 'consensus'> {
+  readonly presences: Pick<Presences, 'stateOf'>;
+}
+
 /** Carries application-defined questions and answers between members. */
 export class MemberQuestions implements GroupQuestions {
-  readonly #context: Pick<GroupContext, 'platform' | 'note' | 'consensus'>;
+  readonly #context: QuestionContext;
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   readonly #open = new Map<number, PendingQuestion>();
   #lastQuestionId = 0;
   #answerer: Answerer = () => null;
 
-  constructor(
-    context: Pick<GroupContext, 'platform' | 'note' | 'consensus'>,
-    bonds: Pick<Bonds, 'entries'>,
-    wire: Pick<PeerWire, 'sendControl'>,
-  ) {
+  constructor(context: QuestionContext, bonds: Pick<Bonds, 'entries'>, wire: Pick<PeerWire, 'sendControl'>) {
     this.#context = context;
     this.#bonds = bonds;
     this.#wire = wire;
@@ -48,8 +49,9 @@ export class MemberQuestions implements GroupQuestions {
       throw new SmaltiError('BAD_OPTION', text);
     }
     const bond = this.#bondWith(member);
-    if (bond === undefined || bond.protocol < MIN_QUESTIONS_PROTOCOL || this.#open.size >= MAX_OPEN_QUESTIONS)
-      return null;
+    // The application of a loading member has not set its handler yet.
+    if (bond === undefined || this.#context.presences.stateOf(keyOfBond(bond)).loading === true) return null;
+    if (bond.protocol < MIN_QUESTIONS_PROTOCOL || this.#open.size >= MAX_OPEN_QUESTIONS) return null;
     const id = ++this.#lastQuestionId;
     return await new Promise((resolve) => {
       const timer = this.#context.platform.clock.setTimer(timeoutMs, () => this.#open.get(id)?.end(null));

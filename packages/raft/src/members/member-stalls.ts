@@ -23,7 +23,7 @@ interface StallContext extends Pick<GroupContext, 'self' | 'platform' | 'applied
   readonly presences: Pick<Presences, 'own' | 'stateOf' | 'announce'>;
   readonly memory: Pick<MemberMemory, 'update'>;
   readonly events: Pick<GroupEvents, 'emit'>;
-  readonly health: Pick<Health, 'isReadable'>;
+  readonly health: Pick<Health, 'isReadable' | 'isLoading'>;
 }
 
 type StallDriver = Pick<Driver, 'leads' | 'leader' | 'configuration' | 'step' | 'transfer'>;
@@ -39,6 +39,9 @@ export class MemberStalls {
   readonly #stalledMembers = new Set<MemberKey>();
   /** Limits the rate at which this node announces its applied index. */
   readonly #announceTimer: Retry;
+  /** The members whose stall was reported in an event. A member that only loads its state causes none. */
+  readonly #reportedMembers = new Set<MemberKey>();
+  #hasOwnStall = false;
   #transferAttempts = 0;
   #nextTransferAt = 0;
 
@@ -62,10 +65,9 @@ export class MemberStalls {
 
   /** Acts on this node's verdict. Called after each sample of its progress. */
   onOwnVerdict(stall: StallStatus | null): void {
-    const { self, presences } = this.#context;
-    if ((stall !== null) !== this.has(self)) {
-      presences.announce({ stalled: stall !== null });
-      this.update(self);
+    if ((stall !== null) !== this.#hasOwnStall) {
+      this.#hasOwnStall = stall !== null;
+      this.announceOwnState();
       if (stall === null) this.#context.note('info', 'this node is making progress again');
       else this.#context.note('warn', `this node is ${describeStall(stall)}`);
     }
@@ -73,17 +75,28 @@ export class MemberStalls {
     if (/* mark: stalled-leader-hands-over */ stall?.work === 'apply' && this.#driver.leads) this.#handOver();
   }
 
+  /**
+   * A node that loads its state counts as stalled, so that a leader of any release neither promotes it nor
+   * chooses it as a successor.
+   */
+  announceOwnState(): void {
+    const { self, presences, health } = this.#context;
+    presences.announce({ stalled: this.#hasOwnStall || health.isLoading, loading: health.isLoading });
+    this.update(self);
+  }
+
   /** Called when a member's presence may have changed. */
   update(member: MemberKey): void {
     const { presences, events } = this.#context;
-    const { stalled = false } = presences.stateOf(member);
-    if (stalled === this.has(member)) return;
-    if (stalled) this.#stalledMembers.add(member);
-    else this.#stalledMembers.delete(member);
-    this.#driver.step({ type: 'stall', member, stalled });
-    this.#context.memory.update();
-    events.emit({ type: 'stall', member: memberId(member), stalled });
-    this.#context.wake();
+    const { stalled = false, loading = false } = presences.stateOf(member);
+    if (setMembership(this.#stalledMembers, member, stalled)) {
+      this.#driver.step({ type: 'stall', member, stalled });
+      this.#context.memory.update();
+      this.#context.wake();
+    }
+    const isFault = stalled && !loading;
+    if (setMembership(this.#reportedMembers, member, isFault))
+      events.emit({ type: 'stall', member: memberId(member), stalled: isFault });
   }
 
   /** Called at the end of each event loop turn. */
@@ -130,4 +143,12 @@ export class MemberStalls {
     this.#nextTransferAt = now + backoffMs(this.#timing.electionMaxMs, this.#transferAttempts++, maxPauseMs);
     this.#context.wake();
   }
+}
+
+/** Adds a member to the set or deletes it, and returns true if the set has changed. */
+function setMembership(set: Set<MemberKey>, member: MemberKey, isIn: boolean): boolean {
+  if (set.has(member) === isIn) return false;
+  if (isIn) set.add(member);
+  else set.delete(member);
+  return true;
 }

@@ -94,6 +94,7 @@ export class Membership {
         return presences.isEphemeral(key) ?? stored.includes(key);
       },
       hasDeparted: (key) => presences.hasDeparted(key),
+      isAbsenceAnnounced: (key) => presences.isAbsenceAnnounced(key),
       isDemoted: (key) => this.#planner.isDemoted(key),
       targetVoters: () => context.consensus.configuration.extension?.targetVoters ?? options.voters,
     };

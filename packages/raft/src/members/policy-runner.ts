@@ -33,6 +33,8 @@ export interface MemberFacts {
   isEphemeral(key: MemberKey): boolean;
   /** Returns true if the member's last connection ended because the member stopped cleanly. */
   hasDeparted(key: MemberKey): boolean;
+  /** Like `hasDeparted`, but it also holds while the returning member loads its state. */
+  isAbsenceAnnounced(key: MemberKey): boolean;
   /** Returns true if this node, as the leader, made the member a learner at an operator's request. */
   isDemoted(key: MemberKey): boolean;
   /** Returns the number of voters that the group aims for, or null. */
@@ -223,7 +225,7 @@ export class PolicyRunner {
         closeMs,
         full: this.#facts.isFull(key),
         ephemeral: this.#facts.isEphemeral(key),
-        departed: this.#facts.hasDeparted(key),
+        departed: this.#facts.isAbsenceAnnounced(key),
         leaving: this.#facts.isLeaving(key),
         demoted: this.#facts.isDemoted(key),
       });

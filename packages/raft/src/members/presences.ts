@@ -28,6 +28,8 @@ interface PeerProcess {
   readonly ephemeral: boolean;
   /** True if the connection has ended because the peer stopped cleanly. */
   readonly departed: boolean;
+  /** True if the peer had stopped cleanly before this connection. */
+  readonly hasReturned: boolean;
 }
 
 /** Tracks what is known about each peer's process outside the log, and announces this node's own state. */
@@ -93,6 +95,12 @@ export class Presences {
     return this.#processes.get(key)?.departed ?? false;
   }
 
+  /** Returns true if a member has stopped cleanly, and has not loaded its state again since. */
+  isAbsenceAnnounced(key: MemberKey): boolean {
+    const { departed = false, hasReturned = false } = this.#processes.get(key) ?? {};
+    return departed || (hasReturned && this.stateOf(key).loading === true);
+  }
+
   /**
    * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol
    * version is unknown counts as too old.
@@ -115,7 +123,8 @@ export class Presences {
   bonded(bond: Bond, ephemeral: boolean): void {
     const key = keyOfBond(bond);
     this.#states.delete(key);
-    this.#processes.set(key, { protocol: bond.protocol, ephemeral, departed: false });
+    const hasReturned = this.hasDeparted(key);
+    this.#processes.set(key, { protocol: bond.protocol, ephemeral, departed: false, hasReturned });
     if (this.#ownPresence !== INITIAL_PRESENCE) this.#send(key, bond);
     this.closeIfTooOld(bond);
   }

@@ -48,6 +48,8 @@ const JOIN_OPTIONS: OptionNames<AnyJoinOptions> = {
   restored: true,
   leadAloneAtOnce: true,
   leasesAreOrphaned: true,
+  onLoadProgress: true,
+  signal: true,
   cluster: true,
   timing: true,
   reads: true,

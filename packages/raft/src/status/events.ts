@@ -30,6 +30,9 @@ export interface CurrentGroupState {
   position(position: Position): Cursor;
 }
 
+/** It is less than a stream's default buffer, which the held events enter all at once. */
+const MAX_HELD_EVENTS = 256;
+
 type Listener = (event: InternalEvent) => void;
 type EndListener = (why: SmaltiError) => void;
 
@@ -41,6 +44,8 @@ export class GroupEvents {
   readonly #endListeners = new Set<EndListener>();
   #endReason: SmaltiError | null = null;
   #lastEvent: GroupEventBody | null = null;
+  /** The public events between `hold` and `release`; otherwise null. */
+  #heldEvents: InternalEvent[] | null = null;
 
   /** True if there is a listener. Hot paths do not create events otherwise. */
   get hasListeners(): boolean {
@@ -71,13 +76,33 @@ export class GroupEvents {
     };
   }
 
+  /**
+   * Keeps the newest public events until {@link release}. A program can listen only after `join`, and may
+   * then wait for its first leader or connection.
+   */
+  hold(): void {
+    this.#heldEvents = [];
+  }
+
+  /** Delivers the held events. */
+  release(): void {
+    const held = this.#heldEvents ?? [];
+    this.#heldEvents = null;
+    for (const event of held) this.emit(event);
+  }
+
   emit(event: InternalEvent): void {
     if (event.type === 'stopped' || event.type === 'removed') this.#lastEvent = event;
+    if (this.#heldEvents !== null && event.type !== 'position') {
+      if (this.#heldEvents.push(event) > MAX_HELD_EVENTS) this.#heldEvents.shift();
+      return;
+    }
     this.#recipients ??= [...this.#listeners];
     for (const listener of this.#recipients) listener(event);
   }
 
   close(why: SmaltiError): void {
+    this.release();
     this.#endReason ??= why;
     const ends = [...this.#endListeners];
     this.#listeners.clear();

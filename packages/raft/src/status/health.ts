@@ -1,4 +1,4 @@
-import type { Outcome, SmaltiError } from '@smalti/core';
+import { type Outcome, SmaltiError } from '@smalti/core';
 import {
   callAfterRemovalError,
   groupClosedError,
@@ -18,6 +18,7 @@ export class Health {
   #removalError: SmaltiError | null = null;
   #quarantineReason: QuarantineReason | null = null;
   #machineFault: { readonly cause: unknown } | null = null;
+  #isLoading = false;
   /** True while new calls are accepted. It is a field because every call reads it. */
   acceptsCalls = true;
 
@@ -36,9 +37,23 @@ export class Health {
     return this.#machineFault !== null;
   }
 
-  /** True if the local state can be read: the state machine works and is not quarantined. */
+  /**
+   * True if the local state can be read: it is loaded, its state machine works, and it is not quarantined.
+   */
   get isReadable(): boolean {
-    return this.#machineFault === null && this.#quarantineReason === null;
+    return !this.#isLoading && this.#machineFault === null && this.#quarantineReason === null;
+  }
+
+  /**
+   * True from a start with a deferred load until the node has a state. It stays true if the group ends first.
+   */
+  get isLoading(): boolean {
+    return this.#isLoading;
+  }
+
+  setLoading(isLoading: boolean): void {
+    this.#isLoading = isLoading;
+    this.#updateAcceptsCalls();
   }
 
   /** The error for a failed state machine, or null. */
@@ -105,6 +120,7 @@ export class Health {
     if (over !== null) return over;
     if (this.#machineFault !== null) return machineFailed(this.#machineFault.cause, outcome);
     if (this.#quarantineReason !== null) return quarantinedError(this.#quarantineReason, outcome);
-    return null;
+    if (!this.#isLoading) return null;
+    return new SmaltiError('OFFLINE', 'this node is loading its state', { outcome, retryable: true });
   }
 }

@@ -81,6 +81,7 @@ class World {
     driver: this.driver as never,
     refusal: () => this.refusal,
     note: () => {},
+    deferredLoad: () => null,
     findSkips: (_, done) => done(null),
     installed: ({ anchor }) => {
       this.installed.push(anchor.at.index);

@@ -19,7 +19,7 @@ import { LogState } from '@smalti/core/storage';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { LoadedCheckpoint } from '../../src/checkpoints/load.ts';
-import { type Restored, restore } from '../../src/checkpoints/restore.ts';
+import { type Restored, restore } from '../../src/checkpoints/start/restore.ts';
 import { ApplierHarness, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore, memoryLog } from './support/fake-chunk-store.ts';

@@ -51,7 +51,12 @@ class Pair {
     };
     const namesake = [key(other, 1), this.#bondTo(other)] as const;
     return new MemberQuestions(
-      { platform, consensus, note: (_, note) => this.notes.push(note) },
+      {
+        platform,
+        consensus,
+        presences: { stateOf: () => ({}) as never },
+        note: (_, note) => this.notes.push(note),
+      },
       {
         entries: () => [
           [key(other), this.bonds[self]],

@@ -126,6 +126,7 @@ it('a policy makes no decision between losing leadership and being notified of i
     isLeaving: no,
     isEphemeral: no,
     hasDeparted: no,
+    isAbsenceAnnounced: no,
     isDemoted: no,
     isStalled: () => false,
     targetVoters: () => null,

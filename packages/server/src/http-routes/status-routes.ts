@@ -69,8 +69,9 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   return app;
 }
 
-function notOpenError({ waitsForDirectory }: NodeService): HttpError {
-  if (!waitsForDirectory) return notReady();
+function notOpenError({ waitsForDirectory, loading }: NodeService): HttpError {
+  if (!waitsForDirectory)
+    return loading ? new HttpError(503, 'NOT_READY', `this node is starting, and is ${loading}`) : notReady();
   return new HttpError(
     503,
     'NOT_READY',

@@ -428,6 +428,9 @@ export namespace smalti {
                 /** Presence applied. */
                 applied: number;
 
+                /** Presence loading. */
+                loading: boolean;
+
                 /**
                  * Creates a new Presence instance using the specified properties.
                  * @param [properties] Properties to set
@@ -477,6 +480,9 @@ export namespace smalti {
 
                     /** Presence applied */
                     applied?: (number|null);
+
+                    /** Presence loading */
+                    loading?: (boolean|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -600,6 +600,7 @@ export const smalti = $root.smalti = (() => {
                 Presence.prototype.observer = false;
                 Presence.prototype.stalled = false;
                 Presence.prototype.applied = 0;
+                Presence.prototype.loading = false;
 
                 Presence.create = function(properties) {
                     return new Presence(properties);
@@ -625,6 +626,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(40).bool(message.stalled);
                     if (message.applied != null && $Object.hasOwnProperty.call(message, "applied") && (typeof message.applied === "object" ? message.applied.low || message.applied.high : message.applied !== 0))
                         writer.uint32(48).uint64(message.applied);
+                    if (message.loading != null && $Object.hasOwnProperty.call(message, "loading") && message.loading !== false)
+                        writer.uint32(56).bool(message.loading);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -709,6 +712,15 @@ export const smalti = $root.smalti = (() => {
                                     message.applied = value;
                                 else
                                     delete message.applied;
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.loading = value;
+                                else
+                                    delete message.loading;
                                 continue;
                             }
                         }

@@ -348,6 +348,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         observer: raw.observer,
         stalled: raw.stalled || undefined,
         applied: (raw.applied || undefined) as Index | undefined,
+        loading: raw.loading || undefined,
       };
     }
     case 'topicBatch': {
@@ -473,6 +474,8 @@ export interface Presence {
   readonly stalled?: boolean | undefined;
   /** While the sender's leader is stalled: the sender's applied index, by which that leader chooses a successor. Otherwise 0. */
   readonly applied?: Index | undefined;
+  /** With `stalled`: true if the sender is starting, and has no state yet. Releases up to 0.7.0 neither send nor read it. */
+  readonly loading?: boolean | undefined;
 }
 
 /** Since version 3: published messages and changes of the sender's subscribers, on the bulk lane. None is sent before a TopicAck has arrived. */

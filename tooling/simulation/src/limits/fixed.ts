@@ -211,6 +211,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
+    'raft/restore',
     'raft/supported-checkpoint',
     'core/headroom',
     'core/buffer-pool',
@@ -225,6 +226,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/compaction-watch',
   ],
   'bounds retained memory, and does not affect behaviour': [
+    'raft/events:MAX_HELD_EVENTS',
     'raft/checkpoint-job:MAX_BATCH_BYTES',
     'core/chunk-memory',
     'core/reused-writer',

@@ -141,8 +141,10 @@ export function handOver(core: Core, why: string): void {
  */
 export function campaign(core: Core): void {
   resetElectionTimer(core);
-  const mayLead = isSelfVoter(core) || shouldCampaignAsStandIn(core);
-  if (core.suspended || isCampaignPostponed(core)) return;
+  const mayLead =
+    !(/* mark: suspended-does-not-campaign */ core.suspended) &&
+    (isSelfVoter(core) || shouldCampaignAsStandIn(core));
+  if (isCampaignPostponed(core)) return;
   // A candidate's requests wait for its own vote to be stored, so its election has not begun yet.
   if (core.role === 'candidate' && !isVoteStored(core)) return;
   if (!mayLead || core.disk.full || diskIsStalled(core) || !isVoteStored(core)) {

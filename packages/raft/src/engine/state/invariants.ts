@@ -42,6 +42,7 @@ function assertRole(core: Core): void {
   const { self } = core.options;
   const isCampaigning = role === 'candidate' || role === 'pre-candidate';
   invariant((role === 'leader') === (core.leader === self), 'only the leader names itself as the leader');
+  invariant(!core.suspended || role === 'follower', 'a suspended node neither leads nor campaigns');
   invariant(!isCampaigning || core.leader === null, 'a node that campaigns knows no leader');
   invariant(role !== 'candidate' || core.vote === self, 'a candidate has voted for itself');
   invariant(isCampaigning || core.ballot === null, 'only a node that campaigns has a ballot');

@@ -97,7 +97,8 @@ export function reportAppended(
   { clocks, options }: Core,
   now: number,
 ): Pick<VoteReply, 'appendedIndex' | 'appendedTerm' | 'appendedTime'> {
-  if (clocks.appended === null || options.clockUse?.() !== 'epochs') return {};
+  // The log shows the epochs even while this voter has no state.
+  if (clocks.appended === null || !options.logHasEpochs?.()) return {};
   const { index, term, offset } = clocks.appended;
   return { appendedIndex: index, appendedTerm: term, appendedTime: Math.floor(now + offset) };
 }

@@ -124,7 +124,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...bugsFor('tooling/integration-tests/test/paging/repairs.rest.test.ts', /only a dropped version is left/, {
     'fallback-to-dropped-version': {
       what: 'A start with a damaged checkpoint falls back to one of a dropped machine version',
-      file: 'packages/raft/src/checkpoints/restore.ts',
+      file: 'packages/raft/src/checkpoints/start/restore.ts',
       find: '      if (damage !== null && isUnsupported(error)) break;',
       replace: '',
     },

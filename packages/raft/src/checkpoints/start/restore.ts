@@ -14,11 +14,12 @@ import {
 import { CheckpointCutter, itemSource, StateSection } from '@smalti/core/checkpoint';
 import { checkStoreSupports, membersOf, NEWEST_CHECKPOINT_VERSION, versionsOf } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
-import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
-import { decodeEntryConfiguration } from '../engine/log/log.ts';
-import { discardState } from '../machine/machine-calls.ts';
-import { CheckpointReader } from './checkpoint-reader.ts';
+import { type GenesisEntry, openGenesisEntry } from '../../bootstrap/bootstrap.ts';
+import { decodeEntryConfiguration } from '../../engine/log/log.ts';
+import { discardState } from '../../machine/machine-calls.ts';
+import { CheckpointReader } from '../checkpoint-reader.ts';
 import {
+  type CheckpointMetadata,
   canReplayFromStart,
   isDamage,
   isUnsupported,
@@ -26,11 +27,17 @@ import {
   type LoadedCheckpoint,
   loadSteps,
   readGenesisEntry,
-} from './load.ts';
+  readMetadata,
+} from '../load.ts';
 import { findSupportedCheckpoint } from './supported-checkpoint.ts';
 
+/**
+ * A smaller checkpoint is loaded before the node connects, because that takes about as long as connecting.
+ */
+const MIN_DEFERRED_BYTES = 8 * 1024 * 1024;
+
 /** The state from which a replica starts. */
-export type Restored =
+export type StartState =
   /** The log is complete, and the state machine starts empty. */
   | { readonly type: 'log' }
   /** A checkpoint, and the log after it. */
@@ -47,10 +54,20 @@ export type Restored =
       readonly why: SmaltiError;
     };
 
+/**
+ * The result of a restore: the state, or a large checkpoint that the replica loads after it has connected.
+ */
+export type Restored = StartState | { readonly type: 'deferred'; readonly metadata: CheckpointMetadata };
+
+/** Returns the checkpoint from which the replica starts, or null. */
+export function checkpointOf(restored: Restored): CheckpointMetadata | null {
+  if (restored.type === 'deferred') return restored.metadata;
+  return restored.type === 'checkpoint' ? restored.loaded : null;
+}
+
 /** Returns the genesis entry if the restore provided it, or null. */
 export function genesisEntryOf(restored: Restored): GenesisEntry | null {
-  if (restored.type === 'checkpoint') return restored.loaded.genesisEntry;
-  return restored.type === 'needs-state' ? restored.genesisEntry : null;
+  return (restored.type === 'needs-state' ? restored : checkpointOf(restored))?.genesisEntry ?? null;
 }
 
 /**
@@ -64,10 +81,10 @@ export function readLastStamp(
   done: StoreCallback<number>,
 ): void {
   const { last } = log;
-  const { anchor, time } =
-    restored.type === 'checkpoint'
-      ? restored.loaded.root
-      : { anchor: genesisEntry.entry, time: genesisEntry.entry.stamp };
+  const { anchor, time } = checkpointOf(restored)?.root ?? {
+    anchor: genesisEntry.entry,
+    time: genesisEntry.entry.stamp,
+  };
   if (last.index === anchor.index) done(null, time);
   else log.read(last.index, last.index, 1, (error, entries) => done(error, entries?.[0]?.stamp ?? time));
 }
@@ -80,11 +97,14 @@ export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
   /** The stored genesis entries of the groups that this node has joined. */
   readonly genesisFrames: readonly Uint8Array[];
   readonly note: (text: string) => void;
+  /** Returns true once the result is no longer needed. Default: it always is. */
+  readonly isCancelled?: () => boolean;
 }
 
 /**
  * Loads a replica's initial state: the newest agreed checkpoint at or after the log's base. An interrupted
- * install is completed. Called once, after the log is opened and before the node takes part.
+ * install is completed. The load of a large checkpoint may be left to the replica. Called once, after the log
+ * is opened and before the node takes part.
  *
  * Fails with the stores' errors; with `STORAGE_CORRUPT` if the log was compacted and no checkpoint covers the
  * gap; or with `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact
@@ -100,9 +120,48 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   const { log, store } = deps;
   // Before bootstrap a node cannot have a checkpoint.
   if (log.last.index === 0) return { type: 'log' };
-  const agreed = store.manifests().filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index);
+  const manifests = store.manifests().filter(({ anchor }) => anchor.index >= log.base.index);
+  const metadata = yield* readIfDeferrable(
+    deps,
+    manifests.findLast(({ agreed }) => agreed),
+  );
+  if (metadata !== null) return { type: 'deferred', metadata };
+  const state = yield* loadNewestState(deps, manifests);
+  if (state.type === 'checkpoint') yield* alignLogWithCheckpoint(log, state.loaded);
+  return state;
+}
+
+/**
+ * Returns the metadata of a checkpoint that may be loaded after the node has connected, or null. A paged
+ * state opens at once, and a sole voter neither lags nor helps to form a quorum.
+ */
+function* readIfDeferrable(
+  deps: RestoreDeps,
+  manifest: Manifest | undefined,
+): Steps<CheckpointMetadata | null> {
+  const { log, store, machine, views, self } = deps;
+  if (manifest === undefined || manifest.bytes < MIN_DEFERRED_BYTES || views !== undefined) return null;
+  const anchor = anchorOf(manifest);
+  if (!hasOtherVoter(self, log) || !(/* mark: deferred-log-is-aligned */ isAligned(log, anchor))) return null;
+  try {
+    checkStoreSupports(store, manifest.format);
+    const metadata = yield* readMetadata(createReader(deps, anchor), anchor, machine);
+    return foreignClusterError(log, anchor, metadata.genesisEntry) === null ? metadata : null;
+  } catch (error) {
+    // The load meets any other error again, and handles it.
+    if ((error as SmaltiError).code === 'STORAGE_FAILED') throw error;
+    return null;
+  }
+}
+
+/**
+ * Loads the newest agreed checkpoint among `manifests` that is not damaged. It never changes the log, and
+ * throws like {@link restore}.
+ */
+export function* loadNewestState(deps: RestoreDeps, manifests: readonly Manifest[]): Steps<StartState> {
+  const { log, store } = deps;
   let damage: SmaltiError | null = null;
-  for (const manifest of agreed.reverse()) {
+  for (const manifest of manifests.filter(({ agreed }) => agreed).reverse()) {
     const anchor = anchorOf(manifest);
     // The reader refuses a version that this release does not know.
     if (manifest.format <= NEWEST_CHECKPOINT_VERSION) checkStoreSupports(store, manifest.format);
@@ -113,7 +172,6 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
         discardState(loaded);
         throw strange;
       }
-      yield* alignLogWithCheckpoint(log, loaded);
       return { type: 'checkpoint', loaded };
     } catch (error) {
       if (damage !== null && isUnsupported(error)) break;
@@ -128,7 +186,7 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   return yield* restoreWithoutCheckpoint(deps, damage);
 }
 
-function* restoreWithoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+function* restoreWithoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<StartState> {
   const { log, machine } = deps;
   if (log.base.index > 0) return yield* restoreWithoutState(deps, damage);
   const genesisEntry = versionsOf(machine).oldest > 1 ? storedGenesisEntry(deps) : null;
@@ -142,7 +200,7 @@ function* restoreWithoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null
  * damaged, so only the log shows whether the peers have a later one. Returns null if they have none, or if
  * this node could not install it.
  */
-function* handleDroppedVersion(deps: RestoreDeps, index: Index): Steps<Restored | null> {
+function* handleDroppedVersion(deps: RestoreDeps, index: Index): Steps<StartState | null> {
   if (deps.store.durable === false || isOnlyMember(deps.self, deps.log)) return null;
   const anchor = yield* findSupportedCheckpoint(deps.log, index, versionsOf(deps.machine));
   const genesisEntry = anchor === null ? null : storedGenesisEntry(deps);
@@ -214,7 +272,7 @@ function foreignClusterError(
 /**
  * Handles a log that cannot be replayed from its first entry, and for which no agreed checkpoint is readable.
  */
-function* restoreWithoutState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+function* restoreWithoutState(deps: RestoreDeps, damage: SmaltiError | null): Steps<StartState> {
   const manifests = [...deps.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
   const genesisEntry = newest === undefined ? null : yield* findGenesisEntry(deps, manifests);
@@ -238,6 +296,11 @@ function* restoreWithoutState(deps: RestoreDeps, damage: SmaltiError | null): St
   const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(deps.log.base)}`;
   const why = damage ?? new SmaltiError('STORAGE_CORRUPT', text);
   return { type: 'needs-state', genesisEntry, anchor: anchorOf(newest), why };
+}
+
+function hasOtherVoter(self: PeerId, { configurations }: GroupLog): boolean {
+  const last = configurations.at(-1);
+  return (last && decodeEntryConfiguration(last))?.voters.some(({ id }) => id !== self) === true;
 }
 
 /** The last configuration may not be committed, so the earlier ones in the log count too. */
@@ -287,17 +350,20 @@ function storedGenesisEntry({
   return null;
 }
 
+/** Returns true if the log holds the checkpoint's marker entry, and records that it is committed. */
+function isAligned(log: GroupLog, { at }: Anchor): boolean {
+  return log.termAt(at.index) === at.term && log.hardState.commit >= at.index;
+}
+
 /**
  * Resets the log to the checkpoint's position unless the log already holds the entry at that position. Then
  * records that the entry is committed.
  */
-function* alignLogWithCheckpoint(
-  log: GroupLog,
-  { anchor: { at }, configuration }: LoadedCheckpoint,
-): Steps<void> {
+function* alignLogWithCheckpoint(log: GroupLog, { anchor, configuration }: LoadedCheckpoint): Steps<void> {
+  if (isAligned(log, anchor)) return;
   const { hardState } = log;
+  const { at } = anchor;
   const holds = log.termAt(at.index) === at.term;
-  if (holds && hardState.commit >= at.index) return;
   // A vote is valid only in its own term.
   const isBehind = hardState.term < at.term;
   const state = {
@@ -319,7 +385,7 @@ function* alignLogWithCheckpoint(
 }
 
 function createReader(deps: RestoreDeps, anchor: Anchor): CheckpointReader {
-  return new CheckpointReader(deps, anchor, () => false);
+  return new CheckpointReader(deps, anchor, deps.isCancelled ?? (() => false));
 }
 
 function anchorOf({ anchor: at, root }: Manifest): Anchor {
