@@ -26,7 +26,7 @@ export {
 } from './data-directory/layout.ts';
 export { listDirectory, lockDirectory, type Release } from './data-directory/lock.ts';
 export { machineMismatch, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
-export { findOwner, storeId } from './data-directory/owner.ts';
+export { findOwner, readStoreRecord, storeId } from './data-directory/owner.ts';
 export { RestoreMarker } from './data-directory/restore-marker.ts';
 export {
   beginRestore,
@@ -37,7 +37,6 @@ export {
   type UnfinishedRestore,
 } from './data-directory/restore-target.ts';
 export { CopyFailed } from './data-directory/store-copy.ts';
-export { readStoreRecord } from './data-directory/store-record.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
 export { memberSettings, parseKeys } from './embedded/member-options.ts';
 export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';

@@ -4,8 +4,9 @@ import type { ComposedJoinOptions, ComposedNode, ComposeOptions } from './api/co
 import type { Group, NodeOptions } from './api/group.ts';
 import { Node } from './node.ts';
 import { badOption, checkComposeOptions, toJoinOptions } from './plugins/compose-options.ts';
+import { ComposedDirectory } from './plugins/composed-directory.ts';
 import { closeRefused, isHub, openPlugin } from './plugins/factories.ts';
-import { explainForeign, StoreDirectory } from './plugins/store-directory.ts';
+import { explainForeign } from './plugins/store-directory.ts';
 import { STORE_PATHS } from './plugins/store-record.ts';
 
 /**
@@ -38,7 +39,7 @@ export async function composeNode(options: ComposeOptions): Promise<ComposedNode
   const { id, network = 'smalti', data, platform, plugins } = options;
   // The transport comes first, so that a wrong address leaves no directory behind.
   const transport = await openTransport(options);
-  let directory: StoreDirectory | undefined;
+  let directory: ComposedDirectory | undefined;
   try {
     directory = await openDirectory(platform, data);
     const store = await directory.openLog(plugins.logStore, toPeerId(id));
@@ -60,17 +61,17 @@ function openTransport({ listen, advertise, platform, plugins }: ComposeOptions)
   });
 }
 
-async function openDirectory(platform: ComposeOptions['platform'], path: string): Promise<StoreDirectory> {
+async function openDirectory(platform: ComposeOptions['platform'], path: string): Promise<ComposedDirectory> {
   invariant(platform.openDisk !== undefined, 'the options were checked');
-  return new StoreDirectory(platform, path, await platform.openDisk(path));
+  return new ComposedDirectory(platform, path, await platform.openDisk(path));
 }
 
 class NodeWithFactories extends Node implements ComposedNode {
   readonly #options: ComposeOptions & NodeOptions;
-  readonly #logDirectory: StoreDirectory;
+  readonly #logDirectory: ComposedDirectory;
   #closePromise: Promise<void> | null = null;
 
-  constructor(options: ComposeOptions & NodeOptions, logDirectory: StoreDirectory) {
+  constructor(options: ComposeOptions & NodeOptions, logDirectory: ComposedDirectory) {
     super(options);
     this.#options = options;
     this.#logDirectory = logDirectory;
@@ -97,7 +98,7 @@ class NodeWithFactories extends Node implements ComposedNode {
         'checkpoints',
         'needs a store; give composeNode plugins.checkpointStore, such as openChunks',
       );
-    let directory: StoreDirectory | undefined;
+    let directory: ComposedDirectory | undefined;
     return await this.joinGroup(join, {
       async open(owner) {
         directory = await openDirectory(platform, path);

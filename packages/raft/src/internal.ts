@@ -14,11 +14,12 @@ export {
   isHub,
   openPlugin,
 } from './plugins/factories.ts';
+export { StoreDirectory } from './plugins/store-directory.ts';
 export {
   BUILT_IN_STORES,
-  formatStoreRecord,
-  parseStoreRecord,
   STORE_PATHS,
+  type StoreKind,
+  type StoreOwner,
   type StoreRecord,
 } from './plugins/store-record.ts';
 export { appendOrigin, type LogAdditions } from './recovery/append-origin.ts';

@@ -1,7 +1,6 @@
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join, resolve as resolvePath } from 'node:path';
 import { type Disk, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
-import { IDENTITY_FILE } from '@smalti/core/steps';
 import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
 import type {
   CheckpointStoreContext,
@@ -10,28 +9,25 @@ import type {
   PluginFactory,
   StoreContext,
 } from '@smalti/raft';
-import { BUILT_IN_STORES, type StoreRecord } from '@smalti/raft/internal';
-import { chunkFiles, openChunks } from '@smalti/storage-chunks';
-import { openWal, type WalOptions, walFiles } from '@smalti/storage-wal';
+import { BUILT_IN_STORES, StoreDirectory, type StoreKind } from '@smalti/raft/internal';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal, type WalOptions } from '@smalti/storage-wal';
 import { isBuiltInPlugin } from '../plugins/kinds.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
 import { FileWatch, type WatchPorts } from './file-watch.ts';
 import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
-import { PluginLock } from './plugin-lock.ts';
 import type { StartWatch } from './start-watch.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
-import { readStoreRecord, writeStoreRecord } from './store-record.ts';
 import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.ts';
 
 /**
- * For each kind of store: the built-in store, the start of its `identity` file, the name of
- * `StoreContext.file`, and the names in its directory that a copy for a plugin omits.
+ * For each kind of store: the built-in store, the name of `StoreContext.file`, and the names in its directory
+ * that a copy for a plugin omits.
  */
 const STORE_KINDS = {
   logStore: {
     builtIn: BUILT_IN_STORES.logStore.name,
-    identity: walFiles.identityPrefix,
     file: PLUGIN_FILES.logStore,
     omitted: new Set<string>([
       NODE_LOCK,
@@ -40,13 +36,21 @@ const STORE_KINDS = {
   },
   checkpointStore: {
     builtIn: BUILT_IN_STORES.checkpointStore.name,
-    identity: chunkFiles.identityPrefix,
     file: PLUGIN_FILES.checkpointStore,
     omitted: new Set<string>([NODE_LOCK, NODE_FOLDERS.lostAndFound]),
   },
 } as const;
-type StoreKind = keyof typeof STORE_KINDS;
 type Store = LogStore | SnapshotStore;
+
+/** Where and how a store opens. */
+interface StorePlace {
+  readonly directory: string;
+  readonly platform: Platform;
+  /** False for the built-in store. */
+  readonly isPlugin: boolean;
+  /** True if the store gets a copy of the whole directory. */
+  readonly isCopied: boolean;
+}
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const READ_ONLY_GC_GRACE_MS = 86_400_000;
@@ -82,15 +86,15 @@ export class StoreMismatch extends SmaltiError {
 
 /**
  * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and
- * offline commands alike. To one store, a directory written by another store looks empty, so this class
- * records which store wrote a directory, and refuses to open it with any other store.
+ * offline commands alike. {@link StoreDirectory} locks the directory and refuses the wrong store. This class
+ * adds the watch over a node's files, and the copies that commands read.
  */
 export class DirectoryStores {
   readonly #dataDir: string;
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
   readonly #copy: StoreCopy;
-  readonly #lock = new PluginLock();
+  #logDirectory: StoreDirectory | null = null;
   #watch: FileWatch | null = null;
   #startWatch: StartWatch | undefined;
 
@@ -122,27 +126,27 @@ export class DirectoryStores {
   ): Promise<LogStore> {
     const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
-    const isBuiltIn = isBuiltInPlugin(factory);
-    const recorded = await this.#readRecord('logStore', directory, isBuiltIn);
-    const needsLock = !isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#lock.isHeld;
-    if (needsLock) await refuseLocked(directory);
+    const isPlugin = !isBuiltInPlugin(factory);
+    if (isPlugin && this.#access?.readOnly !== 'shared') await refuseLocked(directory);
     const isCopied =
-      !isBuiltIn && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
-    if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
-    const place = await this.#createContext('logStore', directory, platform, isBuiltIn, isCopied);
-    const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
-    if (needsLock && !isCopied) await this.#lock.probe(place.disk, directory);
-    const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
-    await closeOnError(store, async () => {
-      if (needsLock && !isCopied) await this.#lockForPlugin(place.disk, directory, platform);
-      if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
-        throw logMismatchError(directory, store, isCopied);
-      accept(store.groups);
-      if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
-      // These checkpoints belong to a log that was lost with the previous process.
-      if (recorded !== null)
-        await rm(join(this.#dataDir, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
-      await recordPlugin('logStore', directory, store, store.identity);
+      isPlugin && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
+    const logDirectory = await this.#openDirectory(directory, platform);
+    this.#logDirectory = logDirectory;
+    // No node may start while a plugin reads its copy.
+    if (isCopied) await logDirectory.lock.take();
+    const context = { node, accept, progress, ...(isPlugin ? {} : { options: wal }) };
+    const store = await logDirectory.open<LogStore>({
+      ...this.#opening('logStore', factory, context, { directory, platform, isPlugin, isCopied }),
+      accept: async (opened, recorded) => {
+        const isRecorded = recorded?.incarnation === opened.identity.incarnation;
+        if (recorded?.durable && !isRecorded) throw logMismatchError(directory, opened, isCopied);
+        accept(opened.groups);
+        if (this.#access !== undefined || isRecorded) return null;
+        // These checkpoints belong to a log that was lost with the previous process.
+        if (recorded !== null)
+          await rm(join(this.#dataDir, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
+        return opened.identity;
+      },
     });
     if (this.#watch !== null && store.durable) withholdWrites(store, this.#watch);
     await this.#watchPlugin('logStore', directory, store);
@@ -153,23 +157,22 @@ export class DirectoryStores {
   async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
     const directory = join(this.#dataDir, NODE_FOLDERS.checkpoints);
     const given = this.#plugins.given.checkpointStore ?? openChunks;
-    const isBuiltIn = isBuiltInPlugin(given);
+    const isPlugin = !isBuiltInPlugin(given);
     if (this.#access === undefined) await makeDirectory(directory);
-    const recorded = await this.#readRecord('checkpointStore', directory, isBuiltIn);
     const factory =
-      isBuiltIn && this.#access !== undefined
+      !isPlugin && this.#access !== undefined
         ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNK_OPTIONS })
         : given;
     // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other
     // source, reads the original.
     const isCopied =
-      !isBuiltIn &&
+      isPlugin &&
       this.#access?.readOnly === 'shared' &&
       !(await isKeptElsewhere('checkpointStore', directory));
-    const place = await this.#createContext('checkpointStore', directory, platform, isBuiltIn, isCopied);
-    const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
-    if (this.#access === undefined && recorded === null)
-      await closeOnError(store, () => recordPlugin('checkpointStore', directory, store, owner));
+    const store = await (await this.#openDirectory(directory, platform)).open<SnapshotStore>({
+      ...this.#opening('checkpointStore', factory, { owner }, { directory, platform, isPlugin, isCopied }),
+      accept: async (_, recorded) => (recorded === null ? owner : null),
+    });
     await this.#watchPlugin('checkpointStore', directory, store);
     return store;
   }
@@ -182,7 +185,7 @@ export class DirectoryStores {
   /** Releases the directory, and removes its copy. Call it after the stores have closed. */
   async release(): Promise<void> {
     this.#watch?.close();
-    await this.#lock.release();
+    await this.#logDirectory?.lock.release();
     await this.#copy.remove();
   }
 
@@ -195,25 +198,40 @@ export class DirectoryStores {
     await watchPluginFiles(this.#watch, resolvePath(directory), name, await listStoreFiles(kind, directory));
   }
 
-  async #readRecord(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
-    const recorded = await readStoreRecord(directory);
-    if (recorded !== null && isBuiltIn)
-      throw new StoreMismatch(kind, directory, recorded.name, STORE_KINDS[kind].builtIn);
-    return recorded;
+  async #openDirectory(directory: string, platform: Platform): Promise<StoreDirectory> {
+    return new StoreDirectory(platform, await openDisk(directory, this.#access), this.#access !== undefined);
+  }
+
+  /** Returns the fields of a `StoreOpening` that are the same for both kinds of store. */
+  #opening<Given, Opened extends Store>(
+    kind: StoreKind,
+    factory: PluginFactory<StoreContext & Given, Opened>,
+    given: Given,
+    place: StorePlace,
+  ) {
+    return {
+      kind,
+      name: place.isPlugin ? undefined : STORE_KINDS[kind].builtIn,
+      open: async (disk: Disk): Promise<Opened> => {
+        const context = { ...(await this.#createContext(kind, disk, place)), ...given };
+        return await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
+          throw this.#explainOpenError(error);
+        });
+      },
+      mismatch: (writtenBy: string, configured: string) =>
+        new StoreMismatch(kind, place.directory, writtenBy, configured),
+    };
   }
 
   async #createContext(
     kind: StoreKind,
-    directory: string,
-    platform: Platform,
-    isBuiltIn: boolean,
-    isCopied: boolean,
+    disk: Disk,
+    { directory, platform, isPlugin, isCopied }: StorePlace,
   ): Promise<StoreContext> {
     const { file, omitted } = STORE_KINDS[kind];
-    if (this.#access === undefined || isBuiltIn) {
-      const opened = await openDisk(directory, this.#access);
-      const disk = this.#watch === null ? opened : new WatchedDisk(opened, this.#watch, this.#startWatch);
-      return { ...platform, directory, disk, file: join(directory, file) };
+    if (this.#access === undefined || !isPlugin) {
+      const watched = this.#watch === null ? disk : new WatchedDisk(disk, this.#watch, this.#startWatch);
+      return { ...platform, directory, disk: watched, file: join(directory, file) };
     }
     // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.
     const copy = await this.#copy.add(directory, (name) =>
@@ -222,47 +240,17 @@ export class DirectoryStores {
     return {
       ...platform,
       directory: isCopied ? copy : directory,
-      disk: await (isCopied ? openDisk(copy) : openDisk(directory, this.#access)),
+      disk: isCopied ? await openDisk(copy) : disk,
       file: join(copy, file),
       copyOf: directory,
     };
   }
 
-  /**
-   * A plugin's name is known only after the plugin has been opened. If it turns out to be the wrong plugin,
-   * it is closed again and the file that it created is removed.
-   */
-  async #open<Context extends StoreContext, Opened extends Store>(
-    kind: StoreKind,
-    factory: PluginFactory<Context, Opened>,
-    context: Context,
-    recorded: StoreRecord | null,
-  ): Promise<Opened> {
-    const directory = context.copyOf ?? context.directory;
-    const { builtIn, identity } = STORE_KINDS[kind];
-    const identityFile = await readFile(join(directory, IDENTITY_FILE), 'utf8').catch(() => '');
-    const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
-    const hadFiles = (await listStoreFiles(kind, directory)).length > 0;
-    const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
-      throw this.#explainOpenError(error, recorded);
-    });
-    if (writtenBy === null || writtenBy === store.descriptor.name) return store;
-    await closeStore(store);
-    if (!hadFiles && this.#access === undefined)
-      for (const name of await listStoreFiles(kind, directory))
-        await rm(join(directory, name), { force: true });
-    throw new StoreMismatch(kind, directory, writtenBy, store.descriptor.name);
-  }
-
   /** Explains why a store did not open. The result names the data directory instead of its copy. */
-  #explainOpenError(error: unknown, recorded: StoreRecord | null): unknown {
+  #explainOpenError(error: unknown): unknown {
     if (!(error instanceof SmaltiError)) return error;
     const { code, details, retryable } = error;
-    const owner =
-      recorded !== null && code === 'STORAGE_FOREIGN'
-        ? ` (the directory was written by ${recorded.name}, for node ${recorded.node})`
-        : '';
-    const message = this.withOriginalPaths(error.message) + owner;
+    const message = this.withOriginalPaths(error.message);
     // A library's own error counts as a misconfigured plugin, but here the inconsistent copy is the likelier
     // cause.
     if (code === 'PLUGIN_MISMATCH' && this.#copy.isTorn && !(error.cause instanceof SmaltiError))
@@ -272,23 +260,6 @@ export class DirectoryStores {
     return message === error.message
       ? error
       : new SmaltiError(code, message, { cause: error, details, retryable });
-  }
-
-  /** A tool creates no second lock file, and also reads a directory that cannot be locked. */
-  async #lockForPlugin(disk: Disk, directory: string, { logger }: Platform): Promise<void> {
-    if (this.#access === undefined) await this.#lock.takeForNode(disk, directory, logger);
-    else await this.#lock.take(disk);
-  }
-
-  /**
-   * Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot
-   * be locked, and needs no lock.
-   */
-  async #lockOriginal(directory: string): Promise<void> {
-    const error = await this.#lock.take(await openDisk(directory, this.#access));
-    if (error?.code !== 'locked') return;
-    const message = `${directory} is in use (${error.message}); stop that process first`;
-    throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
   }
 }
 
@@ -318,15 +289,6 @@ function logMismatchError(directory: string, { descriptor }: LogStore, isCopy: b
   return new (isCopy ? CopyFailed : SmaltiError)('STORAGE_FOREIGN', message, { details: { directory } });
 }
 
-async function recordPlugin(
-  kind: StoreKind,
-  directory: string,
-  { descriptor: { name }, durable = false }: Store,
-  owner: Omit<StoreRecord, 'name' | 'durable'>,
-): Promise<void> {
-  if (name !== STORE_KINDS[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
-}
-
 /**
  * Returns true if a plugin has used a directory, but keeps nothing in it. Such a store may derive its
  * location from the directory's path, so it would create a new, empty store for a copy.
@@ -345,17 +307,4 @@ async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<bool
 async function listStoreFiles(kind: StoreKind, directory: string): Promise<string[]> {
   const names = await readdir(directory).catch(() => []);
   return names.filter((name) => name.startsWith(STORE_KINDS[kind].file));
-}
-
-async function closeOnError(store: Store, work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    await closeStore(store);
-    throw error;
-  }
-}
-
-function closeStore(store: Store): Promise<void> {
-  return new Promise((resolve) => store.close(() => resolve()));
 }

@@ -66,11 +66,6 @@ export const PLUGIN_FILES = {
 export const NODE_LOCK = STORE_PATHS.lock;
 /** The empty file on which the operating system holds that lock. */
 export const HELD_LOCK_FILE = LOCK_FILE_PREFIX + NODE_LOCK;
-/**
- * The name of a second lock, which a node with a log store plugin holds and which no store takes. The name of
- * its empty file starts with `HELD_LOCK_FILE`, so release 0.6.0 also treats that file as the node's.
- */
-export const PRIVATE_LOCK = `${NODE_LOCK}-smalti-node`;
 /** Matches the files of diverged states. A name consists of the checkpoint's log index and its root hash. */
 export const DIVERGED_FILE_PATTERN = /^(\d+)-([0-9a-f]{64})\.(backup|partial)$/;
 

@@ -3,10 +3,22 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError, type StoreIdentity } from '@smalti/core';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { StoreDirectory, type StoreRecord } from '@smalti/raft/internal';
 import { findWalOwner } from '@smalti/storage-wal';
 import { NODE_FILES } from './layout.ts';
 import { replaceFile } from './replace-file.ts';
-import { readStoreRecord } from './store-record.ts';
+
+/**
+ * Returns the record of a store's directory, or null if it has none. It takes no lock and changes nothing.
+ * @throws SmaltiError `STORAGE_*`.
+ */
+export async function readStoreRecord(directory: string): Promise<StoreRecord | null> {
+  return await new StoreDirectory(
+    nodePlatform(),
+    await openDisk(directory, { readOnly: 'shared' }),
+    true,
+  ).readRecord();
+}
 
 /**
  * Returns the owner of the log in a directory, or null if it has none. It takes no lock and changes nothing.

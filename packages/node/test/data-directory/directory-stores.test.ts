@@ -17,13 +17,16 @@ import { DatabaseSync } from 'node:sqlite';
 import { DiskError, type LogStore, SmaltiError, silentLogger, toPeerId } from '@smalti/core';
 import { LOCK_FILE_PREFIX, nodePlatform, openDisk } from '@smalti/platform-node';
 import type { LogStoreContext } from '@smalti/raft';
+import { STORE_PATHS } from '@smalti/raft/internal';
 import { memoryStore } from '@smalti/storage-memory';
 import { openWal } from '@smalti/storage-wal';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryStores } from '../../src/data-directory/directory-stores.ts';
-import { NODE_FILES, NODE_FOLDERS, NODE_LOCK, PRIVATE_LOCK } from '../../src/data-directory/layout.ts';
+import { NODE_FILES, NODE_FOLDERS, NODE_LOCK } from '../../src/data-directory/layout.ts';
 import { lockDirectory } from '../../src/data-directory/lock.ts';
 import { NodePlugins } from '../../src/plugins/node-plugins.ts';
+
+const PRIVATE_LOCK = STORE_PATHS.privateLock;
 
 let data: string;
 
@@ -60,7 +63,7 @@ describe('a log store plugin without a lock of its own', () => {
     const readRecord = () => readFileSync(join(data, NODE_FILES.storeRecord), 'utf8');
     const record = readRecord();
     const factory = vi.fn((context: LogStoreContext) => {
-      if (when === 'while') for (const name of [PRIVATE_LOCK, NODE_LOCK]) lockAsAnotherContainer(name);
+      if (when === 'while') lockAsAnotherContainer(NODE_LOCK);
       return memoryStore(context);
     });
     // A node of release 0.6.0 holds only this lock.
@@ -86,6 +89,40 @@ describe('a log store plugin without a lock of its own', () => {
       await closeOther?.();
     },
   );
+
+  it.each([NODE_LOCK, PRIVATE_LOCK])(
+    'is refused if another node takes %s during its first start',
+    async (name) => {
+      const opening = openLog((context) => {
+        lockAsAnotherContainer(name);
+        return memoryStore(context);
+      });
+      await expect(opening).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+      expect(existsSync(join(data, NODE_FILES.storeRecord))).toBe(false);
+    },
+  );
+
+  it('is refused if the built-in store of this process comes during its first start', async () => {
+    const opening = openLog(async (context) => {
+      onTestFinished(await openLog(openWal));
+      return memoryStore(context);
+    });
+    await expect(opening).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+  });
+
+  it('keeps the record and the file of another store that has come and gone while it opened', async () => {
+    const opening = openLog(async (context) => {
+      const close = await openLog((other) => {
+        writeFileSync(other.file, 'entries');
+        const store = memoryStore(other);
+        return Object.assign(store, { descriptor: { ...store.descriptor, name: 'other-store' } });
+      });
+      await close();
+      return memoryStore(context);
+    });
+    await expect(opening).rejects.toThrow('was written by other-store');
+    expect(readdirSync(data)).toEqual(expect.arrayContaining(['log.db', NODE_FILES.storeRecord]));
+  });
 
   it('refuses a node that starts while it opens again', async () => {
     await (await openLog(memoryStore))();
@@ -130,15 +167,16 @@ describe('a log store plugin that takes the lock', () => {
   it.each(['the given disk', 'its own disk'])(
     'opens on %s without space for the holder file',
     async (disk) => {
-      const plugin = async (context: LogStoreContext) => {
+      const plugin = vi.fn(async (context: LogStoreContext) => {
         const store = await openWal(
           disk === 'its own disk' ? { ...context, disk: await openDisk(data) } : context,
         );
         rmSync(join(data, NODE_LOCK));
         return store;
-      };
+      });
       await (await openLog(plugin))();
       await (await openLog(plugin))();
+      expect(plugin).toHaveBeenCalledTimes(2);
     },
   );
 
@@ -147,8 +185,11 @@ describe('a log store plugin that takes the lock', () => {
       const [lower, upper] = [join(data, '.smalti-lock'), join(data, '.smalti-LOCK')];
       writeFileSync(lower, '');
       if (!existsSync(upper)) linkSync(lower, upper);
-      onTestFinished(await lockDirectory(data, 'LOCK', 'a node'));
-      return memoryStore(context);
+      const release = await lockDirectory(data, 'LOCK', 'a node');
+      const store = memoryStore(context);
+      const close = store.close.bind(store);
+      store.close = (done) => void release().then(() => close(done));
+      return store;
     });
     await close();
   });

@@ -1,12 +1,11 @@
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger, toIncarnation, toPeerId } from '@smalti/core';
+import { silentLogger, toPeerId } from '@smalti/core';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it, onTestFinished } from 'vitest';
 import { defaultIdIn } from '../../src/data-directory/owner.ts';
-import { writeStoreRecord } from '../../src/data-directory/store-record.ts';
 import { memberSettings } from '../../src/embedded/member-options.ts';
 import { hostId, nodeSettings } from '../../src/settings/node-settings.ts';
 
@@ -22,13 +21,10 @@ const STORES: Record<string, (data: string) => Promise<unknown>> = {
     });
     await new Promise((resolve) => log.close(resolve));
   },
-  'a store plugin': (data) =>
-    writeStoreRecord(data, {
-      name: 'plugin',
-      durable: true,
-      node,
-      incarnation: toIncarnation('0'.repeat(32)),
-    }),
+  async 'a store plugin'(data) {
+    const record = { format: 1, name: 'plugin', durable: true, node, incarnation: '0'.repeat(32) };
+    writeFileSync(join(data, 'store.json'), JSON.stringify(record));
+  },
 };
 
 /**

@@ -22,10 +22,25 @@ import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
 /** The name prefix of lock files. These files belong to the disk implementation and stay empty. */
 export const LOCK_FILE_PREFIX = '.smalti-';
 const UNKNOWN_HOLDER = 'an unidentified process';
+/**
+ * A node takes a lock with this suffix beside the lock without it, whose holder file serves both. Release
+ * 0.6.0 would mistake a second holder file for a plugin's data if a crash left it behind.
+ */
+const COMPANION_SUFFIX = '-smalti-node';
+
+const HELD_LOCKS_KEY = Symbol.for('@smalti/held-directory-locks');
+// Unlike an assignment, this does not throw if the global object is frozen, or if another copy was first.
+Reflect.defineProperty(globalThis, HELD_LOCKS_KEY, { value: new Set() });
+/** The locks that this thread holds, through any copy of this package. */
+const heldLocks: Set<string> = Reflect.get(globalThis, HELD_LOCKS_KEY) ?? new Set();
 
 /** Returns true if the file exists only to be locked. */
 export function isLockFile(name: string): boolean {
   return name.startsWith(LOCK_FILE_PREFIX);
+}
+
+export function isCompanionLock(name: string): boolean {
+  return name.endsWith(COMPANION_SUFFIX);
 }
 
 /** Acquires the lock `name` in a directory. Fails with `locked`, naming the process that holds it. */
@@ -92,25 +107,28 @@ export async function findLiveHolder(
 async function acquire(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
   const file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
-  if (file.state === 'taken') throw await lockedError(folder, name);
+  if (file.state === 'taken') throw await lockedError(found, folder, name);
   const releaseFile = file.state === 'held' ? file.release : () => {};
   try {
-    const socket = await acquireSocketLock(found, folder, name);
-    if (file.state === 'unsupported') warnOfWeakLock(folder, file.why);
-    return createDiskLock(join(folder, name), socket, releaseFile);
+    const socket = await lockSocket(found, name);
+    if (socket === null) throw await lockedError(found, folder, name);
+    const note = isCompanionLock(name) ? null : join(folder, name);
+    if (note !== null) {
+      await writeHolder(note, socket, name);
+      if (file.state === 'unsupported') warnOfWeakLock(folder, file.why);
+    }
+    return createDiskLock(keyOf(found, name), note, socket, releaseFile);
   } catch (error) {
     releaseFile();
     throw error;
   }
 }
 
-/** Acquires the socket lock, and writes the file that names the holder. */
-async function acquireSocketLock(found: BigIntStats, folder: string, name: string): Promise<SocketLock> {
-  const socket = await lockSocket(found, name);
-  if (socket === null) throw await lockedError(folder, name);
+/** Writes the file that names the holder, or releases the socket and throws. */
+async function writeHolder(note: string, socket: SocketLock, name: string): Promise<void> {
   try {
     const holder = `${describeThisProcess()}\n`;
-    await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
+    await retryFileCall(() => writeFile(note, holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to
     // free space.
@@ -119,14 +137,20 @@ async function acquireSocketLock(found: BigIntStats, folder: string, name: strin
       throw error;
     }
   }
-  return socket;
 }
 
-function createDiskLock(note: string, socket: SocketLock, releaseFile: () => void): DiskLock {
+function createDiskLock(
+  key: string,
+  note: string | null,
+  socket: SocketLock,
+  releaseFile: () => void,
+): DiskLock {
+  heldLocks.add(key);
   let released: Promise<void> | null = null;
   const release = async (): Promise<void> => {
+    heldLocks.delete(key);
     // Remove the holder file first. Once the lock is released, the file may belong to the next holder.
-    await unlink(note).catch(() => {});
+    if (note !== null) await unlink(note).catch(() => {});
     await socket.release();
     releaseFile();
   };
@@ -138,10 +162,18 @@ function createDiskLock(note: string, socket: SocketLock, releaseFile: () => voi
   };
 }
 
-async function lockedError(folder: string, name: string): Promise<DiskError> {
-  const holder = (await readHolder(folder, name)) || UNKNOWN_HOLDER;
+/** The cause tells a node whether its own store can be the holder. */
+async function lockedError(found: BigIntStats, folder: string, name: string): Promise<DiskError> {
+  const cause = { isHeldHere: heldLocks.has(keyOf(found, name)) };
+  const noted = isCompanionLock(name) ? name.slice(0, -COMPANION_SUFFIX.length) : name;
+  const holder = (await readHolder(folder, noted)) || UNKNOWN_HOLDER;
   const hint = ' (this same process; in a module that is hot-reloaded, use sharedSmalti)';
-  return new DiskError('locked', name, `${holder}${holder === describeThisProcess() ? hint : ''} holds it`);
+  const message = `${holder}${holder === describeThisProcess() ? hint : ''} holds it`;
+  return new DiskError('locked', name, message, cause);
+}
+
+function keyOf({ dev, ino }: BigIntStats, name: string): string {
+  return `${dev}:${ino}:${name}`;
 }
 
 function describeThisProcess(): string {

@@ -15,7 +15,7 @@ import { setImmediate } from '../real-timers.ts';
 import { ThreadClaim } from '../threads/thread-claim.ts';
 import { measureVolume } from '../volume-space.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
-import { isLockFile, lockDirectory } from './directory-lock.ts';
+import { isCompanionLock, isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
 import { warnIfExposed } from './exposed-files.ts';
 import { NodeFile, type SyncMode } from './node-file.ts';
@@ -159,7 +159,7 @@ class NodeDisk implements Disk {
     const [folder, name] = [this.#resolvePath(path.slice(0, Math.max(0, slash))), path.slice(slash + 1)];
     lockDirectory(folder, name, (error, lock) => {
       // The file `name` only identifies the holder, which is no secret.
-      if (error === null) void warnIfExposed(folder, name);
+      if (error === null && !isCompanionLock(name)) void warnIfExposed(folder, name);
       done(error, lock);
     });
   }

@@ -1,40 +1,25 @@
 import {
   type Disk,
-  DiskError,
-  type DiskLock,
+  type Logger,
   type LogStore,
-  type PeerId,
+  type Scheduler,
   SmaltiError,
   type SnapshotStore,
   textCodec,
 } from '@smalti/core';
 import * as steps from '@smalti/core/steps';
-import type { CheckpointOwner } from '../api/checkpoint-options.ts';
-import type { Platform } from '../api/options.ts';
-import type {
-  CheckpointStoreContext,
-  LogStoreContext,
-  PluginFactory,
-  StoreContext,
-} from '../api/plugin-factories.ts';
-import { FACTORY_KINDS, openPlugin } from './factories.ts';
+import { closeOnError, closeStore, DirectoryLock } from './directory-lock.ts';
 import {
   BUILT_IN_STORES,
   formatStoreRecord,
   parseStoreRecord,
   STORE_PATHS,
+  type StoreKind,
+  type StoreOwner,
   type StoreRecord,
 } from './store-record.ts';
 
-type StoreKind = keyof typeof BUILT_IN_STORES;
 type Store = LogStore | SnapshotStore;
-type Owner = Omit<StoreRecord, 'name' | 'durable'>;
-
-/** No node may start in a directory that has one of these names. */
-const REFUSALS_BY_MARKER = new Map<string, string>([
-  [STORE_PATHS.abandoned, 'smalti recover has replaced its cluster. Use the directory that this file names'],
-  [STORE_PATHS.unfinishedRestore, 'a restore into it has not finished. Run the restore again'],
-]);
 
 const DISK_FAULTS: steps.DiskFaults = {
   full: (location, cause) =>
@@ -46,159 +31,139 @@ const DISK_FAULTS: steps.DiskFaults = {
     new SmaltiError('STORAGE_FAILED', `${location}: ${cause.message}; check the device`, { cause }),
 };
 
+/** What differs between the callers of {@link StoreDirectory.open}. */
+export interface StoreOpening<Opened extends Store> {
+  readonly kind: StoreKind;
+  /** The name of the store, if it is known before the store opens. */
+  readonly name?: string | undefined;
+  /** Calls the store's factory. The store must get `disk` as its directory, unless it opens a copy. */
+  open(disk: Disk): Promise<Opened>;
+  /** Returns the error for a directory that another store has written. */
+  mismatch(writtenBy: string, configured: string): SmaltiError;
+  /**
+   * Throws if the store is not this node's. Otherwise returns the owner to record, or null to leave the
+   * record as it is. The directory of a log is locked by then.
+   */
+  accept(store: Opened, recorded: StoreRecord | null): Promise<StoreOwner | null>;
+}
+
 /**
- * Opens one store of a composed node in its directory. It refuses the directory of another store, another
- * owner or a running node, even if the store does not check that itself.
+ * Opens a store in its directory, for every kind of node and for the offline commands. It refuses the
+ * directory of another store or of a running node, even if the store does not check that itself.
  */
 export class StoreDirectory {
-  readonly #place: Omit<StoreContext, 'file'>;
-  #store: Store | null = null;
-  #lock: DiskLock | null = null;
+  readonly lock: DirectoryLock;
+  readonly #disk: Disk;
+  readonly #scheduler: Scheduler;
+  readonly #isReadOnly: boolean;
 
-  constructor(platform: Platform, directory: string, disk: Disk) {
-    this.#place = { ...platform, directory, disk };
+  /** @param isReadOnly is true for a tool that must not change the directory. */
+  constructor(
+    ports: { readonly scheduler: Scheduler; readonly logger: Logger },
+    disk: Disk,
+    isReadOnly = false,
+  ) {
+    this.lock = new DirectoryLock(disk, isReadOnly ? null : ports.logger);
+    this.#disk = disk;
+    this.#scheduler = ports.scheduler;
+    this.#isReadOnly = isReadOnly;
   }
 
-  /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. The caller must then call `abandon`. */
-  async openLog(factory: PluginFactory<LogStoreContext, LogStore>, node: PeerId): Promise<LogStore> {
-    await this.#refuseMarkers();
-    const recorded = await this.#readRecord();
-    // Only a store with a record may lack a lock of its own. The lock is released again, because the store
-    // may take it too.
-    if (recorded !== null) {
-      const refusal = await this.#run(this.#tryLock());
-      if (refusal !== null) throw refusal;
-      await this.release();
+  /**
+   * Opens the store. After a log store has closed, the caller must release `lock`.
+   * @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. The store is then closed, and the lock is released.
+   */
+  async open<Opened extends Store>(opening: StoreOpening<Opened>): Promise<Opened> {
+    try {
+      const before = await this.readRecord();
+      if (opening.name !== undefined) refuseOtherStore(opening, before?.name, opening.name);
+      const open = (disk: Disk) => this.#openIfOwn(opening, disk, before);
+      // The lock of the data directory covers the checkpoints too.
+      const store = await (opening.kind === 'logStore'
+        ? this.lock.openStore(before !== null, open)
+        : open(this.#disk));
+      await closeOnError(store, () => this.#record(opening, store));
+      return store;
+    } catch (error) {
+      await this.lock.release();
+      throw error;
     }
-    const context = { ...this.#context('logStore'), node, accept() {}, progress() {} };
-    const store = await this.#open('logStore', factory, context, recorded);
-    // If the lock is held at this point, the store has taken it.
-    await this.#run(this.#tryLock());
-    const owner = { node, incarnation: store.identity.incarnation };
-    this.#checkOwner(recorded, owner);
-    await this.#record('logStore', store, owner, recorded);
-    return store;
   }
 
-  /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. The caller must then call `abandon`. */
-  async openCheckpoints(
-    factory: PluginFactory<CheckpointStoreContext, SnapshotStore>,
-    owner: CheckpointOwner,
-  ): Promise<SnapshotStore> {
-    const recorded = await this.#readRecord();
-    this.#checkOwner(recorded, owner);
-    const context = { ...this.#context('checkpointStore'), owner };
-    const store = await this.#open('checkpointStore', factory, context, recorded);
-    await this.#record('checkpointStore', store, owner, recorded);
-    return store;
+  /**
+   * Returns the record of the directory, or null if it has none.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  async readRecord(): Promise<StoreRecord | null> {
+    const text = await this.#run(readText(this.#disk, STORE_PATHS.record));
+    return text === null ? null : parseStoreRecord(`${this.#disk.location}/${STORE_PATHS.record}`, text);
   }
 
-  /** Releases the directory. Call it after the store has closed. */
-  async release(): Promise<void> {
-    if (this.#lock !== null) await this.#run(steps.release(this.#lock));
-    this.#lock = null;
-  }
-
-  /** Closes the store and releases the directory after a failed start. */
-  async abandon(): Promise<void> {
-    const store = this.#store;
-    this.#store = null;
-    if (store !== null) await new Promise((resolve) => store.close(resolve));
-    await this.release();
-  }
-
-  #context(kind: StoreKind): StoreContext {
-    return { ...this.#place, file: `${this.#place.directory}/${STORE_PATHS[kind]}` };
+  /** @throws SmaltiError `STORAGE_*`. */
+  list(): Promise<readonly string[]> {
+    return this.#run(steps.list(this.#disk));
   }
 
   /**
    * A store's name is known only once it is open. The wrong store is closed again, and the files that it
    * created are removed.
    */
-  async #open<Context extends StoreContext, Opened extends Store>(
-    kind: StoreKind,
-    factory: PluginFactory<Context, Opened>,
-    context: Context,
+  async #openIfOwn<Opened extends Store>(
+    opening: StoreOpening<Opened>,
+    disk: Disk,
     recorded: StoreRecord | null,
   ): Promise<Opened> {
-    const { disk } = context;
-    const identity = await this.#run(readText(disk, steps.IDENTITY_FILE));
+    const { kind } = opening;
+    const builtIn = await this.#findBuiltIn(kind);
+    const writtenBy = recorded?.name ?? builtIn;
+    const listFiles = async () => (await this.list()).filter((name) => name.startsWith(STORE_PATHS[kind]));
+    const mayRemoveFiles = writtenBy !== undefined && !this.#isReadOnly && (await listFiles()).length === 0;
+    const store = await opening.open(disk).catch((error: unknown) => {
+      throw recorded === null
+        ? error
+        : explainForeign(error, `The directory was written by ${recorded.name}, for node ${recorded.node}`);
+    });
+    if (writtenBy === undefined || writtenBy === store.descriptor.name) return store;
+    await closeStore(store);
+    if (mayRemoveFiles) for (const name of await listFiles()) await this.#run(steps.unlink(this.#disk, name));
+    throw opening.mismatch(writtenBy, store.descriptor.name);
+  }
+
+  /** Returns the name of the built-in store if that store has written the directory. */
+  async #findBuiltIn(kind: StoreKind): Promise<string | undefined> {
+    const identity = await this.#run(readText(this.#disk, steps.IDENTITY_FILE));
     const builtIn = Object.values(BUILT_IN_STORES).find((each) => identity?.startsWith(each.identityPrefix));
-    if (builtIn !== undefined && builtIn !== BUILT_IN_STORES[kind]) {
-      const message = `${disk.location} was written by ${builtIn.name}: give plugins.${kind} a directory of its own`;
-      throw new SmaltiError('STORAGE_FOREIGN', message);
-    }
-    const writtenBy = recorded?.name ?? builtIn?.name ?? null;
-    const listFiles = async () =>
-      (await this.#run(steps.list(disk))).filter((name) => name.startsWith(STORE_PATHS[kind]));
-    const hadFiles = (await listFiles()).length > 0;
-    const store = await openPlugin(kind, FACTORY_KINDS[kind].contract, factory, context).catch(
-      (error: unknown) => {
-        throw recorded === null
-          ? error
-          : explainForeign(error, `The directory was written by ${recorded.name}`);
-      },
-    );
-    this.#store = store;
-    if (writtenBy === null || writtenBy === store.descriptor.name) return store;
-    await this.abandon();
-    if (!hadFiles) for (const name of await listFiles()) await this.#run(steps.unlink(disk, name));
-    const message = `${disk.location} was written by ${writtenBy}, and cannot be opened with ${store.descriptor.name}: set plugins.${kind} to the store that wrote it`;
+    if (builtIn === undefined || builtIn === BUILT_IN_STORES[kind]) return builtIn?.name;
+    const message = `${this.#disk.location} was written by ${builtIn.name}: give plugins.${kind} a directory of its own`;
     throw new SmaltiError('STORAGE_FOREIGN', message);
   }
 
-  async #refuseMarkers(): Promise<void> {
-    const { disk } = this.#place;
-    for (const name of await this.#run(steps.list(disk))) {
-      const refusal = REFUSALS_BY_MARKER.get(name);
-      if (refusal !== undefined)
-        throw new SmaltiError('STORAGE_FOREIGN', `${disk.location} contains ${name}: ${refusal}`);
-    }
-  }
-
-  #checkOwner(recorded: StoreRecord | null, owner: Owner): void {
-    // A checkpoint store may keep files without declaring `durable`, so the groups of one log never share its
-    // directory.
-    if (recorded === null || (!recorded.durable && recorded.incarnation !== owner.incarnation)) return;
-    const field = (['node', 'incarnation', 'group'] as const).find((each) => recorded[each] !== owner[each]);
-    if (field === undefined) return;
-    const message = `${this.#place.disk.location} was written for ${field} ${recorded[field]}, not ${owner[field]}. Restore the store's files or the options that wrote them, or use an empty directory`;
-    throw new SmaltiError('STORAGE_FOREIGN', message);
-  }
-
-  async #readRecord(): Promise<StoreRecord | null> {
-    const { disk } = this.#place;
-    const text = await this.#run(readText(disk, STORE_PATHS.record));
-    return text === null ? null : parseStoreRecord(`${disk.location}/${STORE_PATHS.record}`, text);
-  }
-
-  async #record(kind: StoreKind, store: Store, owner: Owner, recorded: StoreRecord | null): Promise<void> {
+  async #record<Opened extends Store>(opening: StoreOpening<Opened>, store: Opened): Promise<void> {
     const { name } = store.descriptor;
-    if (name === BUILT_IN_STORES[kind].name || recorded?.incarnation === owner.incarnation) return;
+    // Another node may have used the directory while this store opened.
+    const recorded = await this.readRecord();
+    refuseOtherStore(opening, recorded?.name, name);
+    const owner = await opening.accept(store, recorded);
+    if (owner === null || this.#isReadOnly || name === BUILT_IN_STORES[opening.kind].name) return;
     const text = formatStoreRecord({ name, durable: store.durable ?? false, ...owner });
-    await this.#run(replaceFile(this.#place.disk, STORE_PATHS.record, text));
-  }
-
-  /** Returns the error `STORAGE_LOCKED` if the lock has another holder. */
-  *#tryLock(): steps.Steps<SmaltiError | null> {
-    const { disk } = this.#place;
-    try {
-      this.#lock = yield* steps.lock(disk, STORE_PATHS.lock);
-      return null;
-    } catch (cause) {
-      if (!(cause instanceof DiskError) || cause.code !== 'locked') throw cause;
-      const message = `${disk.location} is in use: ${cause.message}. Two nodes cannot share a directory`;
-      return new SmaltiError('STORAGE_LOCKED', message, { cause });
-    }
+    await this.#run(replaceFile(this.#disk, STORE_PATHS.record, text));
   }
 
   #run<T>(work: steps.Steps<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      steps.openStore(work, this.#place, DISK_FAULTS, (error, value) =>
+      steps.openStore(work, { disk: this.#disk, scheduler: this.#scheduler }, DISK_FAULTS, (error, value) =>
         error === null ? resolve(value as T) : reject(error),
       );
     });
   }
+}
+
+function refuseOtherStore(
+  { mismatch }: Pick<StoreOpening<Store>, 'mismatch'>,
+  writtenBy: string | undefined,
+  configured: string,
+): void {
+  if (writtenBy !== undefined && writtenBy !== configured) throw mismatch(writtenBy, configured);
 }
 
 /** Adds a sentence to a `STORAGE_FOREIGN` error, and returns any other error unchanged. */

@@ -10,6 +10,11 @@ import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
 export const STORE_PATHS = {
   record: 'store.json',
   lock: 'lock',
+  /**
+   * A second lock, which only nodes take. Its name starts with that of the first, so release 0.6.0 also
+   * treats its file as the node's.
+   */
+  privateLock: 'lock-smalti-node',
   checkpoints: 'checkpoints',
   abandoned: 'given-up',
   unfinishedRestore: 'restore-unfinished',
@@ -23,6 +28,8 @@ export const BUILT_IN_STORES = {
   checkpointStore: { name: '@smalti/storage-chunks', identityPrefix: 'smalti chunks ' },
 } as const;
 
+export type StoreKind = keyof typeof BUILT_IN_STORES;
+
 const FORMAT_VERSION = 1;
 
 /** The plugin that wrote a directory, and the node that it wrote for. */
@@ -33,6 +40,8 @@ export interface StoreRecord extends StoreIdentity {
   /** Only a checkpoint store belongs to one group. */
   readonly group?: GroupId;
 }
+
+export type StoreOwner = Omit<StoreRecord, 'name' | 'durable'>;
 
 export function formatStoreRecord(record: StoreRecord): string {
   return `${JSON.stringify({ format: FORMAT_VERSION, ...record }, null, 2)}\n`;

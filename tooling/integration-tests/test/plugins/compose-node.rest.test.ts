@@ -90,6 +90,34 @@ describe('composeNode', () => {
     expect(second.address).toBe('other');
   });
 
+  it.each(['first', 'second'])(
+    'lets only one of two nodes run that open at their %s start',
+    async (start) => {
+      if (start === 'second') await (await compose({ logStore: memoryStore })).close();
+      const starts: Promise<ComposedNode>[] = [];
+      const logStore = async (context: LogStoreContext) => {
+        starts.push(compose({ logStore: memoryStore }, { listen: 'other' }));
+        await Promise.allSettled(starts.slice(1));
+        return memoryStore(context);
+      };
+      starts.push(compose({ logStore }));
+      await Promise.allSettled(starts);
+      const outcomes = starts.map((each) =>
+        each.then(
+          (node) => node.close().then(() => 'runs'),
+          ({ code }) => code,
+        ),
+      );
+      expect((await Promise.all(outcomes)).sort()).toEqual(['STORAGE_LOCKED', 'runs']);
+    },
+  );
+
+  it('accepts a store that has locked the directory beforehand', async () => {
+    const store = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n1'), options });
+    await using node = await compose({ logStore: () => store });
+    await (await node.join(groupOptions())).when.online();
+  });
+
   it('refuses the directory of another node or store, and leaves it as it was', async () => {
     {
       await using node = await compose();
