@@ -5,6 +5,7 @@
 
 export { abortedError, withSignal } from './building-blocks/abort.ts';
 export { captureContext, runDetached } from './building-blocks/async-scope.ts';
+export { BaseRecorder } from './building-blocks/checkpoint/base-recorder.ts';
 export {
   checkChunk,
   type ExpectedChunk,
@@ -17,7 +18,7 @@ export {
 } from './building-blocks/checkpoint/format.ts';
 export { readItemBatches } from './building-blocks/checkpoint/item-source.ts';
 export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
-export { observeWalk } from './building-blocks/checkpoint/walk.ts';
+export { observeWalk, type WalkedLeaf } from './building-blocks/checkpoint/walk.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';
 export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';
@@ -96,7 +97,12 @@ export {
   type MachineListener,
   machineError,
 } from './host/checked-plugins/checked-machine.ts';
-export { CheckedSnapshot, type SnapshotOrigin } from './host/checked-plugins/checked-snapshot.ts';
+export {
+  CheckedSnapshot,
+  isLossless,
+  LOSSLESS,
+  type SnapshotOrigin,
+} from './host/checked-plugins/checked-snapshot.ts';
 export {
   checkedSnapshotStore,
   checkStoreSupports,

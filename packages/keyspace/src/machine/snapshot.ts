@@ -5,7 +5,7 @@ import {
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
-import { itemCursor } from '@smalti/core/internal';
+import { itemCursor, LOSSLESS } from '@smalti/core/internal';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
 import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
 import {
@@ -40,6 +40,7 @@ interface LoadTarget {
  * state.
  */
 export class KvSnapshot implements Snapshot {
+  readonly [LOSSLESS]: Snapshot = this;
   readonly #version: number;
   #content: KvContent;
   /** Null until items are read, and again after items were appended. */

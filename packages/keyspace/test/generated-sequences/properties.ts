@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ApplyContext } from '@smalti/core';
+import type { ApplyContext, Snapshot } from '@smalti/core';
 import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
 import {
@@ -84,6 +84,16 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
       'a full checkpoint has the root of an incremental one',
     );
     assert.deepEqual(observe(after.restore(), query), observe(machine, query));
+  },
+
+  'the spans of a loaded checkpoint serve as the base of the next'({ entry, before, root }) {
+    const restored = new KvMachine();
+    const loaded = before.load(restored);
+    const { base } = cutSnapshot(loaded, null);
+    restored.installSnapshot(loaded);
+    loaded.release();
+    apply(restored, entry);
+    assert.equal(cutChunks(restored, base).root, root);
   },
 
   'a replica without snapshots and change feeds behaves the same'({
@@ -352,10 +362,15 @@ const CHECKPOINT_HEADER = {
 
 function cutChunks(machine: KvMachine, base: CheckpointBase | null) {
   const snapshot = machine.createSnapshot();
+  const checkpoint = cutSnapshot(snapshot, base);
+  snapshot.release();
+  return checkpoint;
+}
+
+function cutSnapshot(snapshot: Snapshot, base: CheckpointBase | null) {
   const sections = new Map([['machine', snapshot]]);
   const cutter = new CheckpointCutter({ header: CHECKPOINT_HEADER, sections, hasher: simHasher, base });
   while (cutter.result === null) cutter.step(1 << 20);
-  snapshot.release();
   return { root: cutter.result.name, base: cutter.base };
 }
 

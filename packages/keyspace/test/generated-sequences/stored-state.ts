@@ -1,4 +1,4 @@
-import type { SnapshotItem } from '@smalti/core';
+import type { Snapshot, SnapshotItem } from '@smalti/core';
 import { KvMachine, latin1Of } from '../../src/index.ts';
 import { keyOfHead } from '../../src/storage/items/collection-key.ts';
 import {
@@ -55,14 +55,20 @@ export class StoredState {
    */
   restore(keeps: (key: StoredKey) => boolean = () => true): KvMachine {
     const machine = new KvMachine();
+    const snapshot = this.load(machine, keeps);
+    machine.installSnapshot(snapshot);
+    snapshot.release();
+    return machine;
+  }
+
+  /** Returns a snapshot for `machine` to install, with the keys that `keeps` accepts. */
+  load(machine: KvMachine, keeps: (key: StoredKey) => boolean = () => true): Snapshot {
     const snapshot = machine.emptySnapshot(machine.version);
     snapshot.append([
       ...this.#timeItems,
       ...[...this.keys.values()].filter(keeps).flatMap(({ items }) => items),
     ]);
-    machine.installSnapshot(snapshot);
-    snapshot.release();
-    return machine;
+    return snapshot;
   }
 
   /** Returns the keys that differ between the two states. */

@@ -1,5 +1,12 @@
 import { often } from '@smalti/config/thorough';
-import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
+import { type ChunkName, cursor } from '@smalti/core';
+import {
+  type CheckpointBase,
+  CheckpointCutter,
+  type CheckpointHeader,
+  type Section,
+} from '@smalti/core/checkpoint';
+import { BaseRecorder, isLossless, observeWalk } from '@smalti/core/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';
@@ -44,9 +51,33 @@ function checkpoint(machine: KvMachine, base: CheckpointBase | null, meanwhile =
     hasher: simHasher,
     base,
   });
-  while (cutter.result === null) cutter.step(1 << 20);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(1 << 20)) chunks.set(name, bytes);
   snapshot.release();
-  return { root: cutter.result.name, base: cutter.base, done: cutter.done };
+  return { root: cutter.result.name, base: cutter.base, done: cutter.done, result: cutter.result, chunks };
+}
+
+/** Loads a full checkpoint into a new machine as a node does, and returns the base that the load records. */
+function load({ result: { root }, chunks }: ReturnType<typeof checkpoint>) {
+  const machine = new KvMachine();
+  const snapshot = machine.emptySnapshot(root.machine.version);
+  const section = root.sections[0] as Section;
+  const recorder = new BaseRecorder(root, section, simHasher);
+  const walk = observeWalk(section, root.format, simHasher, { onLeaf: (leaf) => recorder.addLeaf(leaf) });
+  for (let step = walk.next(); step.done !== true; ) {
+    const { value } = step;
+    if ('items' in value) {
+      if (value.cursor === undefined) snapshot.append(value.items);
+      else snapshot.appendFrom?.(value.cursor());
+    }
+    step = walk.next('get' in value ? value.get.map((name) => chunks.get(name) ?? null) : undefined);
+  }
+  while (snapshot.finishAppending?.() === false);
+  expect(isLossless(snapshot)).toBe(true);
+  for (const span of snapshot.spans?.() ?? []) recorder.addSpan(span);
+  machine.installSnapshot(snapshot);
+  snapshot.release();
+  return { machine, base: recorder.finish() };
 }
 
 /**
@@ -111,6 +142,28 @@ describe('an incremental checkpoint of the keyspace', () => {
       expect(incremental.root, `round ${round}`).toBe(root);
       base = incremental.base;
     }
+  });
+
+  it.each(times(often(1, 200), (seed) => seed))('is the same after a load, with seed %d', (seed) => {
+    const random = new SimRandom(`loaded ${seed}`);
+    const machine = filled(300);
+    let stored = checkpoint(machine, null);
+    for (let round = 0, time = 2; round < 10; round++) {
+      const loaded = load(stored);
+      for (let left = random.below(12); left > 0; left--, time++) {
+        const next = command(random);
+        for (const each of [machine, loaded.machine]) each.apply(next, { time, at: cursor(1, time) });
+      }
+      stored = checkpoint(machine, null);
+      expect(checkpoint(loaded.machine, loaded.base).root, `round ${round}`).toBe(stored.root);
+      expect(checkpoint(loaded.machine, null).root, `round ${round}`).toBe(stored.root);
+    }
+  });
+
+  it('reads little after a load', () => {
+    const stored = checkpoint(filled(1_000), null);
+    const { machine, base } = load(stored);
+    expect(checkpoint(machine, base).done).toBeLessThan(stored.done / 10);
   });
 
   it.each([

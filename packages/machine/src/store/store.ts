@@ -1,5 +1,6 @@
 // This file implements the store of a machine without paging, which keeps all its keys and values in memory.
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
+import { LOSSLESS } from '@smalti/core/internal';
 import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 
@@ -11,6 +12,7 @@ export const ITEM_OVERHEAD_BYTES = 72;
  * snapshot.
  */
 export class Store implements Snapshot {
+  readonly [LOSSLESS]: Snapshot = this;
   #tree: OrderedTree<string, string>;
   #bytes: number;
 

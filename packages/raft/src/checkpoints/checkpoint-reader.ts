@@ -22,7 +22,12 @@ import {
   type Walk,
   type WalkAnswer,
 } from '@smalti/core/checkpoint';
-import { NEWEST_CHECKPOINT_VERSION, observeWalk, rootVersionOf } from '@smalti/core/internal';
+import {
+  NEWEST_CHECKPOINT_VERSION,
+  observeWalk,
+  rootVersionOf,
+  type WalkedLeaf,
+} from '@smalti/core/internal';
 import { call, run, type Steps, TimeSlice } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
@@ -71,6 +76,10 @@ export class CheckpointReader {
     return `the checkpoint at ${showCursor(this.#anchor.at)}`;
   }
 
+  get hasher(): Hasher {
+    return this.#deps.hasher;
+  }
+
   /** The size of the root chunk, once it has been read. */
   get rootBytes(): number {
     return this.#rootBytes;
@@ -113,18 +122,20 @@ export class CheckpointReader {
 
   /**
    * Passes a section's items to `take`, in order. Those that can be read in place go to `takeFrom` instead,
-   * if it is given.
+   * if it is given. `onLeaf` receives each leaf after its items.
    */
   *items(
     root: CheckpointRoot,
     name: string,
     take: (items: readonly SnapshotItem[]) => void,
     takeFrom?: (items: ItemCursor) => void,
+    onLeaf?: (leaf: WalkedLeaf) => void,
   ): Steps<void> {
     const section = root.sections.find((each) => each.name === name);
     if (section === undefined) throw this.#invalidContentError(`it has no section ${name}`);
     const walk: Walk = observeWalk(section, root.format, this.#deps.hasher, {
       onUpcoming: (names) => this.#readsAhead.set(names[0], readAhead(this.#deps, names)),
+      onLeaf,
     });
     let answer: WalkAnswer;
     for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {

@@ -195,6 +195,7 @@ export class Checkpointer {
         this.#onCheckpointFailed(at, why);
       },
     });
+    if (start !== null) this.#writer.continueFrom(start);
     this.#unsavedStates = new UnsavedStates(options.saver, store, () => {
       this.#keptCheckpoints.changed();
       context.wake();
@@ -407,6 +408,7 @@ export class Checkpointer {
     this.#lastRepair = null;
     if (start !== null && this.#quarantine.isUnreadable) this.#verifyRepair(start.anchor);
     this.#writer.reset();
+    if (start !== null) this.#writer.continueFrom(start);
     this.#keptCheckpoints.loadedAt(start?.anchor.at.index ?? 0);
     this.#pruner.restart();
     this.#quarantine.onStateReplaced();

@@ -9,7 +9,13 @@ import {
   ORIGIN,
   sameCursor,
 } from '@smalti/core';
-import type { CheckpointFormat, CheckpointHeader, CheckpointOutcome, Marker } from '@smalti/core/checkpoint';
+import type {
+  CheckpointBase,
+  CheckpointFormat,
+  CheckpointHeader,
+  CheckpointOutcome,
+  Marker,
+} from '@smalti/core/checkpoint';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 import { recordOf } from '../engine/log/records.ts';
 
@@ -28,6 +34,8 @@ export interface CheckpointStart {
   readonly root: Pick<CheckpointHeader, 'time' | 'format'>;
   /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
+  /** Hands over the base for the next checkpoint, if the load has recorded one. */
+  takeBase?(): CheckpointBase | null;
 }
 
 /**

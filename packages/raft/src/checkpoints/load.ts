@@ -8,9 +8,21 @@ import {
   type Snapshot,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import { type CheckpointRoot, DEFAULT_CHECKPOINT_FORMAT, StateSection } from '@smalti/core/checkpoint';
+import {
+  type CheckpointBase,
+  type CheckpointRoot,
+  DEFAULT_CHECKPOINT_FORMAT,
+  StateSection,
+} from '@smalti/core/checkpoint';
 import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
-import { type CheckpointViews, machineError, readItemBatches, versionsOf } from '@smalti/core/internal';
+import {
+  BaseRecorder,
+  type CheckpointViews,
+  isLossless,
+  machineError,
+  readItemBatches,
+  versionsOf,
+} from '@smalti/core/internal';
 import type { Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { InstallableState } from '../machine/machine-calls.ts';
@@ -43,7 +55,13 @@ export interface CheckpointMetadata {
  */
 export interface LoadedCheckpoint
   extends Omit<InstallableState, keyof CheckpointMetadata>,
-    CheckpointMetadata {}
+    CheckpointMetadata {
+  /**
+   * Returns the base that makes the next checkpoint incremental, or null if that checkpoint must read the
+   * whole state. Later calls return null, so that this object does not keep the base in memory.
+   */
+  takeBase(): CheckpointBase | null;
+}
 
 /** The dependencies for loading a checkpoint. */
 export interface LoadDeps extends CheckpointReaderDeps {
@@ -87,15 +105,21 @@ export function* loadSteps(
       snapshot = openSnapshot(view, version, machine, views, reader.title);
     }
     const isOpened = snapshot !== null;
+    let base: CheckpointBase | null = null;
     if (snapshot === null) {
       // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
       snapshot = emptySnapshot(version, machine, reader.title);
-      yield* fillSnapshot(snapshot, reader, root);
+      base = yield* fillSnapshot(snapshot, reader, root, views === undefined);
     }
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
     return {
       ...metadata,
+      takeBase: () => {
+        const taken = base;
+        base = null;
+        return taken;
+      },
       sessions: sessions.finish(),
       machine: snapshot,
       ...(view === null ? {} : { paged: { view, isOpened } }),
@@ -229,8 +253,23 @@ function emptySnapshot(version: number, machine: LoadDeps['machine'], title: str
   }
 }
 
-/** Appends the state machine's items to its empty snapshot. */
-function* fillSnapshot(snapshot: Snapshot, reader: CheckpointReader, root: CheckpointRoot): Steps<void> {
+/**
+ * Appends the state machine's items to its empty snapshot, and returns the base for the next checkpoint. A
+ * hand-written snapshot gets no base, because only a checkpoint of all items shows that its load is faulty.
+ *
+ * @param wantsBase is false with paging, where a view is the base.
+ */
+function* fillSnapshot(
+  snapshot: Snapshot,
+  reader: CheckpointReader,
+  root: CheckpointRoot,
+  wantsBase: boolean,
+): Steps<CheckpointBase | null> {
+  const section = root.sections.find(({ name }) => name === StateSection.machine);
+  const recorder =
+    wantsBase && section !== undefined && isLossless(snapshot)
+      ? new BaseRecorder(root, section, reader.hasher)
+      : undefined;
   const call = <T>(method: keyof Snapshot, work: () => T): T => {
     try {
       return work();
@@ -243,6 +282,16 @@ function* fillSnapshot(snapshot: Snapshot, reader: CheckpointReader, root: Check
     StateSection.machine,
     (items) => call('append', () => snapshot.append(items)),
     snapshot.appendFrom && ((items) => call('appendFrom', () => snapshot.appendFrom?.(items))),
+    recorder && ((leaf) => recorder.addLeaf(leaf)),
   );
   yield* reader.repeat(() => call('finishAppending', () => snapshot.finishAppending?.() ?? true));
+  if (recorder === undefined) return null;
+  // These spans stand for the loaded items, whatever `installSnapshot` does to the state.
+  const spans = (snapshot.spans?.() ?? [])[Symbol.iterator]();
+  yield* reader.repeat(() => {
+    const next = call('spans', () => spans.next());
+    if (next.done !== true) recorder.addSpan(next.value);
+    return next.done === true;
+  });
+  return recorder.finish();
 }

@@ -10,7 +10,7 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { type CheckpointBase, CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
@@ -308,6 +308,7 @@ describe('incremental checkpoints', () => {
       corrupt(span);
       spans[span] = { length: SPAN_ITEMS };
     };
+    let last: CapturedState;
     /** Takes a checkpoint, and returns the share of the items that it read. */
     const checkpoint = async (index: number, time = 0, after = (): void => {}): Promise<number> => {
       let read = 0;
@@ -320,12 +321,24 @@ describe('incremental checkpoints', () => {
       };
       const { checkpoint: empty, ...rest } = world.captured(index, 0);
       const sections = new Map([['machine', { length: SPANS * SPAN_ITEMS, items, spans: () => spans }]]);
-      world.take({ ...rest, checkpoint: { ...empty, header: { ...empty.header, time }, sections } });
+      last = { ...rest, checkpoint: { ...empty, header: { ...empty.header, time }, sections } };
+      world.take(last);
       after();
       await world.sim.runFor(1_000);
       return read / (SPANS * SPAN_ITEMS);
     };
-    return { ...world, write, corrupt, checkpoint };
+    /** Replaces the state with the last checkpoint, whose load records a base. */
+    const load = (): void => {
+      const cutter = new CheckpointCutter(last.checkpoint);
+      cutter.step(Number.POSITIVE_INFINITY);
+      world.writer.reset();
+      world.writer.continueFrom({
+        anchor: { at: last.at, root: cutter.result?.name as ChunkName },
+        root: last.checkpoint.header,
+        takeBase: () => cutter.base as CheckpointBase,
+      });
+    };
+    return { ...world, write, corrupt, checkpoint, load };
   }
 
   it('read only what has changed, and everything once in each period', async () => {
@@ -350,6 +363,26 @@ describe('incremental checkpoints', () => {
     writer.reset();
     expect(await checkpoint(4, FULL_EVERY_MS)).toBe(1);
     expect(await checkpoint(5, FULL_EVERY_MS)).toBeLessThan(0.03);
+  });
+
+  it('follow a load, until the period of the loaded checkpoint ends', async () => {
+    const { write, checkpoint, load, seen } = state();
+    await checkpoint(1, FULL_EVERY_MS);
+    load();
+    write(40);
+    expect(await checkpoint(2, 2 * FULL_EVERY_MS - 1)).toBeLessThan(0.06);
+    load();
+    expect(await checkpoint(3, 2 * FULL_EVERY_MS)).toBeGreaterThanOrEqual(1);
+    expect([seen.stored, seen.notes]).toEqual([[1, 2, 3], []]);
+  });
+
+  it('fall back to a full pass if the loaded checkpoint was collected', async () => {
+    const { store, checkpoint, load, seen } = state();
+    await checkpoint(1);
+    load();
+    store.data.parts.clear();
+    expect(await checkpoint(2)).toBeGreaterThanOrEqual(1);
+    expect([seen.stored, seen.failed]).toEqual([[1, 2], []]);
   });
 
   it('include the changes of a checkpoint that was cancelled', async () => {

@@ -76,6 +76,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/entry-session',
     'sync-kit/episode',
   ],
+  'the rate of a sample, which every run with a load reaches': ['core/base-recorder'],
   'used only by a closing ephemeral voter, which the deployment scenarios test': ['raft/change-planner'],
   'reached only after more elections than a run has': ['raft/ancestry-in-log', 'raft/ancestry-keeper'],
   'concerns only the actions of a service, which no run of the core has': [

@@ -257,13 +257,19 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   }
 
   createSnapshot(_version?: number): Snapshot {
-    const snapshot = new KvSnapshot(this.#values.clone(), this.#digest, this.#keyspace.createSnapshot());
-    snapshot.valueSpans = this.#quirks.incremental === true ? this.#valueSpans : null;
-    return snapshot;
+    return this.withSpans(
+      new KvSnapshot(this.#values.clone(), this.#digest, this.#keyspace.createSnapshot()),
+    );
   }
 
   emptySnapshot(_version?: number): Snapshot {
-    return new KvSnapshot();
+    return this.withSpans(new KvSnapshot());
+  }
+
+  /** Gives a snapshot this machine's spans, if its checkpoints are incremental. */
+  protected withSpans(snapshot: KvSnapshot): KvSnapshot {
+    snapshot.valueSpans = this.#quirks.incremental === true ? this.#valueSpans : null;
+    return snapshot;
   }
 
   installSnapshot(snapshot: Snapshot): void {

@@ -8,6 +8,7 @@ import {
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
+import { LOSSLESS } from '@smalti/core/internal';
 
 // The library is CommonJS with an export named `default`. Module loaders differ in how they import such an
 // export, but `require` is consistent.
@@ -78,6 +79,11 @@ export class KvSnapshot implements Snapshot {
     this.values = values;
     this.history = history;
     this.keyspace = keyspace;
+  }
+
+  /** A snapshot with spans stands in for Smalti's own, whose load records the base of the next checkpoint. */
+  get [LOSSLESS](): Snapshot | null {
+    return this.valueSpans === null ? null : this;
   }
 
   get length(): number {

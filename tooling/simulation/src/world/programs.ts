@@ -61,12 +61,11 @@ export class CountingKv extends KvMachine {
       snapshot.keyspace,
       this.#commandCount,
     );
-    counted.valueSpans = snapshot.valueSpans;
-    return counted;
+    return this.withSpans(counted);
   }
 
   override emptySnapshot(version = 1): Snapshot {
-    return version > 1 ? new CountedSnapshot() : super.emptySnapshot();
+    return version > 1 ? this.withSpans(new CountedSnapshot()) : super.emptySnapshot();
   }
 
   override installSnapshot(snapshot: Snapshot): void {

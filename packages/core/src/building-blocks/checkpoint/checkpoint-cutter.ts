@@ -51,6 +51,11 @@ export interface CheckpointBase {
   >;
 }
 
+/** Returns the value of {@link CheckpointBase.encoding}. */
+export function describeEncoding(format: CheckpointFormat, machineVersion: number): string {
+  return `${encodeFormat(format).join()} ${machineVersion}`;
+}
+
 /** A section that is being split into chunks. */
 interface OpenSection {
   readonly name: string;
@@ -220,7 +225,7 @@ export class CheckpointCutter {
     const name = nameNewChunk(bytes, hasher);
     this.#newChunks.push({ name, bytes });
     this.#base = {
-      encoding: this.#describeEncoding(header.format),
+      encoding: describeEncoding(header.format, header.machine.version),
       format: header.format,
       sections: remembered,
     };
@@ -233,7 +238,9 @@ export class CheckpointCutter {
     let source = sections.get(name) as ItemSource;
     const baseFormat = base?.format ?? header.format;
     const earlier =
-      base?.encoding === this.#describeEncoding(baseFormat) ? base.sections.get(name) : undefined;
+      base?.encoding === describeEncoding(baseFormat, header.machine.version)
+        ? base.sections.get(name)
+        : undefined;
     const comparison = yield* this.#compareSpans(source, earlier?.positions);
     const { positions, stored } = comparison;
     // A view's spans vouch for the bytes of the items, so the state machine version does not matter.
@@ -251,10 +258,6 @@ export class CheckpointCutter {
     const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
     const work = new SectionWork(runs, source.length);
     return { name, source, builder, runs: runs.toReversed(), earlierTop, positions, work };
-  }
-
-  #describeEncoding(format: CheckpointFormat): string {
-    return `${encodeFormat(format).join()} ${this.#deps.header.machine.version}`;
   }
 
   /** Returns the unchanged runs without the items that this checkpoint converts. */

@@ -5,8 +5,15 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { Leaf } from './chunk-codec.ts';
 import { DamagedChunk } from './damaged-chunk.ts';
-import { type CheckedChunk, checkChunk, type ExpectedChunk, type SplitItemChunk } from './expected-chunk.ts';
+import {
+  type CheckedChunk,
+  checkChunk,
+  type ExpectedChunk,
+  type NodeRef,
+  type SplitItemChunk,
+} from './expected-chunk.ts';
 import type { CheckpointFormat } from './format.ts';
+import type { Child, InnerChunk } from './inner-chunk.ts';
 import { decodeSplitItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
@@ -47,10 +54,18 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
   yield* observeWalk(tree, format, hasher, {});
 }
 
+/** A leaf whose items a walk has yielded. */
+export interface WalkedLeaf extends Child {
+  /** The key of the leaf's last item. */
+  readonly lastKey: Uint8Array;
+}
+
 /** Receives what a walk knows besides its steps. */
 export interface WalkObserver {
   /** Announces the chunks of a later `get`, so that they can be read while earlier items are processed. */
   readonly onUpcoming?: (names: readonly ChunkName[]) => void;
+  /** Receives the leaves in order. */
+  readonly onLeaf?: ((leaf: WalkedLeaf) => void) | undefined;
 }
 
 /** Walks a tree as {@link walkTree} does, and notifies an observer. */
@@ -63,7 +78,7 @@ export function* observeWalk(
   if (tree.top === null) return;
   const walker = new TreeWalker(format, hasher, observer);
   const { top, items, bytes } = tree;
-  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }], []);
+  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }], null, []);
 }
 
 /** The items of a leaf that has no split items. */
@@ -97,8 +112,15 @@ class TreeWalker {
     this.#hasher = hasher;
   }
 
-  /** @param following the children of the next parent, if that parent has been read. */
-  *walk(nodes: readonly ExpectedChunk[], following: readonly ExpectedChunk[]): Walk {
+  /**
+   * @param parent the node whose children `nodes` are, or null for the top.
+   * @param following the children of the next parent, if that parent has been read.
+   */
+  *walk(
+    nodes: readonly ExpectedChunk[],
+    parent: InnerChunk | null,
+    following: readonly ExpectedChunk[],
+  ): Walk {
     for (let at = 0; at < nodes.length; at += MAX_BATCH_CHUNKS) {
       const end = at + MAX_BATCH_CHUNKS;
       const some = nodes.slice(at, end);
@@ -109,8 +131,15 @@ class TreeWalker {
       let below = chunks[0]?.below ?? [];
       for (const [i, { chunk }] of chunks.entries()) {
         const belowNext = chunks[i + 1]?.below ?? [];
-        if (chunk.kind === 'leaf') yield* this.#walkLeaf(some[i] as ExpectedChunk, chunk, below);
-        else yield* this.walk(below, belowNext);
+        if (chunk.kind === 'leaf') {
+          const leaf = some[i] as NodeRef;
+          yield* this.#walkLeaf(leaf, chunk, below);
+          const { name, items, bytes } = leaf;
+          const lastKey = this.#lastKey as Uint8Array;
+          this.#observer.onLeaf?.({ name, items, bytes, last: parent?.childAt(at + i).last, lastKey });
+        } else {
+          yield* this.walk(below, chunk as InnerChunk, belowNext);
+        }
         below = belowNext;
       }
     }

@@ -10,6 +10,19 @@ import type { Snapshot, SnapshotItem, SnapshotSpan } from '../../contracts/machi
 
 type Method = Exclude<keyof Snapshot, 'length' | 'isPaged'>;
 
+/**
+ * Under this key, Smalti's own snapshots promise two things: their items are exactly those that were
+ * appended, and their spans stay valid when they are installed. The first checkpoint after a load may then
+ * reuse the loaded chunks. The value is the snapshot itself, so that a proxy does not inherit the promise.
+ */
+export const LOSSLESS: unique symbol = Symbol.for('smalti.snapshot.lossless');
+
+/** Returns true if the state machine's snapshot makes the promise of {@link LOSSLESS}. */
+export function isLossless(snapshot: Snapshot): boolean {
+  const inner = snapshot instanceof CheckedSnapshot ? snapshot.inner : snapshot;
+  return /* mark: lossless-only */ Reflect.get(inner, LOSSLESS) === inner;
+}
+
 /** Where a snapshot comes from. */
 export interface SnapshotOrigin {
   /** The method that returned the snapshot, and its owner, such as `createSnapshot of counter`. */

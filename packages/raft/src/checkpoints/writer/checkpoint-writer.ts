@@ -2,6 +2,7 @@ import { type ChunkName, type Cursor, type Manifest, type SmaltiError, sameCurso
 import type { CheckpointBase } from '@smalti/core/checkpoint';
 import { run, type Steps } from '@smalti/core/steps';
 import type { CapturedState } from '../capture.ts';
+import type { CheckpointStart } from '../checkpoints-in-log.ts';
 import type { Pager } from '../pager.ts';
 import { CheckpointJob, type CheckpointJobDeps, type PassResult } from './checkpoint-job.ts';
 
@@ -50,7 +51,7 @@ interface IncrementalBase {
   readonly chunker: CheckpointBase;
   /**
    * Group time is divided into intervals of `fullEveryMs`. This is the ordinal of the interval in which the
-   * whole state was last read.
+   * whole state was last read, by this node or by those that agreed on a loaded checkpoint.
    */
   readonly period: number;
 }
@@ -72,7 +73,10 @@ export class CheckpointWriter {
   /** The index of the newest checkpoint of this state for which `onStored` was called. */
   #reportedIndex = 0;
   #viewlessBytes = 0;
-  /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
+  /**
+   * Describes the last checkpoint that this node stored or loaded. Null if the next one must read the whole
+   * state.
+   */
   #incrementalBase: IncrementalBase | null = null;
   /** False once reading the whole state has given a different result than an incremental pass. */
   #trustsSpans = true;
@@ -181,6 +185,16 @@ export class CheckpointWriter {
     this.#trustsSpans = true;
     this.#reportedIndex = 0;
     this.cancel();
+  }
+
+  /**
+   * Makes the next checkpoint incremental, if the load of the state has recorded a base. The base belongs to
+   * the period of its checkpoint, so a restart postpones no full pass.
+   */
+  continueFrom(start: Omit<CheckpointStart, 'configuration'>): void {
+    const chunker = start.takeBase?.() ?? null;
+    const period = /* mark: loaded-period */ Math.floor(start.root.time / this.#deps.fullEveryMs);
+    this.#incrementalBase = chunker === null ? null : { at: start.anchor.at, chunker, period };
   }
 
   /**
@@ -354,7 +368,7 @@ export class CheckpointWriter {
       this.#trustsSpans = false;
       context.note(
         'warn',
-        `the state at ${job.captured.at.index} has data that changed without a write: this node's memory is corrupt, or the spans of ` +
+        `the state at ${job.captured.at.index} has data that changed without a write: this node's memory is corrupt, its load of a checkpoint changed data, or the spans of ` +
           "the state machine's snapshots miss a change. Checkpoints read the whole state until this node is repaired or restarted",
       );
     }

@@ -149,6 +149,43 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       },
     },
   ),
+  ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
+    'loaded-spans-are-shifted': {
+      what: 'The base that a load records places each span one item too late',
+      seed: 5,
+      marks: { 'loaded-position': '1 + this.#spannedItems' },
+    },
+    'base-of-another-load': {
+      what: 'The base that a load records has the tree of the checkpoint that was loaded before',
+      seed: 5,
+      marks: {
+        'loaded-tree': '[Reflect.get(BaseRecorder, "top") ?? top, Reflect.set(BaseRecorder, "top", top)][0]',
+      },
+    },
+  }),
+  ...bugsFor('packages/core/test/checkpoint/base-recorder.test.ts', /with no shorter lookahead/, {
+    'loaded-leaf-without-lookahead': {
+      what: 'A loaded leaf is reused although the item that ended it has changed',
+      marks: { 'loaded-lookahead': '0' },
+    },
+    'loaded-base-outlives-its-version': {
+      what: 'The base that a load records serves the next machine version',
+      symptom: /serves no other format or machine version/,
+      marks: { 'loaded-version': '2' },
+    },
+  }),
+  ...bugsFor('packages/raft/test/checkpoints/checkpoint-writer.test.ts', /until the period of the loaded/, {
+    'load-postpones-the-full-pass': {
+      what: 'The base that a load records belongs to the next period',
+      marks: { 'loaded-period': 'Math.ceil(start.root.time / this.#deps.fullEveryMs)' },
+    },
+  }),
+  ...bugsFor('packages/raft/test/checkpoints/load.test.ts', /is not recorded for a hand-written snapshot/, {
+    'every-load-is-trusted': {
+      what: 'The first checkpoint of a hand-written machine does not read what its load has built',
+      marks: { 'lossless-only': 'inner' },
+    },
+  }),
   ...bugsFor('packages/keyspace/test/machine/incremental.test.ts', /has the root of a full one/, {
     'span-outlives-a-write': {
       what: 'A block keeps its span when a value is replaced in place',
