@@ -205,6 +205,19 @@ describe.each(['unpaged', 'paged'])('a service, %s,', (mode) => {
     replica.now += 11_000;
     expect(replica.round(quick)).toEqual(['quick']);
   });
+
+  it('recognizes a slow call again after the bytes of its message were reused', () => {
+    const replica = start();
+    const slow = call((m) => {
+      replica.now += 260;
+      swallow(() => m.get('a'));
+    });
+    const message = service.codecs.commands.encode(slow);
+    expect(replica.round(message)).toEqual([]);
+    message.fill(0xff);
+    replica.now += 1_000;
+    expect(replica.round(slow)).toEqual(['time-limit']);
+  });
 });
 
 describe('a round', () => {

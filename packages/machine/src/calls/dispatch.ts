@@ -1,7 +1,7 @@
 // These functions decide which handler a call of a service may reach, and with which input. The node that
 // receives a call from a client records the caller in it, and refuses internal commands. The node that runs
 // the call looks up the handler, checks the input against its schema, and encodes the result.
-import { compareBytes, RejectCommand, SmaltiError } from '@smalti/core';
+import { type ByteWriter, compareBytes, RejectCommand, SmaltiError } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, ServiceReason } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, parseInput } from '../declaration/call-input.ts';
 import {
@@ -21,7 +21,7 @@ import {
   type ServiceCall,
   serviceCall,
 } from '../formats/service-codecs.ts';
-import { inputCodec, valueCodec } from '../values/value-codec.ts';
+import { encodeInto, inputCodec, valueCodec } from '../values/value-codec.ts';
 import { type Failure, OwnRejection } from './failures.ts';
 
 /** Implements `SenderHooks.fromOutside`. An unknown name passes, because the leader may have newer code. */
@@ -135,11 +135,13 @@ export function checkedInput(
 
 /**
  * Encodes the result of a handler.
+ * @param writer if given, the result is a view that the writer's next use overwrites.
  * @throws TypeError for a promise, and for any other value that cannot be encoded.
  */
-export function encodeResult(result: unknown): Uint8Array {
+export function encodeResult(result: unknown, writer?: ByteWriter): Uint8Array {
   const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
-  if (typeof promise?.then !== 'function') return valueCodec.encode(result);
+  if (typeof promise?.then !== 'function')
+    return writer === undefined ? valueCodec.encode(result) : encodeInto(writer, result);
   // An unhandled rejection would end the process.
   promise.then(undefined, () => {});
   throw new TypeError(

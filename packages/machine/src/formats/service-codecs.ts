@@ -137,8 +137,17 @@ export function encodeCommand(command: ServiceCommand): Uint8Array {
 }
 
 export function decodeCommand(bytes: Uint8Array): ServiceCommand {
+  return readCommand(bytes, copyRest);
+}
+
+/** Decodes as {@link decodeCommand} does, but a call's input is a view of `bytes`, which saves a buffer. */
+export function viewCommand(bytes: Uint8Array): ServiceCommand {
+  return readCommand(bytes, viewRest);
+}
+
+function readCommand(bytes: Uint8Array, readInput: (reader: ValueReader) => Uint8Array): ServiceCommand {
   const reader = new ValueReader(bytes);
-  if (bytes[0] !== 0) return { name: readCallName(reader), since: reader.varint(), input: copyRest(reader) };
+  if (bytes[0] !== 0) return { name: readCallName(reader), since: reader.varint(), input: readInput(reader) };
   reader.skip(3);
   const form = bytes[1] === 0 ? bytes[2] : 0;
   const name = readCallName(reader);
@@ -146,7 +155,7 @@ export function decodeCommand(bytes: Uint8Array): ServiceCommand {
     const flags = reader.u8();
     const sentAtIndex = flags & CallFlag.resent ? reader.varint() : 0;
     const caller = readName(reader);
-    return markResent(serviceCall(name, copyRest(reader), flags, caller), sentAtIndex);
+    return markResent(serviceCall(name, readInput(reader), flags, caller), sentAtIndex);
   }
   if (form === Form.writes) return readWrites(reader, bytes, name);
   if (form !== Form.rejection) throw new DecodeError(`a service has no command of the form ${form}`, 2);
@@ -209,5 +218,9 @@ function readBinary(reader: ValueReader, bytes: Uint8Array): string {
 
 /** A decoded call can outlive the buffer from which it was read. */
 function copyRest(reader: ValueReader): Uint8Array {
-  return new Uint8Array(reader.raw(reader.remaining));
+  return new Uint8Array(viewRest(reader));
+}
+
+function viewRest(reader: ValueReader): Uint8Array {
+  return reader.raw(reader.remaining);
 }

@@ -19,12 +19,12 @@ import { CallFlag } from '../formats/raw-call.ts';
 import {
   appendWrites,
   asCall,
-  decodeCommand,
   encodeRejection,
   encodeWrites,
   NO_INPUT,
   type ServiceCall,
   serviceCall,
+  viewCommand,
 } from '../formats/service-codecs.ts';
 import { createState, MapWriter } from '../maps/machine-map.ts';
 import { type AnyStore, applyWrites, netGrowth, type Writes } from '../store/writes.ts';
@@ -89,6 +89,8 @@ export class CommandRunner implements Batch<Uint8Array> {
   readonly #calls: readonly RoundCall[];
   readonly #freeBytes: { readonly limited: number; readonly unlimited: number };
   readonly #writer = new ByteWriter(COMMAND_BUFFER_BYTES);
+  /** Holds a handler's result until it is copied into the command. */
+  readonly #resultWriter = new ByteWriter();
   #usedMemoryBytes = 0;
   #remainingLogBytes: number;
   #lastScope: WriteSet | null = null;
@@ -198,14 +200,17 @@ export class CommandRunner implements Batch<Uint8Array> {
     return encodeWrites(builtIn[0], 0, encodeResult(false), scope.writes);
   }
 
-  /** Runs the schema and the handler, and returns the encoded result. */
+  /** Runs the schema and the handler, and returns the encoded result, which the next run overwrites. */
   #runHandler(call: ServiceCall, scope: WriteSet, context: ApplyContext): Uint8Array {
     const { table } = this.#deps;
     const operation = findOperation(table, 'command', call);
     const handler = findHandler(operation, context.version);
     const input = checkedInput('command', call, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
-    const result = encodeResult(handler(state, input, this.#createContext(call, scope, context)));
+    const result = encodeResult(
+      handler(state, input, this.#createContext(call, scope, context)),
+      this.#resultWriter,
+    );
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
     // A getter or an iterator in the result can break its encoding, and such an entry would stop every
@@ -272,7 +277,7 @@ export function createCommandTurns(runs: LimitedRuns): CommandTurns {
 
 function decodeCall(command: Uint8Array): Call {
   try {
-    const decoded = asCall(decodeCommand(command)) ?? NO_CALL;
+    const decoded = asCall(viewCommand(command)) ?? NO_CALL;
     const builtIn = decodeTaskCall(decoded);
     if (builtIn === null) return decoded;
     if (builtIn[0] !== '@fire') return { ...decoded, builtIn };

@@ -242,7 +242,14 @@ export class LimitedRuns {
 
   /** Returns true if the call has used its last run. */
   #countOverrun(kind: RunKind, call: ServiceCall, isDiskBound: boolean): boolean {
-    const suspect = this.#findSuspect(kind, call) ?? { kind, call, overruns: 0, diskOverruns: 0, until: 0 };
+    // The input is copied, because it may be a view of a message, which the record would outlive.
+    const suspect = this.#findSuspect(kind, call) ?? {
+      kind,
+      call: { ...call, input: new Uint8Array(call.input) },
+      overruns: 0,
+      diskOverruns: 0,
+      until: 0,
+    };
     if (!this.#suspects.includes(suspect)) this.#suspects.push(suspect);
     if (isDiskBound && suspect.diskOverruns < MAX_DISK_OVERRUNS) suspect.diskOverruns += 1;
     else suspect.overruns += 1;

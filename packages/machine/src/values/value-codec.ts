@@ -72,6 +72,12 @@ export const valueCodec: Codec<unknown> = codecWithDepth(MAX_VALUE_DEPTH);
 /** Encodes the input of a command or query like {@link valueCodec}, with a lower nesting limit. */
 export const inputCodec: Codec<unknown> = codecWithDepth(MAX_INPUT_DEPTH);
 
+/** Encodes a value like {@link valueCodec}, and returns a view that the writer's next use overwrites. */
+export function encodeInto(writer: ByteWriter, value: unknown): Uint8Array {
+  write(writer.reset(), value, MAX_VALUE_DEPTH);
+  return writer.finish();
+}
+
 /** Encodes a value like {@link valueCodec}, as the binary string that a store holds. */
 export function encodeStored(value: unknown): string {
   return fromCharCodes(writeToScratch((writer) => write(writer, value, MAX_VALUE_DEPTH)));
