@@ -314,6 +314,9 @@ importers:
 
   apps/node-cluster:
     dependencies:
+      '@smalti/auto-sync':
+        specifier: workspace:*
+        version: link:../../packages/auto-sync
       '@smalti/cli':
         specifier: workspace:*
         version: link:../../packages/cli
@@ -323,9 +326,15 @@ importers:
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../../packages/keyspace
+      '@smalti/log-replay':
+        specifier: workspace:*
+        version: link:../../packages/log-replay
       '@smalti/server':
         specifier: workspace:*
         version: link:../../packages/server
+      '@smalti/snapshot-sync':
+        specifier: workspace:*
+        version: link:../../packages/snapshot-sync
       '@smalti/storage-chunks':
         specifier: workspace:*
         version: link:../../packages/storage-chunks
@@ -345,12 +354,6 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@smalti/log-replay':
-        specifier: workspace:^
-        version: link:../../packages/log-replay
-      '@smalti/snapshot-sync':
-        specifier: workspace:^
-        version: link:../../packages/snapshot-sync
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2

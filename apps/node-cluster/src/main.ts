@@ -1,6 +1,9 @@
 /** The reference cluster: the `smalti` command, and the parts that each of its nodes is made of. */
+import { autoSync } from '@smalti/auto-sync';
 import { runCommand } from '@smalti/cli';
+import { logReplay } from '@smalti/log-replay';
 import { protocols } from '@smalti/server';
+import { snapshotSync } from '@smalti/snapshot-sync';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
@@ -16,13 +19,9 @@ await runCommand({
     // Nodes exchange messages over WebSockets.
     transport: wsTransport,
 
-    // Every node runs autoSync([logReplay(), snapshotSync()]). For each catch-up, autoSync picks the cheaper
-    // of the two: replaying the missing entries, or fetching the changed chunks of a checkpoint. The flag
-    // --sync makes it prefer one.
-    //
-    // This list adds strategies of your own, which a node tries before autoSync. It cannot remove a built-in
-    // strategy: listing logReplay(options) or snapshotSync(options) only sets that strategy's options.
-    strategies: [],
+    // For each catch-up, autoSync picks the cheaper strategy: replaying the missing entries, or fetching the
+    // changed chunks of a checkpoint. The flag --sync makes it prefer one.
+    sync: [autoSync([logReplay(), snapshotSync()])],
   },
 
   // Clients use the Redis protocol, HTTP and the dashboard.

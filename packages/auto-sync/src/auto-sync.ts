@@ -1,5 +1,5 @@
 import { SmaltiError, type StateSync, withoutCopies } from '@smalti/core';
-import { type AnyStrategy, type ChildMessage, childCodec, type Machine } from './child.ts';
+import { type AnyStrategy, type ChildMessage, childCodec, type Machine, requireSync } from './child.ts';
 import { AutoSyncProvider } from './provider.ts';
 import { AutoSyncSession } from './session.ts';
 
@@ -62,7 +62,7 @@ export function autoSync(
   const sorted = [...strategies].sort((a, b) => (a.name < b.name ? -1 : 1));
   const order = strategies.map((strategy) => sorted.indexOf(strategy));
   const installs = strategies.some((each) => each.installs === true);
-  return {
+  const combined: StateSync<Machine, ChildMessage> = {
     descriptor: {
       name: '@smalti/auto-sync',
       version: '0.8.0-dev',
@@ -80,5 +80,17 @@ export function autoSync(
     createProvider: (context) => new AutoSyncProvider(sorted, context),
     createSession: (context, position, leaderCommit, entries) =>
       new AutoSyncSession({ strategies: sorted, order, choose, position, leaderCommit, entries }, context),
+    withArchive: (archive) =>
+      autoSync(
+        strategies.map(
+          (strategy) => requireSync(strategy, 'withArchive', strategy.withArchive?.(archive)) ?? strategy,
+        ),
+        { choose, name },
+      ),
   };
+  // A ready-made node rebuilds the strategy from these parts to apply its settings. A wrapper does not copy
+  // the property, because it is not enumerable.
+  return Object.defineProperty(combined, Symbol.for('@smalti/auto-sync/parts'), {
+    value: { strategies: [...strategies], choose },
+  });
 }

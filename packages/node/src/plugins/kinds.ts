@@ -65,9 +65,17 @@ export const PLUGIN_KINDS = {
    */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
   /**
-   * The sync strategies that a lagging node tries, in this order, before the built-in
-   * `autoSync([logReplay(), snapshotSync()])`. The list cannot remove a built-in strategy: listing one only
-   * sets its options.
+   * The node's whole list of sync strategies, in the order in which a lagging node tries them. Default:
+   * `[autoSync([logReplay(), snapshotSync()])]`.
+   *
+   * The flag `--sync`, the archive and {@link Plugins.strategies} apply to these strategies, also inside an
+   * `autoSync`. The list does not affect the group id, but two nodes share an `autoSync` only if it has the
+   * same children on both. A group without `snapshotSync` or a similar strategy never compacts its log.
+   */
+  sync: { contract: 'state-sync', check: checkWholeList },
+  /**
+   * Further sync strategies, which a lagging node tries in this order before those of {@link Plugins.sync}.
+   * This list removes no strategy: an item with the name of a strategy in that list only sets its options.
    */
   strategies: { contract: 'state-sync', check: checkStrategies },
   /** Finds the other nodes, in place of the DNS discovery of the `discover` option. Default: none. */
@@ -114,6 +122,12 @@ function factoryKind<Given>(kind: FactoryKind): PluginKind<Given> {
 /** The return type is that of the option, which also takes functions. */
 function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnyStateSync))[] {
   return createStrategies(value);
+}
+
+function checkWholeList(value: unknown): ReturnType<typeof checkStrategies> {
+  const list = checkStrategies(value);
+  if (list.length === 0) throw new RangeError('must not be empty, or a lagging node could never catch up');
+  return list;
 }
 
 /**

@@ -15,7 +15,8 @@ export interface PluginStatus {
 /** The plugins of one node: the configured values, and the descriptors of the plugins in use. */
 export class NodePlugins {
   readonly given: Plugins;
-  readonly #inUse = new Map<string, readonly unknown[]>();
+  /** The status lists the strategies of `sync` under the kind `strategies`. */
+  readonly #inUse = new Map<string, readonly unknown[]>([['sync', []]]);
 
   /** For each kind of plugin, a later layer overrides an earlier one. */
   constructor(...layers: readonly (Plugins | undefined)[]) {

@@ -639,7 +639,7 @@ export const SETTINGS = {
     option: 'plugins',
     type: { check: checks.object as checks.Check<Plugins>, fields: PLUGIN_CHECKS, ts: 'Plugins' },
     default: {},
-    help: 'Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator.',
+    help: 'Replaces the stores, the transport or the sync strategies, and adds an archive, further strategies, discovery or a ticket validator.',
   },
   logLevel: {
     flag: 'log-level',

@@ -4,8 +4,10 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { autoSync } from '@smalti/auto-sync';
 import { declareBorrower, silentLogger, toPeerId } from '@smalti/core';
 import { CheckedMachine, checkedTransport } from '@smalti/core/internal';
+import { logReplay } from '@smalti/log-replay';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
@@ -117,6 +119,7 @@ const WRAPPERS: Record<string, (members: object) => Any> = {
     wrapEvents({ bonded }).bonded({ ...bond, ...members });
     return bonded.mock.calls[0]?.[0];
   },
+  StateSync: (members) => autoSync([{ ...requiredOf(logReplay(), 'StateSync'), ...members }]),
   StateMachine: wrapMachine,
   SnapshotStateMachine: wrapMachine,
   Snapshot: (members) => wrapMachine({ createSnapshot: () => members }).createSnapshot(1),
@@ -126,7 +129,7 @@ const WRAPPERS: Record<string, (members: object) => Any> = {
 const UNWRAPPED = [
   ...['Clock', 'Hasher', 'Meter', 'Pacer', 'Scheduler'],
   ...['ArchiveObject', 'LinkEvents', 'LogWrite', 'TicketClaims', 'TicketGrants'],
-  ...['StateSync', 'SyncProvider', 'SyncSession', 'SyncProgress', 'SnapshotView', 'SnapshotWriter'],
+  ...['SyncProvider', 'SyncSession', 'SyncProgress', 'SnapshotView', 'SnapshotWriter'],
   ...['SyncContext', 'SyncProviderContext', 'SyncSessionContext'],
 ];
 
@@ -152,6 +155,7 @@ const CALLS: Record<string, { readonly args?: unknown[]; readonly result?: unkno
   nextDeadline: { result: null },
   calendarLead: { result: null },
   openSnapshot: { result: null },
+  close: { args: [] },
   spans: { result: [] },
   appendFrom: { args: [{ next: () => false }] },
   finishAppending: { result: true },
@@ -167,7 +171,15 @@ const DEFAULTS: Record<string, unknown> = {
   isPaged: false,
 };
 /** These methods are always present, because the wrapper needs them for its own work. */
-const ALWAYS_PRESENT = ['onFault', 'arriving', 'objected', 'close', 'finishAppending', 'stored'];
+const ALWAYS_PRESENT = [
+  'onFault',
+  'arriving',
+  'objected',
+  'close',
+  'finishAppending',
+  'stored',
+  'withArchive',
+];
 /** `CheckedMachine` calls these methods itself, around `apply`. */
 const CALLED_BY_WRAPPER = ['beginBatch', 'endBatch'];
 

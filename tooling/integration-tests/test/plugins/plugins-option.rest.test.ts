@@ -120,6 +120,8 @@ it.each([
   [{ logStore: MemorySnapshotStore }, /plugins.logStore.*pass it where a snapshot-store/],
   [{ logStore: () => undefined }, /plugins.logStore.*no plugin descriptor/],
   [{ strategies: logReplay() }, /plugins.strategies .*must be a list/],
+  [{ sync: [] }, /plugins.sync .*must not be empty/],
+  [{ sync: 'snapshot' }, /plugins.sync .*must be a list/],
   [{ strategies: [{}] }, /plugins.strategies .*item 0 must be a sync strategy/],
   [{ strategies: [openSqlite] }, /plugins.strategies .*item 0 must be a sync strategy/],
   [{ strategies: [memoryStore] }, /plugins.strategies .*item 0 must be a sync strategy/],

@@ -76,7 +76,7 @@ export interface MemberOptions extends ServerOptions {
   readonly paging?: boolean | Section<'paging'>;
   /** A custom state machine: the result of `defineService` or `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` method returns one. Default: the built-in keyspace. */
   readonly machine?: MachineFactory | MachineOpener;
-  /** Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator. */
+  /** Replaces the stores, the transport or the sync strategies, and adds an archive, further strategies, discovery or a ticket validator. */
   readonly plugins?: Plugins;
   /** Receives the log messages: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;
