@@ -1,14 +1,8 @@
-import { mkdtemp, realpath } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import type { PeerId } from '@smalti/core';
-import { type ControlledHarness, DISK_CONTROL } from '../log-store/disk-control.ts';
+import type { GroupLog, LogStore, PeerId, SmaltiError, StoreCallback } from '@smalti/core';
 import type { LogStoreAbility, LogStoreFactory } from '../log-store/harness.ts';
-import { ComplianceError } from '../suite/expect.ts';
-import { ChildStore } from './child-store.ts';
-import { RealDisk } from './real-disk.ts';
+import { ChildHarness, createDirectory } from './child-harness.ts';
+import type { ChildStore } from './child-store.ts';
+import { type LogStoreFacts, RECORD_TARGET } from './protocol.ts';
 
 /** The options for testing a store in a child process. */
 export interface ChildProcessLogStore {
@@ -29,10 +23,14 @@ export interface ChildProcessLogStore {
   readonly directory?: string;
 }
 
-/** The length of one step in milliseconds. A disk write takes a few dozen steps. */
-const STEP_MS = 0.1;
-const CALLBACK_TIMEOUT_MS = 120_000;
 const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
+const GETTERS: ReadonlySet<string> = new Set([
+  'groups',
+  ...['group', 'hardState', 'base', 'last', 'terms', 'configurations', 'bytes'],
+]);
+const CALLBACK_METHODS: ReadonlySet<string> = new Set([
+  ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe', 'replace'],
+]);
 
 /**
  * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in
@@ -54,96 +52,38 @@ const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'forei
 export function childProcessLogStore(options: ChildProcessLogStore): LogStoreFactory {
   return {
     abilities: options.abilities ?? ABILITIES,
-    create: async () => {
-      const directory = await mkdtemp(join(options.directory ?? tmpdir(), 'smalti-compliance-'));
-      return new ChildHarness(options, await realpath(directory));
-    },
+    create: async () => new LogStoreChildHarness(options, await createDirectory(options)),
   };
 }
 
-class ChildHarness implements ControlledHarness {
-  readonly #options: ChildProcessLogStore;
-  readonly #disk: RealDisk;
-  readonly #children = new Set<ChildStore>();
-  /** The functions that fail the waits in progress. */
-  readonly #pendingRejects = new Set<(error: Error) => void>();
-
-  constructor(options: ChildProcessLogStore, directory: string) {
-    this.#options = options;
-    this.#disk = new RealDisk(directory, {
-      newest: () => [...this.#children].at(-1) as ChildStore,
-      killAll: () => this.crash(),
-    });
+class LogStoreChildHarness extends ChildHarness {
+  async open(node: PeerId): Promise<LogStore> {
+    return createProxy(await this.start(node), 0) as LogStore;
   }
+}
 
-  get [DISK_CONTROL](): RealDisk {
-    return this.#disk;
-  }
-
-  async open(node: PeerId): Promise<ChildStore['store']> {
-    const { program, options = null } = this.#options;
-    const start = { directory: this.#disk.directory, node, options };
-    const child = new ChildStore(fileURLToPath(program), start, this.#disk.launcher, (error) => {
-      for (const fail of this.#pendingRejects) fail(error);
-    });
-    this.#children.add(child);
-    try {
-      await child.opened;
-    } catch (error) {
-      await this.#killChild(child);
-      throw error;
-    }
-    return child.store;
-  }
-
-  /** Rejects if a child crashes meanwhile, because `work` would then never settle. */
-  drive<T>(work: Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => {
-      this.#pendingRejects.add(reject);
-      const message = `timed out after ${CALLBACK_TIMEOUT_MS} ms waiting for the store: it must call back, also after an error`;
-      const timer = setTimeout(() => reject(new ComplianceError(message)), CALLBACK_TIMEOUT_MS).unref();
-      void work.then(resolve, reject).then(() => {
-        clearTimeout(timer);
-        this.#pendingRejects.delete(reject);
-      });
-    });
-  }
-
-  async pass(steps: number): Promise<void> {
-    await delay(Math.max(1, steps * STEP_MS));
-  }
-
-  async crash(): Promise<void> {
-    for (const child of this.#children) await this.#killChild(child);
-  }
-
-  fill(): Promise<void> {
-    return Promise.reject(new ComplianceError('the disk of a child process cannot be filled'));
-  }
-
-  free(): Promise<void> {
-    return this.fill();
-  }
-
-  breakDown(): Promise<void> {
-    return Promise.reject(new ComplianceError('the disk of a child process cannot be broken'));
-  }
-
-  readFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
-    return this.#disk.readFiles();
-  }
-
-  flipBit(path: string, offset: number): Promise<void> {
-    return this.#disk.flipBit(path, offset);
-  }
-
-  async dispose(): Promise<void> {
-    await this.crash();
-    await this.#disk.remove();
-  }
-
-  async #killChild(child: ChildStore): Promise<void> {
-    this.#children.delete(child);
-    await child.kill();
-  }
+/** Returns a proxy for the store (target 0), its record or one of its logs. It also forwards getters. */
+function createProxy(child: ChildStore, target: number): LogStore | GroupLog {
+  const { properties, hasRecord } = child.facts as LogStoreFacts;
+  return new Proxy({} as LogStore & GroupLog, {
+    get: (_, member) => {
+      const name = String(member);
+      if (name === 'then') return undefined;
+      if (name === 'record') return hasRecord ? createProxy(child, RECORD_TARGET) : undefined;
+      if (target === 0 && name in properties) return properties[name as keyof typeof properties];
+      if (GETTERS.has(name)) return child.get(target, name);
+      if (name === 'onFault')
+        return (listener: (error: SmaltiError) => void) => {
+          child.onFault = listener;
+        };
+      if (!CALLBACK_METHODS.has(name))
+        return (...args: readonly unknown[]) => child.call(target, name, ...args);
+      return (...given: readonly unknown[]): void => {
+        const done = given.at(-1) as StoreCallback<unknown>;
+        child.submit<unknown>(target, name, given.slice(0, -1), (error, value) =>
+          done(error, error === null && name === 'openGroup' ? createProxy(child, value as number) : value),
+        );
+      };
+    },
+  });
 }

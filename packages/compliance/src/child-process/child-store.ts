@@ -1,29 +1,19 @@
 import { deserialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
-import type { GroupLog, LogStore, SmaltiError, StoreCallback } from '@smalti/core';
+import type { SmaltiError, StoreCallback } from '@smalti/core';
 import {
   type ChildOptions,
   MAX_REPLY_BYTES,
   type Mailbox,
   MailboxState,
   openMailbox,
-  RECORD_TARGET,
   type Reply,
   type Request,
-  type StoreProperties,
   unpackError,
 } from './protocol.ts';
 
 /** The timeout for a reply from the child, in milliseconds. */
 const REPLY_TIMEOUT_MS = 30_000;
-const GETTERS: ReadonlySet<string> = new Set([
-  'groups',
-  ...['group', 'hardState', 'base', 'last', 'terms', 'configurations', 'bytes'],
-]);
-const CALLBACK_METHODS: ReadonlySet<string> = new Set([
-  ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe', 'replace'],
-]);
-
 /** The bridge thread's entry point, which is next to this file in both the sources and the build. */
 const BRIDGE_ENTRY = new URL(
   import.meta.url.endsWith('.ts') ? './bridge.ts' : './bridge.js',
@@ -42,13 +32,18 @@ function deferred(): Deferred {
   return { promise, resolve: () => ends.resolve?.(), reject: (error) => ends.reject?.(error) };
 }
 
-/** A proxy for a store in a child process. It forwards all calls, including getters. */
+/** The connection to a store in a child process. */
 export class ChildStore {
-  readonly store: LogStore = this.#createProxy(0) as LogStore;
   /** Resolves when the child has exited. */
   readonly exited: Promise<void>;
   /** Resolves when the store is open, or rejects with the error from opening it. */
   readonly opened: Promise<void>;
+  /** The constant properties of the store, once it is open. */
+  facts: unknown = null;
+  /** Receives the fatal error of the store. */
+  onFault: (error: SmaltiError) => void = () => {};
+  /** True once the harness has killed the child. */
+  isKilled = false;
   /** The child's process id, once the store is open. */
   pid: number | null = null;
   /** True if the harness makes the child's I/O fail, through its launcher or later. */
@@ -56,12 +51,8 @@ export class ChildStore {
   readonly #worker: Worker;
   readonly #mailbox: Mailbox;
   readonly #callbacks = new Map<number, StoreCallback<unknown>>();
-  #onFault: (error: SmaltiError) => void = () => {};
   #lastRequestId = 0;
-  #dead = false;
-  #hasRecord = false;
   #isLastRequest = false;
-  #properties: Partial<StoreProperties> = {};
 
   /**
    * @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks
@@ -83,15 +74,14 @@ export class ChildStore {
     this.exited = exited.promise;
     this.#worker.on('message', (reply: Reply) => {
       if (reply.type === 'opened') {
-        this.#properties = reply.facts;
+        this.facts = reply.facts;
         this.pid = reply.pid;
-        this.#hasRecord = reply.hasRecord;
         opened.resolve();
       } else if (reply.type === 'refused') opened.reject(unpackError(reply.error));
       else if (reply.type === 'exited') {
-        if (this.#properties.descriptor === undefined)
+        if (this.pid === null)
           opened.reject(new Error(`the child process ${reply.how} before the store was open`));
-        else if (!this.#dead) onCrash(new Error(`the child process ${reply.how}`));
+        else if (!this.isKilled) onCrash(new Error(`the child process ${reply.how}`));
         exited.resolve();
       } else this.#onMessage(reply);
     });
@@ -105,7 +95,7 @@ export class ChildStore {
 
   /** Kills the child with SIGKILL. No more of the store's callbacks run. */
   async kill(): Promise<void> {
-    this.#dead = true;
+    this.isKilled = true;
     this.#callbacks.clear();
     this.#worker.postMessage('kill');
     await this.exited;
@@ -120,9 +110,24 @@ export class ChildStore {
     return Promise.race([this.exited, new Promise<void>((_, reject) => submit(reject))]);
   }
 
+  /** Reads a member of an object in the child. */
+  get(target: number, name: string): unknown {
+    return this.#requestSync({ target, kind: 'get', name, args: [] });
+  }
+
+  /** Calls a synchronous method of an object in the child. */
+  call(target: number, name: string, ...args: readonly unknown[]): unknown {
+    return this.#requestSync({ target, kind: 'call', name, args });
+  }
+
+  /** Calls a method that takes a callback after `args`. */
+  submit<T>(target: number, name: string, args: readonly unknown[], done: StoreCallback<T>): void {
+    this.#requestSync({ target, kind: 'submit', name, args }, done as StoreCallback<unknown>);
+  }
+
   #onMessage(reply: Reply): void {
-    if (this.#dead) return;
-    if (reply.type === 'fault') this.#onFault(unpackError(reply.error) as SmaltiError);
+    if (this.isKilled) return;
+    if (reply.type === 'fault') this.onFault(unpackError(reply.error) as SmaltiError);
     if (reply.type !== 'done') return;
     const done = this.#callbacks.get(reply.id);
     this.#callbacks.delete(reply.id);
@@ -134,7 +139,7 @@ export class ChildStore {
     request: Omit<Request, 'id' | 'isLast' | 'isDiskFailing'>,
     done?: StoreCallback<unknown>,
   ): unknown {
-    if (this.#dead) throw new Error('the store was killed');
+    if (this.isKilled) throw new Error('the store was killed');
     this.#lastRequestId += 1;
     const id = this.#lastRequestId;
     if (done !== undefined) this.#callbacks.set(id, done);
@@ -161,33 +166,5 @@ export class ChildStore {
     if (reply.error === null) return reply.value;
     this.#callbacks.delete(id);
     throw unpackError(reply.error);
-  }
-
-  /** Returns a proxy for the store (target 0), its record or one of its logs. */
-  #createProxy(target: number): LogStore | GroupLog {
-    return new Proxy({} as LogStore & GroupLog, {
-      get: (_, member) => {
-        const name = String(member);
-        if (name === 'then') return undefined;
-        if (name === 'record') return this.#hasRecord ? this.#createProxy(RECORD_TARGET) : undefined;
-        if (target === 0 && name in this.#properties) return this.#properties[name as keyof StoreProperties];
-        if (GETTERS.has(name)) return this.#requestSync({ target, kind: 'get', name, args: [] });
-        if (name === 'onFault')
-          return (listener: (error: SmaltiError) => void) => {
-            this.#onFault = listener;
-          };
-        if (!CALLBACK_METHODS.has(name)) {
-          return (...args: readonly unknown[]) => this.#requestSync({ target, kind: 'call', name, args });
-        }
-        return (...given: readonly unknown[]): void => {
-          const done = given.at(-1) as StoreCallback<unknown>;
-          const args = given.slice(0, -1);
-          this.#requestSync({ target, kind: 'submit', name, args }, (error, value) => {
-            const log = error === null && name === 'openGroup' ? this.#createProxy(value as number) : value;
-            done(error as null, log);
-          });
-        };
-      },
-    });
   }
 }

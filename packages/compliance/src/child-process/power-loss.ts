@@ -72,7 +72,9 @@ export function afterPowerLoss(
     const { writes = [], wasSynced = false, renamedFrom = null } = histories.get(path) ?? {};
     const old = before.get(path);
     // Without any sync, the changes that were made through a memory map are lost too.
-    const kept = wasSynced ? undoUnsynced(old ?? new Uint8Array(0), bytes, writes) : old;
+    // A new file that is empty has no contents to lose.
+    const unsynced = old ?? (bytes.length === 0 ? bytes : undefined);
+    const kept = wasSynced ? undoUnsynced(old ?? new Uint8Array(0), bytes, writes) : unsynced;
     if (kept !== undefined) files.set(renamedFrom ?? path, kept);
     if (renamedFrom !== null && old !== undefined) files.set(path, old);
   }

@@ -5,6 +5,7 @@ import {
   type LogStore,
   type PeerId,
   SmaltiError,
+  type SnapshotStore,
 } from '@smalti/core';
 
 /** The arguments of a child process. */
@@ -14,10 +15,12 @@ export interface ChildOptions {
   readonly options: unknown;
 }
 
-/** The target of requests to the store's node record. */
+/** The target of requests to a log store's node record. */
 export const RECORD_TARGET = -1;
+/** The target of requests to a snapshot store's clock. */
+export const CLOCK_TARGET = -2;
 
-/** A request to an object in the child. Target 0 is the store, and higher targets are logs. */
+/** A request to an object in the child. Target 0 is the store, and higher targets are its logs or leases. */
 export interface Request {
   readonly id: number;
   readonly target: number;
@@ -39,8 +42,19 @@ export interface PackedError {
   readonly facts?: ErrorFacts;
 }
 
-/** A store's constant properties. They stay available after the child has exited. */
-export type StoreProperties = Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
+/** The constant properties of a log store. They stay available after the child has exited. */
+export interface LogStoreFacts {
+  readonly properties: Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
+  readonly hasRecord: boolean;
+}
+
+/** The constant properties of a snapshot store, and the optional methods that it has. */
+export interface SnapshotStoreFacts {
+  readonly properties: Pick<SnapshotStore, 'descriptor' | 'durable' | 'checkpointVersion'>;
+  readonly supportsGetNow: boolean;
+  readonly supportsGetMany: boolean;
+  readonly supportsHasTree: boolean;
+}
 
 /**
  * A message from the child, such as the outcome of opening, a reply to a request, or the result of a
@@ -49,9 +63,8 @@ export type StoreProperties = Pick<LogStore, 'descriptor' | 'identity' | 'durabl
 export type Reply =
   | {
       readonly type: 'opened';
-      readonly facts: StoreProperties;
+      readonly facts: LogStoreFacts | SnapshotStoreFacts;
       readonly pid: number;
-      readonly hasRecord: boolean;
     }
   | { readonly type: 'refused'; readonly error: PackedError }
   | {
@@ -74,8 +87,8 @@ export type Reply =
 
 export function packError(error: unknown): PackedError {
   if (error instanceof SmaltiError) {
-    const { name, message, code, retryable, outcome } = error;
-    return { name, message, code, facts: { retryable, outcome } };
+    const { name, message, code, retryable, outcome, details } = error;
+    return { name, message, code, facts: { retryable, outcome, details } };
   }
   const { name, message } = error instanceof Error ? error : new Error(String(error));
   return { name, message };

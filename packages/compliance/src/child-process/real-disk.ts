@@ -1,5 +1,5 @@
 /*
- * This file injects disk faults for the compliance tests of a log store that runs in a child process.
+ * This file injects disk faults for the compliance tests of a store that runs in a child process.
  * `strace` delays or fails the store's system calls, and `prlimit` makes its writes fail. If the needed
  * program does not work on this system, the test case is skipped.
  */
@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { open, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import type { StoreCallback } from '@smalti/core';
-import { type DiskControl, PARTIAL_WRITE_BYTES, SYNCS_BEFORE_FAILURE } from '../log-store/disk-control.ts';
+import { type DiskControl, PARTIAL_WRITE_BYTES, SYNCS_BEFORE_FAILURE } from '../suite/disk-control.ts';
 import { skip } from '../suite/skip.ts';
 import type { ChildStore } from './child-store.ts';
 import { afterPowerLoss, parseTrace, type SystemCall, TRACED_CALLS } from './power-loss.ts';
@@ -20,6 +20,7 @@ const READ_CALLS = 'read,readv,pread64,preadv';
  * first.
  */
 const SYNC_DELAY_US = 50_000;
+const BACKGROUND_MS = 10_000;
 const MAX_FILE_BYTES = 2 ** 31 - 1;
 
 /** The processes that use a {@link RealDisk}. */
@@ -34,6 +35,7 @@ export interface StoreProcesses {
  */
 export class RealDisk implements DiskControl {
   readonly directory: string;
+  readonly backgroundMs = BACKGROUND_MS;
   /** The command and arguments under which the next child process runs, or an empty list. */
   launcher: readonly string[] = [];
   readonly #traceFile: string;
@@ -76,9 +78,10 @@ export class RealDisk implements DiskControl {
     );
   }
 
-  async losePowerAfter(submit: (done: StoreCallback) => void): Promise<void> {
+  async losePowerAfter(submit: (done: StoreCallback) => void, prepare?: () => Promise<void>): Promise<void> {
     const start = this.#calls().length;
     const before = await this.#contents();
+    await prepare?.();
     await this.#processes.newest().killAfter(submit);
     await this.repair();
     const after = await this.#contents();

@@ -2,7 +2,14 @@ import { Buffer } from 'node:buffer';
 import type { Entry } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { ComplianceError, check } from '../suite/expect.ts';
-import { skip } from '../suite/skip.ts';
+import {
+  findBytes,
+  findText,
+  flipAll,
+  type Place,
+  readStoredFiles,
+  type StoredFile,
+} from '../suite/stored-files.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { hardState, incompressibleCommands, testGroupId } from './entries.ts';
 import type { LogStoreFixture } from './fixture.ts';
@@ -14,19 +21,12 @@ const VOTED = hardState(7, 'n2');
 /** The offset of one byte of each field in an entry's frame. */
 const FRAME_OFFSETS = { length: 3, index: 9, format: 33, payload: 60 };
 const FILE_HEADER_BYTES = 32;
-const QUOTE = 0x22;
 
 /** The files of a closed store, and the values to look for in them. */
 interface Written {
-  readonly files: readonly { readonly path: string; readonly bytes: Buffer }[];
+  readonly files: readonly StoredFile[];
   readonly incarnation: string;
   readonly frame: Buffer;
-}
-
-/** One byte of a file. */
-interface Place {
-  readonly path: string;
-  readonly offset: number;
 }
 
 /**
@@ -39,14 +39,15 @@ export const damageCases: readonly LogStoreCase[] = [
       `damaged-entry-${field}`,
       `does not silently end the log at an entry whose ${field} is damaged`,
       'a damaged entry silently ends the log',
-      (fixture, written) => flipAll(fixture, findBytes(written, written.frame, offset), 'an entry'),
+      (fixture, written) =>
+        flipAll(fixture.files, findBytes(written.files, written.frame, offset), 'an entry'),
     ),
   ),
   metadataCase('identity', 'a damaged identity', (fixture, written) =>
-    flipAll(fixture, findIdentity(written), 'the incarnation'),
+    flipAll(fixture.files, findIdentity(written), 'the incarnation'),
   ),
   metadataCase('vote', 'a damaged hard state', (fixture, written) =>
-    flipAll(fixture, findId(written, VOTED.vote ?? ''), 'the vote'),
+    flipAll(fixture.files, findId(written, VOTED.vote ?? ''), 'the vote'),
   ),
   metadataCase('header', 'a damaged file header', async (fixture, written) => {
     for (const { path, bytes } of metadataFiles(written)) {
@@ -94,10 +95,7 @@ async function writeAndClose(fixture: LogStoreFixture): Promise<Written> {
   await fixture.close(store);
   // A restart shows that the undamaged store opens, and lets a database move the data out of its own journal.
   await fixture.close((await fixture.openLog()).store);
-  const files = [...(await access.readFiles())]
-    .map(([path, bytes]) => ({ path, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) }))
-    .filter(({ bytes }) => bytes.length > 0);
-  if (files.length === 0) skip('the store keeps no files in its directory');
+  const files = await readStoredFiles(access);
   return { files, incarnation, frame: Buffer.from((entries[DAMAGED_INDEX - 1] as Entry).frame) };
 }
 
@@ -117,12 +115,6 @@ async function describeLoss(fixture: LogStoreFixture): Promise<string | null> {
   return length < ENTRY_COUNT ? `a read returns ${length} of ${ENTRY_COUNT} entries` : null;
 }
 
-async function flipAll(fixture: LogStoreFixture, places: readonly Place[], name: string): Promise<void> {
-  if (places.length === 0)
-    skip(`${name} was not found in the store's files, which may be compressed or encrypted`);
-  for (const { path, offset } of places) await fixture.files.flipBit(path, offset);
-}
-
 /** Returns the files that hold the identity, or all files if the identity is not found. */
 function metadataFiles(written: Written): Written['files'] {
   const paths = new Set(findIdentity(written).map(({ path }) => path));
@@ -133,33 +125,7 @@ function findIdentity(written: Written): Place[] {
   return findId(written, written.incarnation);
 }
 
-/**
- * Finds a byte in each copy of an id that ends with an incarnation. It prefers the quote or length before the
- * text, whose damage makes a parser fail even without a checksum. Any other byte there is left alone, because
- * it may belong to a database key.
- */
-function findId(written: Written, id: string): Place[] {
-  const prefixed = [QUOTE, id.length].flatMap((prefix) =>
-    find(written, Buffer.from(String.fromCharCode(prefix) + id), 0),
-  );
-  return prefixed.length > 0 ? prefixed : findBytes(written, Buffer.from(id.slice(-32), 'hex'), 8);
-}
-
-/** Finds the byte at `offset` in each copy of `value`, whether it is stored as bytes, in hex or in base64. */
-function findBytes(written: Written, value: Buffer, offset: number): Place[] {
-  const inBase64 = [0, 1, 2].flatMap((shift) => {
-    const text = value.subarray(shift).toString('base64').slice(0, -4);
-    return find(written, Buffer.from(text), Math.ceil(((offset - shift) * 4) / 3));
-  });
-  const inHex = find(written, Buffer.from(value.toString('hex')), 2 * offset + 1);
-  return [...find(written, value, offset), ...inHex, ...inBase64];
-}
-
-function find({ files }: Written, pattern: Buffer, offset: number): Place[] {
-  const places: Place[] = [];
-  for (const { path, bytes } of files) {
-    for (let at = bytes.indexOf(pattern); at >= 0; at = bytes.indexOf(pattern, at + pattern.length))
-      places.push({ path, offset: at + offset });
-  }
-  return places;
+/** Finds a byte in each copy of an id that ends with an incarnation. */
+function findId({ files }: Written, id: string): Place[] {
+  return findText(files, id, Buffer.from(id.slice(-32), 'hex'));
 }

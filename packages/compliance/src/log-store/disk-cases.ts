@@ -1,21 +1,23 @@
-import { cursor, type GroupLog } from '@smalti/core';
+import { cursor } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { ComplianceError, check } from '../suite/expect.ts';
+import {
+  blame,
+  checkSyncErrors,
+  isAcknowledged,
+  MAX_KEPT_SHARE,
+  skipUnopened,
+} from '../suite/disk-checks.ts';
+import { check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { LogStoreCase } from './case-list.ts';
-import { SYNCS_BEFORE_FAILURE } from './disk-control.ts';
 import { commands, hardState, incompressibleCommands } from './entries.ts';
 import type { LogStoreFixture } from './fixture.ts';
 import { applyChange, type Change, EMPTY, formatLog, submit } from './model.ts';
 
 const ENTRY_BYTES = 16_000;
 const MAX_FAILING_WRITES = 128;
-/** A store may sync in the background too, and report that failure with a later write. */
-const MAX_UNREPORTED_SYNCS = 3;
 const MIN_ROUND_ENTRIES = 4;
 const MAX_WRITE_ENTRIES = 512;
-/** A store frees space if its files are smaller than this share of the bytes that were written. */
-const MAX_KEPT_SHARE = 0.75;
 
 const FIRST: Change = { kind: 'write', write: { entries: commands(1, 5, 1), hardState: hardState(1, 'n1') } };
 const SYNCED_CHANGES: readonly (readonly [id: string, name: string, change: Change])[] = [
@@ -63,21 +65,10 @@ export const diskCases: readonly LogStoreCase[] = [
     requires: ['reopen', 'crash'],
     async run(fixture) {
       const countFailures = fixture.disk.failSyncs();
-      const { log } = await fixture
-        .openLog()
-        .catch((error) => skip(`the store did not open within ${SYNCS_BEFORE_FAILURE} syncs: ${error}`));
-      let unreported = 0;
-      for (let index = 1; index <= 6 * SYNCS_BEFORE_FAILURE; index++) {
-        const before = countFailures();
-        const write = { entries: commands(index, index, 1) };
-        if (!(await isAcknowledged(fixture, log, { kind: 'write', write }))) return;
-        if (countFailures() > before) unreported += 1;
-        check(
-          unreported < MAX_UNREPORTED_SYNCS,
-          `the store swallows sync errors: it acknowledged ${unreported} writes whose sync had failed. Pass the error on`,
-        );
-      }
-      skip('the store makes no sync calls that could fail, as with O_DSYNC');
+      const { log } = await fixture.openLog().catch(skipUnopened);
+      await checkSyncErrors(countFailures, 'writes', (index) =>
+        fixture.apply(log, { kind: 'write', write: { entries: commands(index, index, 1) } }),
+      );
     },
   },
 ];
@@ -115,7 +106,7 @@ async function checkFailingWrites(fixture: LogStoreFixture, when: 'at once' | 'p
   let hasFailed = false;
   while (!hasFailed && acknowledged.length < MAX_FAILING_WRITES) {
     const entries = incompressibleCommands(random, acknowledged.length + 1, 1, ENTRY_BYTES);
-    hasFailed = !(await isAcknowledged(fixture, log, { kind: 'write', write: { entries } }));
+    hasFailed = !(await isAcknowledged(fixture.apply(log, { kind: 'write', write: { entries } })));
     if (!hasFailed) acknowledged.push(...entries);
   }
   await disk.repair();
@@ -169,24 +160,4 @@ async function checkGrowth(
 
 function resetTo(index: number): Change {
   return { kind: 'reset', cursor: cursor(1, index), hardState: hardState(1, 'n1'), configuration: null };
-}
-
-/**
- * Returns false if the store reports an error. A native library that ends its process has acknowledged
- * nothing either.
- */
-function isAcknowledged(fixture: LogStoreFixture, log: GroupLog, change: Change): Promise<boolean> {
-  return fixture.apply(log, change).then(
-    () => true,
-    (error: unknown) => (error instanceof ComplianceError ? Promise.reject(error) : false),
-  );
-}
-
-/** Puts the likely bug in front of the error of `work`. */
-async function blame(bug: string, work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    throw new ComplianceError(`${bug}: ${error instanceof Error ? error.message : error}`, { cause: error });
-  }
 }

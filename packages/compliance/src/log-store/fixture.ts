@@ -7,10 +7,10 @@ import {
   type StoreCallback,
   toIndex,
 } from '@smalti/core';
+import { type ControlledHarness, DISK_CONTROL, type DiskControl } from '../suite/disk-control.ts';
 import { ComplianceError, check, same } from '../suite/expect.ts';
 import type { StoreFiles } from '../suite/refusal.ts';
 import { skip } from '../suite/skip.ts';
-import { type ControlledHarness, DISK_CONTROL, type DiskControl } from './disk-control.ts';
 import { NODE, testGroupId } from './entries.ts';
 import type { LogStoreAbility, LogStoreHarness } from './harness.ts';
 import {

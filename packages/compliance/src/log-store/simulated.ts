@@ -1,15 +1,9 @@
 import type { LogStore, PeerId } from '@smalti/core';
-import { type SimDiskOptions, type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
+import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
+import { type ControlledHarness, DISK_CONTROL } from '../suite/disk-control.ts';
 import { simulatedFiles } from '../suite/refusal.ts';
-import { skip } from '../suite/skip.ts';
-import {
-  type ControlledHarness,
-  DISK_CONTROL,
-  type DiskControl,
-  PARTIAL_WRITE_BYTES,
-  SYNCS_BEFORE_FAILURE,
-} from './disk-control.ts';
-import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
+import { simulatedDiskControl } from '../suite/simulated-disk.ts';
+import type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from './harness.ts';
 
 /**
  * The options for testing a log store that does all its I/O through the platform ports (interfaces such as
@@ -53,7 +47,7 @@ export function simulatedLogStore(store: SimulatedLogStore): LogStoreFactory {
 function createHarness(
   { open, disk, tornSectors = false, abilities = ABILITIES }: SimulatedLogStore,
   seed: number,
-): ControlledHarness {
+): LogStoreHarness & ControlledHarness {
   const sim = new Simulation({ seed });
   const node = sim.node('n1', disk === undefined ? {} : { disk });
   return {
@@ -80,46 +74,7 @@ function createHarness(
       node.disk.fail({ kind, times: Number.POSITIVE_INFINITY });
     },
     ...simulatedFiles(node.disk),
-    [DISK_CONTROL]: controlOf(sim, node, abilities),
+    [DISK_CONTROL]: simulatedDiskControl(sim, node, abilities),
     async dispose() {},
-  };
-}
-
-function controlOf(sim: Simulation, node: SimNode, abilities: readonly LogStoreAbility[]): DiskControl {
-  const { disk } = node;
-  const fail: typeof disk.fail = (fault) =>
-    abilities.includes('failure') ? disk.fail(fault) : skip('not declared: failure');
-  return {
-    ...simulatedFiles(disk),
-    usedBytes: async () => disk.used,
-    preparePowerLoss() {},
-    async losePowerAfter(submit) {
-      await sim.complete(
-        new Promise<void>((resolve, reject) => submit((error) => (error ? reject(error) : resolve()))),
-      );
-      node.crash({ keep: 'nothing' });
-      node.restart();
-    },
-    async failWrites(when) {
-      if (when === 'at once') fail({ kind: 'write', times: Number.POSITIVE_INFINITY });
-      else if (abilities.includes('full')) disk.capacity = disk.used + PARTIAL_WRITE_BYTES;
-      else skip('not declared: full');
-    },
-    failSyncs() {
-      fail({ kind: 'sync', after: SYNCS_BEFORE_FAILURE, times: Number.POSITIVE_INFINITY });
-      let syncs = 0;
-      disk.onOperation(({ kind }, stage) => {
-        if (kind === 'sync' && stage === 'submitted') syncs += 1;
-      });
-      return () => Math.max(0, syncs - SYNCS_BEFORE_FAILURE);
-    },
-    failReads(paths) {
-      for (const path of paths) fail({ kind: 'read', path, times: Number.POSITIVE_INFINITY });
-    },
-    async repair() {
-      node.restart();
-      disk.clearFaults();
-      disk.capacity = Number.POSITIVE_INFINITY;
-    },
   };
 }

@@ -1,4 +1,5 @@
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { DEFAULT_MAX_UNFREED_BYTES } from '../suite/disk-checks.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
@@ -61,7 +62,7 @@ export function logStoreSuite(
   factory: LogStoreFactory,
   options: LogStoreSuiteOptions = {},
 ): readonly SuiteCase[] {
-  const { seeds = 25, firstSeed = 1, maxUnfreedBytes = 256 * 1024 * 1024 } = options;
+  const { seeds = 25, firstSeed = 1, maxUnfreedBytes = DEFAULT_MAX_UNFREED_BYTES } = options;
   const cases = [
     ...declaredCases,
     ...appendCases,

@@ -15,7 +15,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     id: 'put-get',
     title: 'returns the chunks that were put, and null for others',
     async run(fixture) {
-      const store = await fixture.open();
+      const store = await fixture.openForPuts();
       checkDescriptor(store.descriptor, 'snapshot-store');
       const { chunks } = checkpoint(1);
       await fixture.put(store, new Map());
@@ -47,7 +47,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     id: 'put-reused',
     title: 'keeps the bytes that were put, even if the caller reuses its buffer afterwards',
     async run(fixture) {
-      const store = await fixture.open();
+      const store = await fixture.openForPuts();
       const { chunks } = checkpoint(1);
       const memory = new Uint8Array(Math.max(...[...chunks.values()].map(({ length }) => length)));
       for (const [name, bytes] of chunks) {
@@ -63,7 +63,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     id: 'put-overlapping',
     title: 'accepts the same chunks from concurrent callers, and again later',
     async run(fixture) {
-      const store = await fixture.open();
+      const store = await fixture.openForPuts();
       const { manifest, chunks } = checkpoint(1);
       const all = [...chunks];
       const puts = [all, all.slice(10), all.slice(0, 20), all].map((some) =>
@@ -98,27 +98,23 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     title: 'rejects a checkpoint with a missing chunk, and accepts it once the chunk is put',
     async run(fixture) {
       const { manifest, chunks } = checkpoint(1);
+      const store = await fixture.open();
       for (const missing of chunks.keys()) {
-        const store = await fixture.open();
         const lease = store.lease(null, Number.POSITIVE_INFINITY);
-        if (!store.has(missing)) {
-          await fixture.put(store, new Map([...chunks].filter(([name]) => name !== missing)));
-          const error = await failsWith(
-            fixture.commit(store, manifest),
-            'STORAGE_RANGE',
-            'a commit that lacks a chunk',
-          );
-          same(error.details.part, missing, 'the chunk that is missing');
-          fixture.expectManifests(store, []);
-          await fixture.put(store, chunks);
-          await fixture.commit(store, manifest);
-          await fixture.expectComplete(store, { manifest, chunks });
-        }
+        await fixture.put(store, new Map([...chunks].filter(([name]) => name !== missing)));
+        const error = await failsWith(
+          fixture.commit(store, manifest),
+          'STORAGE_RANGE',
+          'a commit that lacks a chunk',
+        );
+        same(error.details.part, missing, 'the chunk that is missing');
+        fixture.expectManifests(store, []);
+        await fixture.put(store, chunks);
+        await fixture.commit(store, manifest);
+        await fixture.expectComplete(store, { manifest, chunks });
         lease.release();
         await fixture.drop(store, { manifest, chunks });
-        await fixture.waitForGc();
-        check(!store.has(missing), `chunk ${missing} was not collected`);
-        await fixture.close(store);
+        await fixture.expectCollected(store, { manifest, chunks }, 'the drop of its checkpoint');
       }
     },
   },
@@ -133,14 +129,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
       await fixture.drop(store, checkpoint(15));
       await fixture.drop(store, first);
       fixture.expectManifests(store, [second.manifest]);
-      await fixture.waitForGc();
-      for (const name of first.chunks.keys()) {
-        same(
-          store.has(name),
-          second.chunks.has(name),
-          `\`has\` of ${name}, which only a dropped checkpoint has`,
-        );
-      }
+      await fixture.expectCollected(store, first, 'the drop of its checkpoint', second);
       await fixture.expectComplete(store, second);
     },
   },
@@ -152,7 +141,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
       for (const how of ['release', 'end'] as const) {
         const kept = checkpoint(10, how === 'end' ? 5 : 6);
         await fixture.save(store, kept);
-        const lease = store.lease(kept.manifest.root, fixture.harness.now() + 1000);
+        const lease = store.lease(kept.manifest.root, fixture.harness.now() + 60_000);
         same(lease.root, kept.manifest.root, 'the root of a lease');
         lease.renew(fixture.harness.now() + 400_000);
         await fixture.drop(store, kept);
@@ -162,9 +151,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
         if (how === 'release') lease.release();
         else await fixture.harness.wait(400_000);
         lease.renew(fixture.harness.now() + 400_000);
-        await fixture.waitForGc();
-        for (const name of kept.chunks.keys())
-          check(!store.has(name), `chunk ${name} was not collected after its lease ended`);
+        await fixture.expectCollected(store, kept, `the ${how} of its lease`);
         lease.release();
       }
     },
@@ -195,7 +182,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     id: 'closed',
     title: 'fails with STORAGE_CLOSED after close, and completes operations in flight',
     async run(fixture) {
-      const store = await fixture.open();
+      const store = await fixture.openForPuts();
       const { manifest, chunks } = checkpoint(1);
       const inFlight = Promise.all([fixture.put(store, chunks), fixture.commit(store, manifest)]);
       await Promise.all([inFlight, fixture.close(store)]);

@@ -1,5 +1,6 @@
 import {
   type ChunkName,
+  type Cursor,
   cursor,
   type Manifest,
   type SnapshotItem,
@@ -12,6 +13,14 @@ import { SimRandom, simHasher } from '@smalti/simulator';
 
 /** A format whose trees have several levels even with few items. */
 export const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
+
+const LARGE_FORMAT: CheckpointFormat = {
+  version: 1,
+  minBytes: 16_384,
+  targetBytes: 32_768,
+  maxBytes: 65_536,
+};
+const LARGE_ITEM_BYTES = 16_000;
 
 /** A checkpoint to be stored. */
 export interface Checkpoint {
@@ -37,14 +46,29 @@ export function checkpoint(
     return { key: textCodec.encode(`key ${String(i).padStart(6, '0')}`), value };
   });
   items.push({ key: textCodec.encode('z long'), value: new SimRandom(`long ${seed % 3}`).bytes(3000) });
-  const anchor = cursor(term, index);
+  return cutCheckpoint(items, cursor(term, index), format);
+}
+
+/**
+ * Builds a checkpoint of about `bytes` incompressible bytes, which shares no chunk with that of another seed.
+ */
+export function randomCheckpoint(index: number, bytes: number, seed = index): Checkpoint {
+  const random = new SimRandom(`random checkpoint ${seed}`);
+  const items = Array.from({ length: Math.ceil(bytes / LARGE_ITEM_BYTES) }, (_, i) => ({
+    key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
+    value: random.bytes(Math.min(bytes, LARGE_ITEM_BYTES)),
+  }));
+  return cutCheckpoint(items, cursor(1, index), LARGE_FORMAT);
+}
+
+function cutCheckpoint(items: readonly SnapshotItem[], anchor: Cursor, format: CheckpointFormat): Checkpoint {
   const cutter = new CheckpointCutter({
     header: {
       format,
       cluster: toClusterId('c3'.repeat(16)),
       group: toGroupId('a1'.repeat(32)),
       anchor,
-      time: (index % 1_000_000) * 10,
+      time: (anchor.index % 1_000_000) * 10,
       machine: { signature: 'test/items/1', version: 1 },
       configuration: new Uint8Array(0),
     },

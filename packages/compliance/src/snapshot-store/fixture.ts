@@ -1,21 +1,54 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ChunkName, Manifest, SnapshotStore, StoreCallback } from '@smalti/core';
+import { type ControlledHarness, DISK_CONTROL, type DiskControl } from '../suite/disk-control.ts';
 import { ComplianceError, check, same } from '../suite/expect.ts';
+import type { StoreFiles } from '../suite/refusal.ts';
+import { skip } from '../suite/skip.ts';
 import type { Checkpoint } from './checkpoints.ts';
-import type { SnapshotStoreHarness } from './harness.ts';
+import type { SnapshotStoreAbility, SnapshotStoreHarness } from './harness.ts';
 
 /** A wait that is longer than any store may take to garbage-collect a few chunks. */
 const GC_WAIT_MS = 120_000;
+const POLL_MS = 10;
 
 /** Wraps a snapshot store's calls in promises, for the cases. */
 export class SnapshotStoreFixture {
   readonly harness: SnapshotStoreHarness;
+  readonly #abilities: readonly SnapshotStoreAbility[];
+  readonly #disk: DiskControl | undefined;
 
-  constructor(harness: SnapshotStoreHarness) {
+  constructor(harness: SnapshotStoreHarness, abilities: readonly SnapshotStoreAbility[]) {
     this.harness = harness;
+    this.#abilities = abilities;
+    this.#disk = (harness as Partial<ControlledHarness>)[DISK_CONTROL];
+  }
+
+  /** The control of the store's disk. Skips the case if the harness has none. */
+  get disk(): DiskControl {
+    return (
+      this.#disk ?? skip('this case needs the harness of childProcessSnapshotStore or simulatedSnapshotStore')
+    );
+  }
+
+  /** The store's files. Skips the case if the harness cannot reach them. */
+  get files(): Required<StoreFiles> {
+    if (this.#disk !== undefined) return this.#disk;
+    return this.#abilities.includes('files')
+      ? (this.harness as Required<StoreFiles>)
+      : skip('not declared: files');
   }
 
   open(): Promise<SnapshotStore> {
     return this.harness.drive(this.harness.open());
+  }
+
+  /**
+   * Opens the store with a lease that never ends, so that it collects none of the chunks that a case puts.
+   */
+  async openForPuts(): Promise<SnapshotStore> {
+    const store = await this.open();
+    store.lease(null, Number.POSITIVE_INFINITY);
+    return store;
   }
 
   close(store: SnapshotStore): Promise<void> {
@@ -48,6 +81,32 @@ export class SnapshotStoreFixture {
 
   waitForGc(): Promise<void> {
     return this.harness.wait(GC_WAIT_MS);
+  }
+
+  /** Gives a store on a real disk the time to make `holds` true. Returns at once for any other store. */
+  async waitForBackground(holds: () => boolean | Promise<boolean>): Promise<void> {
+    for (let left = this.#disk?.backgroundMs ?? 0; left > 0 && !(await holds()); left -= POLL_MS)
+      await delay(POLL_MS);
+  }
+
+  /**
+   * Waits for garbage collection, and asserts that it has removed the chunks of `garbage` that `kept` lacks.
+   */
+  async expectCollected(
+    store: SnapshotStore,
+    garbage: Checkpoint,
+    when: string,
+    kept?: Checkpoint,
+  ): Promise<void> {
+    const names = [...garbage.chunks.keys()].filter((name) => !kept?.chunks.has(name));
+    const findLeft = () => names.find((name) => store.has(name));
+    await this.waitForGc();
+    await this.waitForBackground(() => findLeft() === undefined);
+    const left = findLeft();
+    check(
+      left === undefined,
+      `the store never frees a chunk: it still has ${left} ${GC_WAIT_MS} ms after ${when}. Collect the chunks that no manifest or lease reaches`,
+    );
   }
 
   /** Asserts that a checkpoint is stored completely and unchanged. */

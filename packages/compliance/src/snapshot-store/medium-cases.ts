@@ -1,3 +1,4 @@
+import type { StoreCallback } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check, failsWith, same } from '../suite/expect.ts';
 import { checkRefusalOfDamage } from '../suite/refusal.ts';
@@ -23,9 +24,8 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
         store = await fixture.open();
         fixture.expectManifests(store, [{ ...second.manifest, agreed: true }]);
         await fixture.expectComplete(store, second);
-        await fixture.waitForGc();
-        for (const name of first.chunks.keys())
-          same(store.has(name), second.chunks.has(name), `\`has\` of ${name}`);
+        await fixture.expectCollected(store, first, 'a restart', second);
+        await fixture.expectComplete(store, second);
       }
     },
   },
@@ -146,6 +146,10 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
   /** The checkpoints that must exist, and those that may or may not exist. */
   const certain = new Set<number>();
   const doubtful = new Set<number>();
+  const errors: Error[] = [];
+  /** Submits a change that must succeed. */
+  const submitChecked = (submit: (done: StoreCallback) => void, completed: () => void): void =>
+    submit((error) => (error === null ? completed() : errors.push(error)));
   for (let life = 0, index = 1; life < 6; life++) {
     const store = await fixture.open();
     for (const { anchor, root } of store.manifests()) {
@@ -192,16 +196,9 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
       if (random.chance(0.3)) await fixture.harness.wait(random.below(5000));
     }
     await fixture.harness.crash(random.below(1e9));
+    check(errors.length === 0, `a change failed: ${String(errors[0])}`);
     lease.release();
   }
-}
-
-/** Submits a change that must succeed. */
-function submitChecked(submit: (done: (error: Error | null) => void) => void, completed: () => void): void {
-  submit((error) => {
-    check(error === null, `a change failed: ${String(error)}`);
-    completed();
-  });
 }
 
 function splitInHalf<K, V>(map: ReadonlyMap<K, V>): Map<K, V>[] {

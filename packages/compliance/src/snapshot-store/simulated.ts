@@ -1,6 +1,8 @@
 import type { SnapshotStore } from '@smalti/core';
 import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
+import { type ControlledHarness, DISK_CONTROL } from '../suite/disk-control.ts';
 import { simulatedFiles } from '../suite/refusal.ts';
+import { simulatedDiskControl } from '../suite/simulated-disk.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory, SnapshotStoreHarness } from './harness.ts';
 
 /**
@@ -42,8 +44,11 @@ export function simulatedSnapshotStore(store: SimulatedSnapshotStore): SnapshotS
   };
 }
 
-function createHarness(store: SimulatedSnapshotStore, seed: number): SnapshotStoreHarness {
-  const { open, disk, tornSectors = false } = store;
+function createHarness(
+  store: SimulatedSnapshotStore,
+  seed: number,
+): SnapshotStoreHarness & ControlledHarness {
+  const { open, disk, tornSectors = false, abilities = ABILITIES } = store;
   const sim = new Simulation({ seed });
   const node = sim.node('n1', disk === undefined ? {} : { disk });
   return {
@@ -84,6 +89,7 @@ function createHarness(store: SimulatedSnapshotStore, seed: number): SnapshotSto
       }
     },
     ...simulatedFiles(node.disk),
+    [DISK_CONTROL]: simulatedDiskControl(sim, node, abilities),
     async dispose() {},
   };
 }

@@ -1,10 +1,13 @@
 import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { DEFAULT_MAX_UNFREED_BYTES } from '../suite/disk-checks.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { basicCases } from './basic-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
+import { damageCases } from './damage-cases.ts';
+import { diskCases, growthCase } from './disk-cases.ts';
 import { SnapshotStoreFixture } from './fixture.ts';
 import { getManyCases } from './get-many-cases.ts';
 import { getNowCases } from './get-now-cases.ts';
@@ -28,11 +31,16 @@ export interface SnapshotStoreSuiteOptions {
   readonly seeds?: number;
   /** The first seed. The default is 1. */
   readonly firstSeed?: number;
+  /**
+   * The bytes by which the store's files may grow before it must free the space of dropped checkpoints. The
+   * default is 256 MiB.
+   */
+  readonly maxUnfreedBytes?: number;
 }
 
 /**
  * Returns the snapshot store suite, which tests every externally visible guarantee of the `SnapshotStore`
- * contract. Cases that need an undeclared ability are skipped. A failing randomized case names its seed;
+ * contract. A case that cannot run is skipped, with its reason. A failing randomized case names its seed;
  * rerun it with `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example
@@ -51,7 +59,7 @@ export function snapshotStoreSuite(
   factory: SnapshotStoreFactory,
   options: SnapshotStoreSuiteOptions = {},
 ): readonly SuiteCase[] {
-  const { seeds = 25, firstSeed = 1 } = options;
+  const { seeds = 25, firstSeed = 1, maxUnfreedBytes = DEFAULT_MAX_UNFREED_BYTES } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
     ...[
@@ -61,6 +69,9 @@ export function snapshotStoreSuite(
       ...getNowCases,
       ...getManyCases,
       ...hasTreeCases,
+      ...diskCases,
+      growthCase(maxUnfreedBytes),
+      ...damageCases,
     ].map((each) =>
       skippable({
         id: `snapshot-store/${each.id}`,
@@ -83,7 +94,7 @@ async function runCase(
 ): Promise<void> {
   const harness = await factory.create(seed);
   try {
-    await run(new SnapshotStoreFixture(harness), seed);
+    await run(new SnapshotStoreFixture(harness, factory.abilities), seed);
   } catch (error) {
     throw new ComplianceError(`snapshot-store/${id}, seed ${seed}: ${String(error)}`, { cause: error });
   } finally {
