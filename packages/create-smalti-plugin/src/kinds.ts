@@ -6,7 +6,8 @@ export type PluginKind =
   | 'state-machine'
   | 'discovery'
   | 'ticket-validator'
-  | 'archive';
+  | 'archive'
+  | 'checkpoint-store';
 
 /** The starting point for a new plugin of one kind. */
 export interface KindFacts {
@@ -80,6 +81,14 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/plugins.md',
+  },
+  'checkpoint-store': {
+    title: 'where a node keeps its checkpoints',
+    example: 'chunk-files',
+    oldestCore: '0.1.6',
+    needs: [],
+    testsNeed: ['@smalti/compliance'],
+    guide: 'docs/toolkit/checkpoint-stores.md',
   },
 };
 

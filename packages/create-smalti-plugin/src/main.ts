@@ -8,7 +8,7 @@ const usage = `usage: npm create smalti-plugin [NAME] -- [${kinds.map((kind) => 
 
   NAME   the folder to create, or the package name: my-storage, @me/my-storage
 
-${kinds.map((kind) => `  --${kind.padEnd(14)} ${KINDS[kind].title}`).join('\n')}
+${kinds.map((kind) => `  --${kind.padEnd(17)} ${KINDS[kind].title}`).join('\n')}
 
 Missing arguments are prompted for.
 `;

@@ -18,7 +18,7 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   // Use fewer seeds than a plugin's author would.
   writeFileSync(
     test,
-    readFileSync(test, 'utf8').replace('logStoreSuite(store)', 'logStoreSuite(store, { seeds: 2 })'),
+    readFileSync(test, 'utf8').replace('StoreSuite(store)', 'StoreSuite(store, { seeds: 2 })'),
   );
   // Run only one case, because the state sync suite is long and also runs in another test file.
   const some = kind === 'state-sync' ? ['--test-name-pattern', 'fetches 3,000'] : [];
@@ -41,11 +41,11 @@ it('requires the core that sync-kit needs for a state-sync', () => {
   expect(peerDependencies['@smalti/core']).toBe('^0.1.6');
 });
 
-it.runIf(THOROUGH)(
-  'creates a storage that passes its suite in a child process that is killed',
+it.runIf(THOROUGH).each(['storage', 'checkpoint-store'] as const)(
+  'creates a %s that passes its suite in a child process that is killed',
   { timeout: 300_000 },
-  async () => {
-    const folder = createPlugin({ kind: 'storage', place: 'killed-storage', cwd: scratch });
+  async (kind) => {
+    const folder = createPlugin({ kind, place: `killed-${kind}`, cwd: scratch });
     const args = ['--test', '--test-reporter=tap', join('test', 'killed.test.ts')];
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder });
     expect(stdout).toMatch(/^# fail 0$/m);

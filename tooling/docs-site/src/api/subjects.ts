@@ -307,7 +307,7 @@ const TOOLKIT_API: Part = {
     {
       file: 'storage.md',
       title: 'Log stores and checkpoint stores',
-      guides: { Storage: 'toolkit/storage.md' },
+      guides: { Storage: 'toolkit/storage.md', 'Checkpoint stores': 'toolkit/checkpoint-stores.md' },
       main: ['LogStore', 'GroupLog', 'storeOver', 'LogMedium', 'SnapshotStore', 'openWal', 'openChunks'],
       sources: [
         'core/contracts/storage/',

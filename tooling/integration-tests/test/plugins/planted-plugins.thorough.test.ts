@@ -1,12 +1,20 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { logStoreSuite, reportOf, socketTransport, transportSuite } from '@smalti/compliance';
-import { childProcessLogStore } from '@smalti/compliance/child-process';
+import {
+  logStoreSuite,
+  reportOf,
+  snapshotStoreSuite,
+  socketTransport,
+  transportSuite,
+} from '@smalti/compliance';
+import { childProcessLogStore, childProcessSnapshotStore } from '@smalti/compliance/child-process';
 import { needs } from '@smalti/config/requirements';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   applyEdit,
+  CHECKPOINT_TEMPLATE,
+  CHECKPOINT_TEMPLATE_BUGS,
   type Edit,
   expectFailure,
   type PlantedBug,
@@ -57,13 +65,18 @@ const SQLITE_BUGS: readonly PlantedBug[] = [
   ],
 ];
 
-function inChildProcess(folder: string, open: string, edits: readonly Edit[]) {
+/** Returns the program of a child process that serves an edited store. */
+function plantProgram(folder: string, serve: string, open: string, edits: readonly Edit[]): URL {
   const program = join(plant(folder, edits), 'process.ts');
-  const text = `import { serveLogStore } from '@smalti/compliance/child-process';
+  const text = `import { ${serve} } from '@smalti/compliance/child-process';
     import { ${open} as open } from './index.ts';
-    serveLogStore({ open });`;
+    ${serve}({ open });`;
   writeFileSync(program, text);
-  return childProcessLogStore({ program: pathToFileURL(program) });
+  return pathToFileURL(program);
+}
+
+function inChildProcess(folder: string, open: string, edits: readonly Edit[]) {
+  return childProcessLogStore({ program: plantProgram(folder, 'serveLogStore', open, edits) });
 }
 
 describe('a real disk', { ...needs('strace'), timeout: 900_000 }, () => {
@@ -99,6 +112,53 @@ describe('a real disk', { ...needs('strace'), timeout: 900_000 }, () => {
       { outcome: 'skipped', reason: expect.stringContaining('needs Linux with strace') },
       { outcome: 'skipped', reason: expect.stringContaining('needs Linux with prlimit') },
     ]);
+  });
+});
+
+describe('a checkpoint store on a real disk', { ...needs('strace'), timeout: 900_000 }, () => {
+  const abilities = ['reopen', 'crash', 'lock', 'damage', 'files'] as const;
+  const factoryOf = (folder: string, open: string, edits: readonly Edit[]) =>
+    childProcessSnapshotStore({
+      program: plantProgram(folder, 'serveSnapshotStore', open, edits),
+      abilities,
+    });
+
+  it.for<PlantedBug>([
+    ...CHECKPOINT_TEMPLATE_BUGS,
+    [
+      'calls back synchronously',
+      'put-get',
+      'the callback of get was called synchronously',
+      ['index.ts', '// After a read error', 'if (!this.has(name)) return done(null, null); //'],
+    ],
+    [
+      'keeps the buffers of a put',
+      'put-reused',
+      'should be',
+      ['index.ts', 'this.#chunks.add(name);', 'this.#chunks.add(name); this[name] = bytes;'],
+      ['index.ts', 'const bytes = await', 'const bytes = this[name] ?? await'],
+    ],
+    [
+      'never lets a lease expire',
+      'lease',
+      'the end of its lease',
+      ['index.ts', 'lease.untilMs <= clock.now()', 'false'],
+    ],
+  ])('fails if it is the template and %s', ([, id, message, ...edits]) =>
+    expectFailure(
+      snapshotStoreSuite(factoryOf(CHECKPOINT_TEMPLATE, 'openStore', edits), STORE_OPTIONS),
+      id,
+      message,
+    ),
+  );
+
+  it.for([
+    [CHECKPOINT_TEMPLATE, 'openStore'],
+    ['storage-chunks/src', 'openChunks'],
+  ] as const)('passes if it is the unchanged %s', async ([folder, open]) => {
+    const { cases } = await reportOf(snapshotStoreSuite(factoryOf(folder, open, []), { seeds: 1 }));
+    const isExcused = (reason = '') => /^(the store has no |not declared: (full|failure))/.test(reason);
+    expect(cases.filter(({ outcome, reason }) => outcome !== 'passed' && !isExcused(reason))).toEqual([]);
   });
 });
 

@@ -82,3 +82,62 @@ export const STORE_TEMPLATE_BUGS: readonly PlantedBug[] = [
     ],
   ],
 ];
+
+export const CHECKPOINT_TEMPLATE = 'create-smalti-plugin/templates/checkpoint-store/src';
+
+const NO_FILE_SYNC: Edit = ['medium.ts', 'file.writeAndSync(', 'file.writeAt('];
+const NO_NAME_SYNC: Edit = ['medium.ts', "disk.syncDirectory('', done)", "disk.list('', done)"];
+const SWALLOW_IN_PUT: Edit = [
+  'index.ts',
+  'CHUNK_PREFIX + name, bytes)',
+  'CHUNK_PREFIX + name, bytes).catch(() => {})',
+];
+const SWALLOW_IN_COMMIT: Edit = ['index.ts', 'anchor.index, saved)', 'anchor.index, saved).catch(() => {})'];
+const SKIP_MANIFEST: Edit = [
+  'index.ts',
+  'const { manifest, checksum } = savedCodec.decode(await medium.read(key));',
+  'const { manifest, checksum } = await medium.read(key).then((bytes) => savedCodec.decode(bytes)).catch(() => ({})); if (!manifest) continue;',
+];
+
+export const CHECKPOINT_TEMPLATE_BUGS: readonly PlantedBug[] = [
+  ['never syncs', 'syncs-commit', 'without a sync', NO_FILE_SYNC, NO_NAME_SYNC],
+  [
+    'syncs its manifests but not its chunks',
+    'syncs-commit',
+    'without a sync',
+    ['medium.ts', 'file.writeAndSync(', "file[key.startsWith('chunk') ? 'writeAt' : 'writeAndSync']("],
+  ],
+  ['never syncs its directory', 'syncs-agreement', 'without a sync', NO_NAME_SYNC],
+  ['swallows the write errors of a put', 'write-errors', 'swallows write errors', SWALLOW_IN_PUT],
+  [
+    'swallows the write errors of a put, and reads from a cache',
+    'write-errors',
+    'its files lack the chunks',
+    SWALLOW_IN_PUT,
+    ['index.ts', 'this.#chunks.add(name);', 'this.#chunks.add(name); this[name] = bytes.slice();'],
+    ['index.ts', 'const bytes = await', 'const bytes = this[name] ?? await'],
+  ],
+  [
+    'swallows the write errors of a commit',
+    'write-errors-commit',
+    'swallows write errors',
+    SWALLOW_IN_COMMIT,
+  ],
+  ['swallows a partial write', 'short-writes', 'swallows write errors', SWALLOW_IN_PUT],
+  ['swallows the sync errors of a put', 'sync-errors', 'swallows sync errors', SWALLOW_IN_PUT],
+  ['swallows the sync errors of a commit', 'sync-errors-commit', 'swallows sync errors', SWALLOW_IN_COMMIT],
+  ['never collects garbage', 'drop', 'never frees a chunk', ['index.ts', 'garbage.length > 0', 'false']],
+  [
+    'forgets its garbage, but never frees it',
+    'drop-frees',
+    'never frees a chunk',
+    ['index.ts', 'await this.#medium.remove(names.map((name) => CHUNK_PREFIX + name));', ''],
+  ],
+  [
+    'counts a damaged manifest as empty',
+    'unreadable-metadata-manifest',
+    'counts as empty',
+    ['index.ts', 'await medium.close();', 'return new Store(medium, options, [], []);'],
+  ],
+  ['skips a manifest after a read error', 'unreadable-metadata-io', 'counts as dropped', SKIP_MANIFEST],
+];

@@ -4,7 +4,12 @@ import type { FreshMachine } from '../machine.ts';
 
 /** The kinds of plugin that releases 0.1.0 and 0.2.0 have a conformance suite for. */
 const KINDS_SINCE_0_1 = ['storage', 'transport', 'state-sync', 'state-machine'];
-const KINDS = [...KINDS_SINCE_0_1, 'discovery', 'ticket-validator', 'archive'];
+const KINDS = [...KINDS_SINCE_0_1, 'discovery', 'ticket-validator', 'archive', 'checkpoint-store'];
+/** The releases that lack what a template needs: `StreamLinks`, or `childProcessSnapshotStore`. */
+const TOO_OLD: Readonly<Record<string, RegExp>> = {
+  transport: /^0\.[1-6]\./,
+  'checkpoint-store': /^0\.[1-7]\./,
+};
 
 /** A release whose packages the registry serves. */
 interface EarlierRelease {
@@ -27,8 +32,7 @@ export async function tryPlugins(
   const withWhat = release === undefined ? '' : ` with Smalti ${release.version}`;
   const nameOf = (kind: string): string => `my-${kind}${release === undefined ? '' : `-${release.version}`}`;
   const known = release !== undefined && hasFirstSuites(release) ? KINDS_SINCE_0_1 : KINDS;
-  // The transport template needs `StreamLinks`, which the releases before 0.7.0 lack.
-  const kinds = known.filter((kind) => kind !== 'transport' || !/^0\.[1-6]\./.test(release?.version ?? ''));
+  const kinds = known.filter((kind) => !TOO_OLD[kind]?.test(release?.version ?? ''));
   // npm caches the initializer in one place, so create the plugins sequentially.
   for (const kind of kinds)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
