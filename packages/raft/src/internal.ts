@@ -2,8 +2,15 @@
 
 export { DEFAULT_ACTION_DRAIN_MS } from './api/defaults.ts';
 export { leadChangeOf } from './engine/log/records.ts';
-export { ancestryOf, drainActions, mayHaveProtocol1Member, readBriefStatus } from './group/group.ts';
+export {
+  ancestryOf,
+  drainActions,
+  mayHaveProtocol1Member,
+  readBriefStatus,
+  trafficOf,
+} from './group/group.ts';
 export { isCrowded, memoryShortageAdvice } from './members/crowding.ts';
+export type { LaneTraffic } from './peers/peer-traffic.ts';
 export {
   checkFactory,
   closeRefused,

@@ -1,4 +1,5 @@
 import { SCRIPT_LIMITS } from '@smalti/keyspace';
+import { type LaneTraffic, trafficOf } from '@smalti/raft/internal';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { MAX_QUEUES_SCANNED } from '../machine/queue-scan.ts';
 import { backupTrouble } from '../peer-queries/backup-report.ts';
@@ -97,6 +98,24 @@ const QUEUE_OR_OTHER_LABEL = {
   queue: `the name of the queue, or \`${OTHER_QUEUES_LABEL}\` for all queues beyond the first ${MAX_LABELLED_QUEUES} together`,
 };
 
+/** Declares a counter with a sample for each other member and each lane. A removed member has none. */
+function trafficCounter(name: string, unit: Unit, help: string, field: keyof LaneTraffic): NumberMetric {
+  const read = ({ service, status }: Sources): Reading => {
+    const traffic = service.group && trafficOf(service.group);
+    if (status === null || !traffic) return null;
+    return (['control', 'bulk'] as const).flatMap((lane) =>
+      perPeer(status, ({ id }) => traffic.read(id, lane)[field]).map(({ value, labels }) => ({
+        value,
+        labels: { ...labels, lane },
+      })),
+    );
+  };
+  return counterOfGroup(name, unit, help, read, {
+    ...MEMBER_LABEL,
+    lane: '`control` for consensus, or `bulk` for state sync and published messages',
+  });
+}
+
 /** The only metric that needs an answer from the peers. */
 export const workersMetric: NumberMetric = gauge(
   'queue.workers',
@@ -192,6 +211,30 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Time since the last message from the member. The leader reports it for every other member. A follower reports it only for the leader.',
       (status) => perPeer(status, ({ heardMs }) => toSeconds(heardMs)),
       MEMBER_LABEL,
+    ),
+    trafficCounter(
+      'member.messages.sent',
+      '{message}',
+      'Messages that the transport has accepted for the member. Handshakes, keepalives and coalesced heartbeats of the transport are not counted.',
+      'sentMessages',
+    ),
+    trafficCounter(
+      'member.messages.received',
+      '{message}',
+      'Messages received from the member.',
+      'receivedMessages',
+    ),
+    trafficCounter(
+      'member.sent',
+      'By',
+      "Bytes of the messages sent to the member, after compression, and without the transport's framing.",
+      'sentBytes',
+    ),
+    trafficCounter(
+      'member.received',
+      'By',
+      'Bytes of the messages received from the member.',
+      'receivedBytes',
     ),
     statusGauge(
       'clock.ahead',

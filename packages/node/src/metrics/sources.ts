@@ -6,7 +6,7 @@ import type { Recorder } from './recorder.ts';
 export interface MeasuredNode
   extends Pick<KvService, 'online' | 'memory' | 'disk' | 'times' | 'traffic' | 'tls' | 'archive'> {
   readonly node: Pick<KvService['node'], 'id' | 'version'>;
-  readonly group: Pick<KvGroup, 'status'> | null;
+  readonly group: Pick<KvGroup, 'status' | 'log'> | null;
   readonly machine?: { readonly size: number; readonly signature?: string };
 }
 

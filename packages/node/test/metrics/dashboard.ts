@@ -103,6 +103,12 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       unit: 'short',
       queries: [['smalti_member_lag', '{{member}}']],
     },
+    {
+      title: 'Traffic between members',
+      description: 'Bytes sent per second. The bulk lane carries state sync and published messages.',
+      unit: 'Bps',
+      queries: [[rate('smalti_member_sent_bytes_total', 'member, lane'), 'to {{member}}, {{lane}}']],
+    },
   ],
   'Disk and memory': [
     {

@@ -37,6 +37,7 @@ import type { When } from '../api/when.ts';
 import { awaitCallback } from '../async/await-callback.ts';
 import { Handle } from '../calls/handle.ts';
 import { checkedId, type RequestKind, type Settle } from '../calls/request.ts';
+import type { PeerTraffic } from '../peers/peer-traffic.ts';
 import { eventStream } from '../status/events.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
@@ -97,6 +98,17 @@ export function ancestryOf({ log }: { readonly log?: CommittedLog | undefined })
   return port;
 }
 
+const trafficByLog = sharedState('groupTraffic', new WeakMap<CommittedLog, Pick<PeerTraffic, 'read'>>());
+
+/** Returns the counts of a group's messages, or undefined for a group of an earlier release. */
+export function trafficOf({
+  log,
+}: {
+  readonly log?: CommittedLog | undefined;
+}): Pick<PeerTraffic, 'read'> | undefined {
+  return log && trafficByLog.get(log);
+}
+
 /** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
   extends Handle<Command, Query, Result>
@@ -125,6 +137,7 @@ export class GroupFacade<Command, Query, Result>
       take: (signal) => this.#takeCheckpoint(signal),
     };
     this.log = createCommittedLog(runtime);
+    trafficByLog.set(this.log, runtime.wire.traffic);
     ancestryByLog.set(this.log, {
       ...createAncestryPort(() => runtime.replica?.ancestry),
       requireDates: () => {

@@ -1,4 +1,5 @@
 import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import { startedTwiceError } from '../api/errors.ts';
 import { bondedInput, keyOfBond } from '../peers/bonds.ts';
@@ -85,6 +86,11 @@ export class MessageRouter implements BondEvents {
     const { bonds, nodeState, platform, memory, events, ownCluster, proposals } = this.#group;
     const key = keyOfBond(bond);
     const was = bonds.remove(bond);
+    const { view } = this.#group.consensus;
+    this.#group.wire.traffic.retain([
+      ...bonds.peers,
+      ...(view === null ? [] : membersOf(view.configuration)),
+    ]);
     this.#group.questions.unbonded(bond);
     this.#group.syncChannels.forBond(bond).close();
     // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has
@@ -132,6 +138,7 @@ export class MessageRouter implements BondEvents {
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
     const { health, wire, hellos, generations, memory, ownCluster } = this.#group;
     if (health.isEnded) return;
+    wire.traffic.countReceived(bond.peer.id, lane, bytes.length);
     const body = wire.decode(bond, bytes);
     // Sync messages and batches of published messages use the bulk lane, and no other message does.
     if (body === null || (lane === 'bulk') !== (body.type === 'sync' || body.type === 'topic-batch')) return;

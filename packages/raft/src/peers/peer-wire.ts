@@ -5,6 +5,7 @@ import {
   fromHex,
   type Hasher,
   joinFrames,
+  type Lane,
   type MemberKey,
   ownBytes,
 } from '@smalti/core';
@@ -12,6 +13,7 @@ import { type Framer, lendTo } from '@smalti/core/internal';
 import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';
+import { PeerTraffic } from './peer-traffic.ts';
 
 /**
  * Returns a short tag that distinguishes clusters in messages. It is never 0, which marks an uninitialized
@@ -44,6 +46,7 @@ const SUPERSEDING_TYPES: ReadonlySet<Message['type']> = new Set([
 
 /** Encodes and decodes the group's messages on bonds (peer connections). */
 export class PeerWire {
+  readonly traffic = new PeerTraffic();
   readonly #bonds: Bonds;
   #clusterTag = 0;
   #lastEncoded: { readonly message: Message; readonly bytes: Uint8Array } | null = null;
@@ -60,17 +63,17 @@ export class PeerWire {
   /** Returns false, without sending, if the member is not connected or its send buffer is full. */
   send(to: MemberKey, body: GroupMessage): boolean {
     const bond = this.#bonds.get(to);
-    return bond?.send('control', encodeMessage(this.#clusterTag, body)) ?? false;
+    return bond !== undefined && this.sendControl(bond, body);
   }
 
   /** Sends on the control lane. Returns false if the send buffer is full. */
   sendControl(bond: Bond, body: GroupMessage): boolean {
-    return bond.send('control', encodeMessage(this.#clusterTag, body));
+    return this.#sendBytes(bond, 'control', encodeMessage(this.#clusterTag, body));
   }
 
   /** Sends on the bulk lane, which does not delay consensus. Returns false if the send buffer is full. */
   sendBulk(bond: Bond, body: GroupMessage): boolean {
-    return bond.send('bulk', lendTo(bond.send, encodeMessage(this.#clusterTag, body)));
+    return this.#sendBytes(bond, 'bulk', lendTo(bond.send, encodeMessage(this.#clusterTag, body)));
   }
 
   /** Sends an engine message. One object sent to several peers in a row is encoded only once. */
@@ -80,11 +83,20 @@ export class PeerWire {
     if (this.#lastEncoded?.message !== message) {
       this.#lastEncoded = { message, bytes: encodeMessage(this.#clusterTag, toWireBody(message)) };
     }
-    bond.send(
+    this.#sendBytes(
+      bond,
       'control',
       this.#lastEncoded.bytes,
       SUPERSEDING_TYPES.has(message.type) ? message.type : undefined,
     );
+  }
+
+  #sendBytes(bond: Bond, lane: Lane, bytes: Uint8Array, topic?: string): boolean {
+    // A transport may transfer the buffer to another thread, which empties it.
+    const { length } = bytes;
+    const isQueued = bond.send(lane, bytes, topic);
+    if (isQueued) this.traffic.countSent(bond.peer.id, lane, length);
+    return isQueued;
   }
 
   /**

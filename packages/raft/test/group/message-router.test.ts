@@ -4,12 +4,15 @@ import type { GroupComponents } from '../../src/group/components.ts';
 import { HelloExchange } from '../../src/group/hello-exchange.ts';
 import { MessageRouter } from '../../src/group/message-router.ts';
 import { Bonds, keyOfBond } from '../../src/peers/bonds.ts';
+import { PeerTraffic } from '../../src/peers/peer-traffic.ts';
 
 it('replies to a disconnected follower are dropped, since it may never return', () => {
   const nothing = (): void => {};
   const [bonds, forgotten]: [Bonds, string[]] = [new Bonds(), []];
   const deps = {
     bonds,
+    consensus: { view: null },
+    wire: { traffic: new PeerTraffic() },
     nodeState: { lastLeaderKey: null },
     platform: { logger: { info: nothing } },
     memory: { unbonded: nothing },
@@ -42,10 +45,11 @@ it('replies to a disconnected follower are dropped, since it may never return', 
 
 it('questions and their answers reach only the intended member', () => {
   const calls: unknown[] = [];
-  const bond = {} as Bond;
+  const bond = { peer: { id: 'n2' } } as Bond;
   const deps = {
     health: { isEnded: false },
     wire: {
+      traffic: new PeerTraffic(),
       decode: (_: Bond, bytes: Uint8Array) => ({ type: bytes.length === 1 ? 'question' : 'question-reply' }),
     },
     hellos: { isComplete: () => true },
@@ -121,7 +125,7 @@ it('late messages on a replaced bond are ignored, as is a second hello', () => {
     health: { isEnded: false },
     bonds,
     hellos,
-    wire: { decode: (_: Bond, [body]: Uint8Array) => bodies[body ?? 0] },
+    wire: { traffic: new PeerTraffic(), decode: (_: Bond, [body]: Uint8Array) => bodies[body ?? 0] },
     generations: { checkHello: record('greeting') },
     proposals: { forwarded: { receive: record('forward') } },
     replica: { driver: { step: record('objection') } },

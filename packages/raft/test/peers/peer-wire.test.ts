@@ -56,3 +56,15 @@ describe('a peer’s message', () => {
     expect(() => member().closeAsMalformed(bond, bug)).toThrow(bug);
   });
 });
+
+it('counts only the messages that a bond accepts', () => {
+  const wire = member();
+  const id = bond.peer.id;
+  wire.sendControl({ ...bond, send: () => true }, MEMORY);
+  wire.sendControl({ ...bond, send: () => false }, MEMORY);
+  wire.sendBulk({ ...bond, send: () => true }, REPLY);
+  expect([wire.traffic.read(id, 'control'), wire.traffic.read(id, 'bulk')]).toMatchObject([
+    { sentMessages: 1, sentBytes: encodeMessage(OWN, MEMORY).length },
+    { sentMessages: 1, sentBytes: encodeMessage(OWN, REPLY).length },
+  ]);
+});

@@ -101,7 +101,10 @@ describe('the metrics of a node', () => {
     const absent = metrics
       .read()
       .filter(({ metric, samples }) => metric.kind === 'counter' && samples.length === 0);
-    expect(absent.map(({ metric }) => metric.name)).toEqual([]);
+    // The counters of a member begin when that member is added.
+    expect(absent.filter(({ metric }) => !metric.labels?.member).map(({ metric }) => metric.name)).toEqual(
+      [],
+    );
     expect(await lines('smalti_errors_total')).toContain('{code="OVERLOADED"} 0');
     expect(await lines('smalti_http_errors_total')).toEqual(
       expect.arrayContaining(['{code="UNAUTHORIZED"} 0', '{code="TIMEOUT"} 0']),
