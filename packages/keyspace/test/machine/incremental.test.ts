@@ -160,6 +160,30 @@ describe('an incremental checkpoint of the keyspace', () => {
     }
   });
 
+  it.each([
+    ['in place', false],
+    ['during a checkpoint', true],
+  ])('has the root of a full one, and reads few long values, after writes %s', (_, isDuring) => {
+    const machine = new KvMachine();
+    const long = (text: string) => text.padEnd(300, '.');
+    for (let at = 100; at < 164; at++) machine.apply(set(`s${at}`, long(`${at}`)), { time: 1 });
+    const { done: all, ...first } = checkpoint(machine, null);
+    let { base } = first;
+    const writeAndCheck = (write: KvCommand): number => {
+      const apply = () => void machine.apply(write, { time: 1 });
+      if (isDuring) ({ base } = checkpoint(machine, base, apply));
+      else apply();
+      const next = checkpoint(machine, base);
+      expect(next.root).toBe(checkpoint(machine, null).root);
+      ({ base } = next);
+      return next.done;
+    };
+    for (const key of ['s100', 's131', 's132'])
+      expect(writeAndCheck(set(key, long('new')))).toBeLessThan(all / 3);
+    writeAndCheck({ op: 'del', db: 0, keys: ['s110'] });
+    writeAndCheck(set('s120a', 'short'));
+  });
+
   it('reads little after a load', () => {
     const stored = checkpoint(filled(1_000), null);
     const { machine, base } = load(stored);

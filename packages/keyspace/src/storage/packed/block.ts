@@ -20,6 +20,11 @@ const MIN_BLOCK_ENTRIES = MAX_BLOCK_ENTRIES / 4;
 const MAX_MERGED_ENTRIES = (MAX_BLOCK_ENTRIES * 3) / 4;
 /** A block's capacity may be at most twice its used bytes plus this amount. */
 const SPARE_BYTES = 512;
+/**
+ * Long values lie outside the buffer, so their block can be of any size. Each of its snapshot spans has this
+ * many entries, or one write would make a checkpoint read all those values again.
+ */
+const PART_SPAN_ENTRIES = 8;
 const KEY_HEADS_START = 2 * MAX_BLOCK_ENTRIES + 1;
 const KEY_HEAD_BYTES = 4;
 /** The first byte of an item's key. */
@@ -33,6 +38,8 @@ const PENDING_WRITE_BYTES = 80;
  */
 const STAGGER_STEPS = 8;
 const STAGGER_BYTES = 128;
+
+type BlockSpan = SnapshotSpan & { readonly section: number };
 
 /** A pending write to a shared block, linked to the earlier pending writes. */
 interface PendingWrite {
@@ -78,7 +85,9 @@ export class Block {
   /** The block copies its buffer once the pending writes reach this many bytes. */
   #copyAfterBytes = 0;
   /** The cached snapshot span. Null if the block was written since `span` was last called. */
-  #cachedSpan: (SnapshotSpan & { readonly section: number }) | null = null;
+  #cachedSpan: BlockSpan | null = null;
+  /** The cached result of `partSpans`, without the spans whose entries were written since. */
+  #cachedPartSpans: (BlockSpan | undefined)[] | null = null;
 
   /**
    * @param capacity the expected size in bytes.
@@ -102,6 +111,7 @@ export class Block {
     copy.#size = this.#size;
     copy.#prefixLength = this.#prefixLength;
     copy.#longValues = this.#longValues;
+    copy.#cachedPartSpans = this.#cachedPartSpans?.slice() ?? null;
     copy.#isShared = true;
     copy.#pendingWrites = this.#pendingWrites;
     copy.#copyAfterBytes =
@@ -148,6 +158,19 @@ export class Block {
   span(section: number): SnapshotSpan {
     if (this.#cachedSpan?.section !== section) this.#cachedSpan = { length: this.#size, section };
     return this.#cachedSpan;
+  }
+
+  /** Returns the spans that stand for a block with long values, instead of {@link span}; otherwise null. */
+  partSpans(section: number): readonly SnapshotSpan[] | null {
+    if (this.#longValues === null) return null;
+    this.#cachedPartSpans ??= [];
+    const spans = this.#cachedPartSpans;
+    for (let part = 0, from = 0; from < this.#size; part++, from += PART_SPAN_ENTRIES) {
+      if (spans[part]?.section !== section)
+        spans[part] = { length: Math.min(PART_SPAN_ENTRIES, this.#size - from), section };
+    }
+    // Another snapshot may have this block in another section.
+    return spans.slice() as BlockSpan[];
   }
 
   /** Returns the index of the key or, if it is absent, -1 minus its insertion index. */
@@ -233,7 +256,7 @@ export class Block {
 
   /** Inserts a key before the entry at index `i`. */
   insert(i: number, key: string, item: KvItem): void {
-    this.#cachedSpan = null;
+    this.#forgetSpans();
     this.#unshare();
     const from = this.#openGap(i, 1 + key.length, valueBytes(item));
     this.#bytes[from] = SECTION_BYTE;
@@ -267,7 +290,7 @@ export class Block {
    * @param textFrom the offset of the item's text, which follows the value's header.
    */
   appendCurrent(item: ItemCursor, textFrom: number): void {
-    this.#cachedSpan = null;
+    this.#forgetSpans();
     this.#unshare();
     const size = this.#size;
     const isLong = item.valueTo - textFrom >= LONG_TEXT_BYTES;
@@ -297,6 +320,7 @@ export class Block {
   /** Replaces the value of the entry at index `i`. */
   replace(i: number, item: KvItem): void {
     this.#cachedSpan = null;
+    if (this.#cachedPartSpans !== null) this.#cachedPartSpans[Math.floor(i / PART_SPAN_ENTRIES)] = undefined;
     if (this.#isShared) {
       if (this.#canDeferWrite(item)) {
         const before = this.#pendingWrites;
@@ -317,7 +341,7 @@ export class Block {
   }
 
   remove(i: number): void {
-    this.#cachedSpan = null;
+    this.#forgetSpans();
     this.#unshare();
     const places = this.#offsets;
     const less = this.#entryStart(i + 1) - this.#entryStart(i);
@@ -368,6 +392,11 @@ export class Block {
       i < size ? this.#longValues?.[i] : next.#longValues?.[i - size],
     );
     return all;
+  }
+
+  #forgetSpans(): void {
+    this.#cachedSpan = null;
+    this.#cachedPartSpans = null;
   }
 
   #pendingAt(i: number): KvItem | undefined {

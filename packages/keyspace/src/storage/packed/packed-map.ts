@@ -209,10 +209,15 @@ export class PackedMap {
   }
 
   /**
-   * Yields one snapshot span per block, for the items of that section. The map must not be written meanwhile.
+   * Yields the snapshot spans of the blocks, for the items of that section. The map must not be written
+   * meanwhile.
    */
   *spans(section: number): Generator<SnapshotSpan, void> {
-    for (const block of this.#allBlocks()) if (block.size > 0) yield block.span(section);
+    for (const block of this.#allBlocks()) {
+      const parts = block.partSpans(section);
+      if (parts !== null) yield* parts;
+      else if (block.size > 0) yield block.span(section);
+    }
   }
 
   *#allBlocks(): Generator<Block, undefined> {

@@ -193,6 +193,12 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       find: '  replace(i: number, item: KvItem): void {\n    this.#cachedSpan = null;',
       replace: '  replace(i: number, item: KvItem): void {',
     },
+    'part-span-outlives-a-write': {
+      what: 'A block with long values keeps the span of a replaced value',
+      file: 'packages/keyspace/src/storage/packed/block.ts',
+      find: 'Math.floor(i / PART_SPAN_ENTRIES)',
+      replace: '0',
+    },
     'span-of-another-key': {
       what: 'The entries of a collection keep their spans when it gets another key',
       file: 'packages/keyspace/src/storage/tree/leaf-spans.ts',
