@@ -1,24 +1,30 @@
 import { SmaltiError } from '@smalti/core';
 import type { Ancestry } from '@smalti/core/internal';
 import type { ArchiveClient } from '../archive/archive-client.ts';
+import { type ExpiryMemory, onlyNoted, toExpiryNote } from '../upload/deferred-expiry.ts';
 import type {
   HistoryKeeper,
   ListedHistory,
   PendingCheckpoint,
   RecordedHistory,
 } from '../upload/history-keeper.ts';
+import type { ExpiredObjects } from '../upload/retention.ts';
 import {
   type ArchivedEpoch,
   answerKey,
+  clusterFolder,
   type EpochListing,
   encodeLabels,
   epochKey,
   listEpochs,
-  listObjects,
+  type ObjectListing,
   PLACEHOLDER_BODY,
+  parseEpochs,
+  parseObjects,
 } from './epoch-objects.ts';
+import { findPrunableEpochs } from './epoch-pruning.ts';
 import type { GroupAccess } from './group-access.ts';
-import { findHistories, Line, objectsOf, type Placed } from './lines.ts';
+import { findHistories, Line, objectsOf, type Placed, positionOf } from './lines.ts';
 
 /**
  * A new leader deletes nothing for this long. If it is a copy, the original sees its epoch within a minute,
@@ -36,10 +42,13 @@ const DELETE_AFTER_MS = 300_000;
 export class EpochKeeper implements HistoryKeeper {
   readonly layout = 2;
   replacesOldLayout = false;
+  /** False once a listing has shown that the cluster has no objects of layout 1. */
+  hasOldObjects = true;
   /** The access to the group in this node's latest term as leader. */
   group: GroupAccess;
   readonly #client: ArchiveClient;
   readonly #deleteAfterMs: number;
+  readonly #memory: ExpiryMemory;
   /** The epochs that the archive has, by id. */
   readonly #archived = new Map<string, ArchivedEpoch>();
   readonly #answeredProbes = new Set<string>();
@@ -51,7 +60,13 @@ export class EpochKeeper implements HistoryKeeper {
    */
   #hasLostKeys = false;
 
-  constructor(client: ArchiveClient, group: GroupAccess, deleteAfterMs = DELETE_AFTER_MS) {
+  constructor(
+    client: ArchiveClient,
+    group: GroupAccess,
+    deleteAfterMs = DELETE_AFTER_MS,
+    memory: ExpiryMemory = { expiry: null },
+  ) {
+    this.#memory = memory;
     this.#client = client;
     this.group = group;
     this.#deleteAfterMs = deleteAfterMs;
@@ -74,10 +89,26 @@ export class EpochKeeper implements HistoryKeeper {
     return new Line({ epoch: last.id, index: ancestry.index, time: ancestry.time }, known);
   }
 
-  async listEpochs(signal: AbortSignal): Promise<EpochListing> {
+  listEpochs(signal: AbortSignal): Promise<EpochListing> {
+    return this.#noteEpochs(() => listEpochs(this.#client, this.group.source.cluster, signal));
+  }
+
+  /** Lists the cluster's objects and its epochs, which usually takes one listing. */
+  async #listAll(signal: AbortSignal): Promise<ObjectListing & EpochListing> {
+    const { cluster } = this.group.source;
+    const listing = await this.#noteEpochs(async () => {
+      const objects = await this.#client.list(clusterFolder(cluster), signal);
+      return { ...parseObjects(cluster, objects), ...parseEpochs(cluster, objects) };
+    });
+    // A listing can pass the place of an epoch just before that is stored, and then find its objects.
+    const isComplete = objectsOf(listing).every((each) => this.#archived.has(positionOf(each).epoch));
+    return isComplete ? listing : { ...listing, ...(await this.listEpochs(signal)) };
+  }
+
+  async #noteEpochs<T extends EpochListing>(list: () => Promise<T>): Promise<T> {
     // An epoch that is stored during the listing may be absent from it.
     const lost = new Set([...this.#archived.keys(), ...this.#answeredProbes]);
-    const listing = await listEpochs(this.#client, this.group.source.cluster, signal);
+    const listing = await list();
     for (const epoch of listing.epochs) this.#archived.set(epoch.id, epoch);
     for (const name of [...listing.epochs.map(({ id }) => id), ...listing.probes]) lost.delete(name);
     for (const name of lost) {
@@ -133,8 +164,7 @@ export class EpochKeeper implements HistoryKeeper {
   ): Promise<RecordedHistory> {
     const { cluster, index, leadMs, stateBytes } = pending;
     const { delaysDeletion } = this;
-    const listing = await listObjects(this.#client, cluster, signal);
-    await this.listEpochs(signal);
+    const listing = await this.#listAll(signal);
     const line = this.ownLine();
     const epoch = line?.epochAt(index);
     if (line === null || epoch === undefined) {
@@ -166,7 +196,46 @@ export class EpochKeeper implements HistoryKeeper {
       foreignStates: newest.map((each) => ({ name: each.root, bytes: each.stateBytes ?? 0 })),
       delaysDeletion,
       sizeOf: (each) => each.stateBytes ?? 0,
+      sweepDeferred: (expired, sweep) => this.#sweepDeferred(line, listing, expired, sweep),
+      prune: async (stop) => {
+        if (others.length === 0) await this.#prune(line, listing, stop).catch(() => {});
+      },
     };
+  }
+
+  /** The store's clock decides, so a store without timestamps keeps the objects until a leader has waited. */
+  async #sweepDeferred(
+    line: Line,
+    { generations }: ObjectListing,
+    expired: ExpiredObjects,
+    sweep: (objects: ExpiredObjects) => Promise<void>,
+  ): Promise<void> {
+    const note = this.#memory.expiry;
+    const notedAt = note === null ? undefined : this.#archived.get(note.epoch)?.storedAt;
+    if (note !== null && notedAt !== undefined && line.lastIndexIn(note.epoch) >= 0) {
+      const uploadTimes = [...(generations.at(-1)?.storedAt.values() ?? [])];
+      if (!uploadTimes.some((time) => time - notedAt >= this.#deleteAfterMs)) return;
+      await sweep(onlyNoted(expired, note));
+    }
+    // An earlier leader's epoch may be older than a copy.
+    const epoch = this.group.announcedAt === null ? undefined : this.ownLine()?.tip.epoch;
+    if (epoch !== undefined) this.#memory.expiry = toExpiryNote(epoch, expired);
+  }
+
+  async #prune(line: Line, listing: ObjectListing & EpochListing, signal: AbortSignal): Promise<void> {
+    const { checkpoints, segments, answers, bridges, ends } = listing;
+    const links = [...bridges, ...ends];
+    const needed = [...checkpoints, ...segments, ...answers, ...(this.hasOldObjects ? links : [])];
+    // The leader would store the epochs that its log remembers again.
+    const rememberedIndex = this.group.ancestry.current()?.epochs[0]?.first ?? 0;
+    const index = needed.reduce((min, each) => Math.min(min, positionOf(each).index), rememberedIndex);
+    const epochs = findPrunableEpochs(line, index);
+    if (epochs.length === 0) return;
+    if (!this.hasOldObjects) for (const { key } of links) await this.#client.delete(key, signal);
+    for (const epoch of epochs) {
+      await this.#client.delete(epochKey(this.group.source.cluster, epoch), signal);
+      this.#archived.delete(epoch.id);
+    }
   }
 
   async isEmptied(signal: AbortSignal): Promise<boolean> {

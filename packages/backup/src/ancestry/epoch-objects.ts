@@ -43,7 +43,10 @@ export interface ClusterOrigin {
   readonly history: string | null;
 }
 
-export type ArchivedEpoch = Omit<Epoch, 'host'>;
+export interface ArchivedEpoch extends Omit<Epoch, 'host'> {
+  /** When the epoch was stored, on the store's clock. It is known only from a listing. */
+  readonly storedAt?: number | undefined;
+}
 
 export interface EpochLabels {
   readonly host: string;
@@ -123,7 +126,10 @@ export async function listObjects(
   cluster: ClusterId,
   signal: AbortSignal,
 ): Promise<ObjectListing> {
-  const objects = await client.list(clusterFolder(cluster), signal);
+  return parseObjects(cluster, await client.list(clusterFolder(cluster), signal));
+}
+
+export function parseObjects(cluster: ClusterId, objects: readonly ArchiveObject[]): ObjectListing {
   const generations = groupByGeneration(objects);
   return {
     generations,
@@ -145,11 +151,23 @@ export async function listEpochs(
   cluster: ClusterId,
   signal: AbortSignal,
 ): Promise<EpochListing> {
-  const objects = await client.list(`${clusterFolder(cluster)}epochs/`, signal);
+  return parseEpochs(cluster, await client.list(`${clusterFolder(cluster)}epochs/`, signal));
+}
+
+export function parseEpochs(cluster: ClusterId, objects: readonly ArchiveObject[]): EpochListing {
   const epochs = matchKeys(cluster, objects, EPOCH_PATTERN).map(
-    ({ words: [id = '', parent = '', ...numbers] }) => {
+    ({ object: { storedAt }, words: [id = '', parent = '', ...numbers] }) => {
       const [first = 0, time = 0, leadMs = 0, previousLeadMs = 0, jumpMs = 0] = numbers.map(Number);
-      return { id, parent: parent === '0' ? null : parent, first, time, leadMs, previousLeadMs, jumpMs };
+      return {
+        id,
+        parent: parent === '0' ? null : parent,
+        first,
+        time,
+        leadMs,
+        previousLeadMs,
+        jumpMs,
+        storedAt,
+      };
     },
   );
   return {

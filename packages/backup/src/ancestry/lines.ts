@@ -122,7 +122,7 @@ export function continuesFrom(run: readonly Segment[], index: number): boolean {
   return (run[0] as Segment).first <= index + 1 && index < (run.at(-1) as Segment).last;
 }
 
-function positionOf(object: Placed): Position {
+export function positionOf(object: Placed): Position {
   return 'last' in object
     ? { epoch: object.parent, index: object.last, time: object.lastTime }
     : (object as Position);

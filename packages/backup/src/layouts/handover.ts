@@ -79,7 +79,8 @@ export class Handover {
     if (!isInTerm && index < this.#endAhead) return false;
     // The credentials need not cover layout 1 if layout 2 shows that no handover is needed.
     const old = await listOldObjects(client, cluster, signal).catch(requireRefusal);
-    if (!(old instanceof SmaltiError) && old.length === 0) return true;
+    this.#keeper.hasOldObjects = old instanceof SmaltiError || old.length > 0;
+    if (!this.#keeper.hasOldObjects) return true;
     const { checkpoints, bridges, ends } = await listObjects(client, cluster, signal);
     const line = this.#keeper.ownLine();
     const end = ends.findLast((each) => line?.contains(each));

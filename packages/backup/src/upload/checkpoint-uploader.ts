@@ -18,7 +18,14 @@ import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
 import { type ChunkSource, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
 import type { HistoryEvidence, HistoryKeeper, ListedHistory, RecordedHistory } from './history-keeper.ts';
-import { DAY_MS, DEFAULT_RETENTION, expiredObjects, type Retention, trustedTime } from './retention.ts';
+import {
+  DAY_MS,
+  DEFAULT_RETENTION,
+  type ExpiredObjects,
+  expiredObjects,
+  type Retention,
+  trustedTime,
+} from './retention.ts';
 import { sweep } from './sweep.ts';
 import {
   canBuildOn,
@@ -488,7 +495,7 @@ export class CheckpointUploader {
    * Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest.
    */
   async #sweep(
-    { history, supersededKeys, delaysDeletion, sizeOf }: RecordedHistory,
+    { history, supersededKeys, delaysDeletion, sizeOf, sweepDeferred, prune }: RecordedHistory,
     uploaded: ArchivedCheckpoint,
     { signal, leadMs }: ResolvedUpload,
   ): Promise<void> {
@@ -510,12 +517,15 @@ export class CheckpointUploader {
     this.listedCheckpoints =
       expired.generations.length > 0 ? null : warmCheckpoints(history.listing.generations);
     this.#isSweepOwed = delaysDeletion && expired.generations.length + expired.segments.length > 0;
-    if (delaysDeletion) return;
-    const { bytes, failure } = await sweep(this.#client, history, { ...expired, supersededKeys }, signal);
-    if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
-    this.#setWarning(
-      'not deleted',
-      failure && `expired backups were not deleted, so the archive grows: ${failure}`,
-    );
+    const remove = async (objects: ExpiredObjects): Promise<void> => {
+      const { bytes, failure } = await sweep(this.#client, history, { ...objects, supersededKeys }, signal);
+      if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
+      this.#setWarning(
+        'not deleted',
+        failure && `expired backups were not deleted, so the archive grows: ${failure}`,
+      );
+    };
+    await (delaysDeletion ? sweepDeferred?.(expired, remove) : remove(expired));
+    await prune?.(signal);
   }
 }

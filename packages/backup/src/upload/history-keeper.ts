@@ -5,6 +5,7 @@
 import type { ChunkName, ClusterId, CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint, Generation, Layout, LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
+import type { ExpiredObjects } from './retention.ts';
 
 /** The facts by which an uploader recognizes its own history in an archive. */
 export interface HistoryEvidence {
@@ -54,6 +55,13 @@ export interface RecordedHistory {
   readonly foreignStates: readonly { readonly name: string; readonly bytes: number }[];
   /** True if the listing began while {@link HistoryKeeper.delaysDeletion} was true. */
   readonly delaysDeletion: boolean;
+  /**
+   * Runs `sweep` on the expired objects that may go although deletion is delayed, and notes the others for a
+   * later leader.
+   */
+  sweepDeferred?(expired: ExpiredObjects, sweep: (objects: ExpiredObjects) => Promise<void>): Promise<void>;
+  /** Deletes descriptions of this history that none of its listed objects needs. It ignores a failure. */
+  prune?(signal: AbortSignal): Promise<void>;
   /** Returns the size of a checkpoint's state, or 0 if it is unknown. */
   sizeOf(checkpoint: ArchivedCheckpoint): number;
 }

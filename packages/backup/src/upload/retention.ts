@@ -77,6 +77,15 @@ export interface HistoryObjects {
   readonly minBudgetBytes: number;
 }
 
+/**
+ * The objects that retention has given up. The generations list only the checkpoints of the uploader's
+ * history.
+ */
+export interface ExpiredObjects {
+  readonly generations: readonly Generation[];
+  readonly segments: readonly Segment[];
+}
+
 /** The checkpoints on one clock, and a time that may be the present on that clock. */
 interface ClockView {
   readonly checkpoints: readonly DatedCheckpoint[];
@@ -133,7 +142,7 @@ export function expiredObjects(
   holdings: HistoryObjects,
   retention: Retention,
   timing: Timing,
-): { readonly generations: readonly Generation[]; readonly segments: readonly Segment[] } {
+): ExpiredObjects {
   const { generations, uploaded, sizeOf, minBudgetBytes } = holdings;
   // A manifest can arrive after another writer has deleted its generation's packs. It must not displace a
   // checkpoint that can be restored.

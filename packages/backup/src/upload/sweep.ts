@@ -1,18 +1,9 @@
 import type { SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type Generation, indexKey, manifestKey, packKey, totalBytes } from '../archive/layout.ts';
-import { type Segment, segmentKey } from '../archive/log-layout.ts';
-import type { ListedHistory } from './history-keeper.ts';
-
-/**
- * The objects that retention has given up. The generations list only the checkpoints of the uploader's
- * history.
- */
-interface ExpiredObjects {
-  readonly generations: readonly Generation[];
-  readonly segments: readonly Segment[];
-  readonly supersededKeys: readonly string[];
-}
+import { segmentKey } from '../archive/log-layout.ts';
+import type { ListedHistory, RecordedHistory } from './history-keeper.ts';
+import type { ExpiredObjects } from './retention.ts';
 
 /**
  * Deletes expired objects, except those that another history needs. A generation that the store refuses to
@@ -21,7 +12,7 @@ interface ExpiredObjects {
 export async function sweep(
   client: ArchiveClient,
   history: ListedHistory,
-  { generations, segments, supersededKeys }: ExpiredObjects,
+  { generations, segments, supersededKeys }: ExpiredObjects & Pick<RecordedHistory, 'supersededKeys'>,
   signal: AbortSignal,
 ): Promise<{ readonly bytes: number; readonly failure: string | null }> {
   const deletions = [
