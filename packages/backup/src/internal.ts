@@ -5,5 +5,8 @@
 export { chunksOfDownload } from './download/checkpoint-download.ts';
 export { isBackup } from './file/backup-reader.ts';
 export { openBackup } from './file/verify-backup.ts';
+export { newerStatesOf } from './layouts/archived-history.ts';
 export { type ForgetPlan, planForget } from './layouts/forget.ts';
+export type { NewerState } from './layouts/newer-states.ts';
 export { ArchiveWriter, type ArchiveWriterOptions } from './layouts/writer.ts';
+export type { ExpiryMemory, ExpiryNote } from './upload/deferred-expiry.ts';

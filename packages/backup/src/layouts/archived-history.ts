@@ -21,7 +21,8 @@ import {
 import { RestorePoint, readInOrder } from '../download/restore-point.ts';
 import { UsablePacks } from '../download/usable-packs.ts';
 import { isSizeDrop } from '../upload/retention.ts';
-import { findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
+import { findNewerStates, type NewerState } from './newer-states.ts';
+import { type ClusterSurvey, findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
 
 /**
  * The state to restore: the state after the entry at `index`, or the state at the calendar time `time`. Null
@@ -33,6 +34,13 @@ export type RestoreTarget = { readonly index: number } | { readonly time: number
 export interface DatedEntries {
   readonly entries: readonly Entry[];
   readonly leadMs: number;
+}
+
+const newerStateFinders = new WeakMap<ArchivedHistory, (index: number) => NewerState[]>();
+
+/** See {@link findNewerStates}. It uses the listing from which the history comes. */
+export function newerStatesOf(history: ArchivedHistory, index: number): NewerState[] {
+  return newerStateFinders.get(history)?.(index) ?? [];
 }
 
 /**
@@ -76,13 +84,13 @@ export class ArchivedHistory {
   private constructor(
     client: ArchiveClient,
     joined: JoinedHistory,
-    orphans: readonly Segment[],
+    survey: ClusterSurvey,
     labels: EpochLabels | null,
   ) {
     const { current, old, late } = joined;
     this.#client = client;
     this.#joined = joined;
-    this.#orphans = orphans;
+    this.#orphans = survey.orphans;
     this.#parts = partsOf(joined);
     this.#segments = this.#parts.flatMap(({ segments }) => segments).sort((a, b) => a.first - b.first);
     this.checkpoints = this.#parts.flatMap(({ checkpoints }) => checkpoints).sort(byIndex);
@@ -90,7 +98,8 @@ export class ArchivedHistory {
     this.host = labels?.host || null;
     this.origin = labels?.origin ?? null;
     this.branchedAt = current?.branchedAt ?? null;
-    this.lateOld = late === undefined ? null : new ArchivedHistory(client, { old: late }, orphans, null);
+    this.lateOld = late === undefined ? null : new ArchivedHistory(client, { old: late }, survey, null);
+    newerStateFinders.set(this, (index) => findNewerStates(survey, joined, index));
   }
 
   /**
@@ -103,11 +112,11 @@ export class ArchivedHistory {
     cluster: ClusterId,
     signal: AbortSignal,
   ): Promise<ArchivedHistory[]> {
-    const { histories, orphans } = await surveyCluster(client, cluster, signal);
+    const survey = await surveyCluster(client, cluster, signal);
     const listed: ArchivedHistory[] = [];
-    for (const each of histories) {
+    for (const each of survey.histories) {
       const labels = await readLabels(client, cluster, each.current?.line.epochs ?? [], signal);
-      listed.push(new ArchivedHistory(client, each, orphans, labels));
+      listed.push(new ArchivedHistory(client, each, survey, labels));
     }
     return listed;
   }

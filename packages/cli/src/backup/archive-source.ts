@@ -12,6 +12,7 @@ import {
   type RestorePoint,
   type RestoreTarget,
 } from '@smalti/backup';
+import { type NewerState, newerStatesOf } from '@smalti/backup/internal';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   ArchiveMemory,
@@ -32,6 +33,8 @@ export const signal: AbortSignal = new AbortController().signal;
 const MAX_ALTERNATIVES = 5;
 /** A file system that has not answered for this long is reported. */
 const HANGING_AFTER_MS = 10_000;
+const LATE_OBJECTS =
+  'the archive has backups in layout 1 that were written after the switch to layout 2, either by this cluster after a rollback to an older release, or by a copy that runs one';
 const SELECTOR_FLAGS = ['at', 'generation', 'root'] as const;
 
 /** A state that is being read from an archive. */
@@ -42,6 +45,13 @@ export interface ArchivedState {
   readonly history: string;
   /** The last group time in the archive, also after `point`. */
   readonly lastGroupTime: number;
+}
+
+interface Selection {
+  readonly history: ArchivedHistory;
+  readonly point: RestorePoint;
+  /** The history's checkpoints that match the flags. */
+  readonly checkpoints: readonly ArchivedCheckpoint[];
 }
 
 /** The checkpoints of an archive that match the flags of a command. */
@@ -133,13 +143,14 @@ export class ArchiveSource {
   /**
    * Passes the selected state to `use`. If that state is damaged, the error suggests others, but this method
    * never falls back to one.
-   * @throws UsageError if the selection is ambiguous or empty; SmaltiError `ARCHIVE_FAILED`,
-   * `STORAGE_CORRUPT`.
+   * @param isCheck true if the state is only verified. An upload that may still be running then causes a
+   * warning instead of an error.
+   * @throws UsageError if the selection is ambiguous or empty, or if no flag selects a state and the archive
+   * shows a newer one; SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
    */
-  async read<T>(use: (state: ArchivedState) => Promise<T>): Promise<T> {
-    const { history, point, checkpoints } = await this.#select();
-    if (!this.#selectsCheckpoint() && this.#source.to === undefined)
-      await this.#checkNewestRestorable(history, point);
+  async read<T>(use: (state: ArchivedState) => Promise<T>, isCheck = false): Promise<T> {
+    const isDefault = !this.#selectsCheckpoint() && this.#source.to === undefined;
+    const { history, point, checkpoints } = await (isDefault ? this.#selectNewest(isCheck) : this.#select());
     try {
       return await use(await this.#open(history, point, checkpoints));
     } catch (error) {
@@ -161,31 +172,25 @@ export class ArchiveSource {
     }
   }
 
-  /**
-   * Warns of archived entries that are newer than the newest state that can be restored.
-   * @throws SmaltiError `STORAGE_CORRUPT`.
-   */
-  async #checkNewestRestorable(history: ArchivedHistory, point: RestorePoint): Promise<void> {
-    if (history.end.index > point.index) {
-      const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;
-      if (history.hasLostSegmentAfter(point.index))
-        throw new SmaltiError(
-          'STORAGE_CORRUPT',
-          `${this.location}: ${gap}; --to ${point.index} selects the state before them`,
-        );
-      this.#warn(gap);
-    }
-    const scope = this.#source.cluster === undefined ? 'archive' : 'cluster';
-    const newer = await history.newerLogWithoutCheckpoint(scope, signal);
-    if (newer === null) return;
-    const owner =
-      newer.cluster === point.checkpoint.cluster
-        ? 'another history of this cluster'
-        : `cluster ${newer.cluster}`;
-    this.#warn(
-      `the archive has a newer log, up to ${showPoint(newer)}, but it cannot be restored, because it belongs to ${owner}, which has no checkpoint. ` +
-        `The selected history ends at ${showPoint(history.end)}. The newer log may be that of a copy, such as staging. Only if it has the data that you want, use smalti recover on a data directory that has it`,
-    );
+  /** Selects the newest state that can be restored, and refuses it if the cluster has had a newer one. */
+  async #selectNewest(isCheck: boolean): Promise<Selection> {
+    const { history: name, cluster } = this.#source;
+    const isRefused = ({ cause }: NewerState): boolean => {
+      if (cause === 'late' || cause === 'elsewhere') return name === undefined;
+      return cause !== 'unfinished' || !isCheck;
+    };
+    const newerThan = ({ history, point }: Selection) => newerStatesOf(history, point.index);
+    let selection = await this.#select();
+    // A listing is no snapshot, so it can show a gap beside a running upload.
+    if (newerThan(selection).some(isRefused)) selection = await this.#select();
+    const [{ history, point }, newer] = [selection, newerThan(selection)];
+    const refused = newer.find(isRefused);
+    if (refused !== undefined) throw newerStateError(this.location, refused, selection);
+    for (const each of newer) this.#warn(describeNewerState(each, selection));
+    const other = cluster === undefined ? await history.newerLogWithoutCheckpoint('archive', signal) : null;
+    if (other !== null && other.cluster !== point.checkpoint.cluster)
+      this.#warn(describeForeignLog(other, `cluster ${other.cluster}`, history));
+    return selection;
   }
 
   /**
@@ -227,11 +232,7 @@ export class ArchiveSource {
     return SELECTOR_FLAGS.some((name) => this.#source[name] !== undefined);
   }
 
-  async #select(): Promise<{
-    history: ArchivedHistory;
-    point: RestorePoint;
-    checkpoints: readonly ArchivedCheckpoint[];
-  }> {
+  async #select(): Promise<Selection> {
     if (new Set(this.checkpoints.map(({ cluster }) => cluster)).size > 1)
       throw new UsageError(
         '--cluster',
@@ -247,11 +248,6 @@ export class ArchiveSource {
           each.root === (root ?? each.root),
       );
     const listed = await this.histories();
-    for (const late of lateOldOf(listed))
-      this.#warn(
-        'the archive has backups in layout 1 that were written after the switch to layout 2, either by this cluster after a rollback to an ' +
-          `older release, or by a copy that runs one. They are read only with ${formatHistoryFlags([late])}`,
-      );
     const histories = listed.filter((each) => matchesOf(each).length > 0);
     const [history] = histories;
     if (history === undefined) {
@@ -281,6 +277,13 @@ export class ArchiveSource {
         const rule = `is ambiguous, because the cluster's clock was set back. It may mean the state after ${states}; give one of these indexes to --to`;
         throw new UsageError('--to', shownTo, rule);
       });
+    if (history.lateOld !== null && (to !== undefined || alone !== undefined)) {
+      // The states in layout 1 precede the switch, so they belong to the late history too.
+      const isShared = point !== null && point.checkpoint.epoch === undefined;
+      if (this.#source.history === undefined && alone === undefined && !isShared)
+        throw lateObjectsError(history);
+      this.#warn(describeLateObjects(history));
+    }
     for (const each of point?.skipped ?? [])
       this.#warn(
         each.index === point?.index
@@ -395,6 +398,46 @@ async function defaultCluster(
 async function readClusterId(data: string): Promise<string | undefined> {
   const marker = await RestoreMarker.open(data, silentLogger).catch(() => null);
   return marker?.cluster ?? (await ArchiveMemory.open(data)).cluster;
+}
+
+function describeLateObjects(history: ArchivedHistory): string {
+  return `${LATE_OBJECTS}. They are read only with ${formatHistoryFlags(lateOldOf([history]))}`;
+}
+
+function lateObjectsError(history: ArchivedHistory): UsageError {
+  const flags = formatHistoryFlags([...lateOldOf([history]), history]);
+  return new UsageError('--history', undefined, `is missing: ${LATE_OBJECTS}; use ${flags}`);
+}
+
+function describeForeignLog(end: LogPoint, owner: string, selected: ArchivedHistory): string {
+  return (
+    `the archive has a newer log, up to ${showPoint(end)}, but it cannot be restored, because it belongs to ${owner}, which has no checkpoint. ` +
+    `The selected history ends at ${showPoint(selected.end)}. The newer log may be that of a copy, such as staging. Only if it has the data that you want, use smalti recover on a data directory that has it`
+  );
+}
+
+function describeNewerState(newer: NewerState, { history, point }: Selection): string {
+  if (newer.cause === 'late') return describeLateObjects(history);
+  if (newer.cause === 'elsewhere')
+    return describeForeignLog(newer, 'another history of this cluster', history);
+  const missing =
+    newer.cause === 'lost-epoch' ? 'the epoch that leads to them is' : `entries after ${point.index} are`;
+  return `the archive shows entries up to ${showPoint(newer)}, but they cannot be restored, because ${missing} missing`;
+}
+
+function newerStateError(location: string, newer: NewerState, selection: Selection): SmaltiError {
+  const [text, { history, point }] = [describeNewerState(newer, selection), selection];
+  if (newer.cause === 'late') return lateObjectsError(history);
+  if (newer.cause === 'elsewhere')
+    return new UsageError(
+      '--history',
+      undefined,
+      `is missing: ${text}. To read the older state, add --history ${history.name} or --to ${point.index}`,
+    );
+  const message = `${text}; --to ${point.index} selects the state before them`;
+  return newer.cause === 'unfinished'
+    ? new UsageError('--to', undefined, `is missing: ${message}`)
+    : new SmaltiError('STORAGE_CORRUPT', `${location}: ${message}`);
 }
 
 /** Suggests flags that avoid the damage. Returns null if the error is not about damage in the archive. */

@@ -185,7 +185,7 @@ function verifyArchived(
       ...(bytes > 0 && { log: { index, time, bytes } }),
     };
   };
-  return archive.read(verify);
+  return archive.read(verify, true);
 }
 
 function printSummary(summary: BackupSummary, headline: string, json: boolean, output: Output): void {

@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArchiveClient, ArchiveUploader, chunkSourceOf } from '@smalti/backup';
 import { filledMachine, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { NO_KEY } from '@smalti/node/internal';
 import { directoryArchive, nodePlatform } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runVerify } from '../../src/backup/run-backup.ts';
+import { runDump } from '../../src/backup/run-dump.ts';
 import { runRestore } from '../../src/backup/run-restore.ts';
 import type { RestoreSettings, VerifySettings } from '../../src/settings/backup-settings.ts';
 
@@ -220,7 +222,6 @@ describe('a log that no checkpoint leads to', () => {
   }
 
   it.each([
-    ['after a rollback', OLD_CLUSTER, 10, /newer log, up to \S+ \(index 13\).*another history/],
     ['behind a gap', OLD_CLUSTER, 30, /entries up to \S+ \(index 33\), but they cannot be restored/],
     ['in another cluster', OTHER_CLUSTER, 20, /newer log, up to \S+ \(index 23\).*cluster d4d4/],
   ])('gives a warning %s, unless a state is selected', async (_, cluster, after, warning) => {
@@ -229,6 +230,34 @@ describe('a log that no checkpoint leads to', () => {
     expect(await warningsOf({ at: 20 })).toEqual([]);
     expect(await warningsOf({ to: { index: 20 } })).toEqual([]);
     expect(await warningsOf({ cluster: OLD_CLUSTER })).toHaveLength(cluster === OLD_CLUSTER ? 1 : 0);
+  });
+
+  it('is refused after a rollback, until a flag selects the older state', async () => {
+    await archive(OLD_CLUSTER, 10, 60_000);
+    // A still newer log of another cluster must not hide it.
+    await archive(OTHER_CLUSTER, 20, 120_000);
+    const { message } = (await verify().catch((error) => error)) as Error;
+    const [, history = ''] =
+      /newer log, up to \S+ \(index 13\).*add --history (\w+) or --to 20/.exec(message) ?? [];
+    expect(await warningsOf({ history, cluster: OLD_CLUSTER })).toEqual([
+      expect.stringContaining('another history'),
+    ]);
+    expect(await warningsOf({ to: { index: 20 } })).toEqual([]);
+  });
+
+  it('fails a restore and a dump behind a gap, even in a named history', async () => {
+    await archive(OLD_CLUSTER, 30, 60_000);
+    const [{ history }] = (await verify({ list: true })) as [{ history: string }];
+    const [from, data, output] = [
+      { file: directory, history },
+      join(directory, 'new'),
+      { out() {}, error() {} },
+    ];
+    const node = { data, id: 'n1', listen: '', address: '', network: 'smalti', keyFile: '', json: true };
+    const refusal = /--to: is missing: .*index 33.*--to 20 selects/;
+    await expect(runRestore({ ...from, ...node }, NO_KEY, output)).rejects.toThrow(refusal);
+    await expect(runDump({ file: data, from, force: false, json: true }, output)).rejects.toThrow(refusal);
+    expect(existsSync(data)).toBe(false);
   });
 
   it.each([

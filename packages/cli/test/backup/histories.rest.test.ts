@@ -136,6 +136,33 @@ describe('an archive with several histories', () => {
   });
 });
 
+describe('an archive whose other history is forgotten', () => {
+  const remove = async (pattern: RegExp | string): Promise<void> => {
+    for (const key of await listKeys()) if (key.match(pattern)) rmSync(join(archive, key));
+  };
+  beforeEach(() => remove(STAGING));
+
+  it('needs --history after a rollback, except for a state from before the switch', async () => {
+    expect(await verify({})).toMatchObject({ log: { index: 17 } });
+    add(SAMPLE.late);
+    const choice = new RegExp(`--history: is missing.*--history ${LATE}, .*, or --history ${PRODUCTION}`);
+    for (const to of [undefined, { index: 17 }, { index: 22 }])
+      await expect(verify({ to })).rejects.toThrow(choice);
+    expect(await verify({ to: { index: 6 } })).toMatchObject({ index: 6 });
+    expect(warnings).toEqual([expect.stringContaining(`--history ${LATE}`)]);
+  });
+
+  it('is refused after the loss of its last epoch, also under an earlier name', async () => {
+    await remove(`epochs/${PRODUCTION}`);
+    const [{ history }] = await verify({ list: true });
+    for (const flags of [{}, { history }])
+      await expect(verify(flags)).rejects.toThrow(
+        /index 17.*the epoch that leads to them is missing; --to 15/,
+      );
+    expect(await verify({ to: { index: 15 } })).toMatchObject({ index: 15 });
+  });
+});
+
 describe('--to with a time', () => {
   const verifyAt = (time: string) =>
     verify({ history: PRODUCTION, to: { time: Date.parse(`2026-06-01T${time}Z`) } });
