@@ -1,4 +1,4 @@
-import { SmaltiError, toIndex } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import { type ArchivedHistory, chunkArchive } from '../src/index.ts';
@@ -6,12 +6,17 @@ import { DAY, HOUR, KEEP_LITTLE, Leader } from './leader.ts';
 import { CLUSTER, START_TIME, signal } from './replica.ts';
 import type { Checkpoint } from './support.ts';
 
+const NEW_KEY = /^v2\/[0-9a-f]{32}\//;
 const OLD_KEY = /^(v1|log)\//;
+const BY_DEFAULT = { isRequested: false };
 const NEIGHBOUR = 'ab'.repeat(16);
 
-/** Returns the first upgraded leader of a cluster whose archive has the indexes from 2 to 6 in layout 1. */
+/**
+ * Returns the first upgraded leader of a cluster whose archive has the indexes from 2 to 6 in layout 1. By
+ * default, its operator has asked for layout 2.
+ */
 async function upgrade(archive = new MemoryArchive(), options = {}): Promise<Leader> {
-  const released = new Leader(archive, options);
+  const released = new Leader(archive, { isRequested: true, ...options });
   await released.backUp();
   released.write(3);
   await released.uploadLog();
@@ -40,13 +45,13 @@ function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' 
   };
 }
 
-/** Lets a compaction through `index` overtake the read of that entry. */
-function compactDuringRead(leader: Leader, index: number): void {
-  const read = leader.read.bind(leader);
-  vi.spyOn(leader, 'read').mockImplementation((first) => {
-    if (first === index) leader.base = toIndex(index);
-    return read(first);
-  });
+/** Returns the leader of a new cluster that has backed up in layout 1, because a member is not connected. */
+async function awaitMember(): Promise<Leader> {
+  const leader = new Leader();
+  leader.members = [{ id: 'n2', reason: 'unconnected' }];
+  expect(await layoutOf(leader, false)).toBe(1);
+  await leader.save();
+  return leader;
 }
 
 describe('the choice of the layout', () => {
@@ -89,32 +94,75 @@ describe('the choice of the layout', () => {
   });
 
   it.each([
-    ['is active', 'v1', 24 * HOUR, {}, 1],
-    ['has stopped', 'v1', 26 * HOUR, {}, 2],
-    ['may back up rarely', 'log', 26 * HOUR, { everyMs: DAY }, 1],
-    ['is in a store without timestamps', 'v1', null, {}, 1],
-    ['is overruled', 'v1', 0, { isRequested: true }, 2],
-    ['has switched', 'v2', 0, {}, 2],
-  ])('considers another cluster that %s', async (_, folder, ageMs, options, layout) => {
-    const archive = new MemoryArchive(ageMs === null ? {} : { clock: { wallNow: () => START_TIME } });
-    archive.objects.set(`${folder}/${NEIGHBOUR}/a`, Uint8Array.of(1));
-    if (ageMs !== null) archive.storedAt.set(`${folder}/${NEIGHBOUR}/a`, START_TIME - ageMs);
-    expect(await layoutOf(await upgrade(archive, options))).toBe(layout);
+    [[], 2],
+    [['v1/notes', 'log/access'], 2],
+    [[`v1/${NEIGHBOUR}/a`], 1],
+    [[`log/${NEIGHBOUR}/a`], 1],
+    [[`v1/${CLUSTER}/a`], 1],
+    [[`v1/${NEIGHBOUR}/a`, `v2/${NEIGHBOUR}/a`], 2],
+    [[`v1/${NEIGHBOUR}/a`, `v2/access-check-${NEIGHBOUR}`, `v2/awaiting-${NEIGHBOUR}-9`], 1],
+  ])('beside the keys %j is %i, also for a group that has switched elsewhere', async (keys, layout) => {
+    for (const hasSwitched of [false, true]) {
+      const leader = new Leader(new MemoryArchive({ clock: { wallNow: () => START_TIME } }));
+      for (const key of keys) {
+        leader.archive.objects.set(key, Uint8Array.of(1));
+        leader.archive.storedAt.set(key, START_TIME - 400 * DAY);
+      }
+      if (hasSwitched) await leader.switchLayout();
+      expect(await layoutOf(leader)).toBe(layout);
+    }
   });
 
-  it('inspects a shared location again after an hour', async () => {
-    const leader = new Leader();
-    leader.archive.objects.set(`v1/${NEIGHBOUR}/a`, Uint8Array.of(1));
+  it('stays 1 after an upgrade, and the status names the way to layout 2', async () => {
+    const leader = await upgrade(undefined, BY_DEFAULT);
+    await leader.workForDays();
+    expect([leader.epochs, leader.keys(/^v2/)]).toEqual([[], []]);
+    expect(leader.writer.status).toMatchObject({
+      layout: 1,
+      waitsFor: expect.stringContaining('a new archive location'),
+    });
+  });
+
+  it('follows a location that another cluster has switched, within an hour', async () => {
+    const leader = await upgrade(undefined, BY_DEFAULT);
     await leader.save();
-    expect(leader.writer.status.waitsFor).toMatch(`cluster ${NEIGHBOUR} also uses`);
-    leader.lose(NEIGHBOUR);
+    leader.archive.objects.set(`v2/${NEIGHBOUR}/a`, Uint8Array.of(1));
     expect(await layoutOf(leader)).toBe(1);
     leader.now += HOUR;
     expect(await layoutOf(leader)).toBe(2);
   });
 
+  it('is 2 for a cluster with epochs in the location, without a wider listing', async () => {
+    const first = new Leader();
+    await first.save();
+    deny(first, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list');
+    expect(await layoutOf(first.elect())).toBe(2);
+  });
+
+  it('is 1 for a group that has switched elsewhere, if the store refuses everything under v2/', async () => {
+    const leader = new Leader();
+    await leader.switchLayout();
+    deny(leader, /^v2/, 'list', 'get', 'put');
+    await leader.save();
+    expect(leader.keys(/^v1.*manifests/)).toHaveLength(1);
+  });
+
+  it('does not become 1 because the credentials fail for a moment', async () => {
+    const first = new Leader();
+    await first.save();
+    const refusal = new SmaltiError('ARCHIVE_FAILED', 'access denied');
+    vi.spyOn(first.archive, 'list').mockImplementationOnce(() => {
+      throw refusal;
+    });
+    expect(await layoutOf(first.elect())).toBe(2);
+    const [next, allow] = [first.elect(), deny(first, /^/, 'list')];
+    await expect(layoutOf(next)).rejects.toThrow('access denied');
+    allow();
+    expect(await layoutOf(next)).toBe(2);
+  });
+
   it('is 1 if the credentials cover only the folders of the cluster', async () => {
-    const leader = await upgrade();
+    const leader = await upgrade(undefined, BY_DEFAULT);
     const list = leader.archive.list.bind(leader.archive);
     leader.archive.list = (prefix, stop) => {
       if (!prefix.startsWith(`v1/${CLUSTER}`) && !prefix.startsWith(`log/${CLUSTER}`))
@@ -138,24 +186,24 @@ describe('the choice of the layout', () => {
     ['get', true],
     ['list', true],
   ] as const)('is 1 while the store refuses %s under v2/ (requested: %s)', async (method, isRequested) => {
-    const leader = await upgrade(undefined, { isRequested });
+    const leader = isRequested ? await upgrade() : Object.assign(await awaitMember(), { members: [] });
     const allow = deny(leader, /^v2\//, method);
     await leader.save();
-    expect([leader.epochs, leader.keys(/^v2/), leader.writer.status.waitsFor]).toEqual([
+    expect([leader.epochs, leader.keys(NEW_KEY), leader.writer.status.waitsFor]).toEqual([
       [],
       [],
       expect.stringContaining('access denied'),
     ]);
     allow();
     leader.now += HOUR;
-    expect([await layoutOf(leader), leader.keys(/^v2/)]).toEqual([2, []]);
+    expect([await layoutOf(leader), leader.keys(NEW_KEY)]).toEqual([2, []]);
   });
 
   it('leaves no key that older releases refuse, if the check of the access cannot clean up', async () => {
-    const leader = await upgrade();
+    const leader = Object.assign(await awaitMember(), { members: [] });
     deny(leader, /^v2\//, 'get', 'delete');
     await leader.save();
-    expect([leader.writer.status.layout, leader.keys(/^v2\/[0-9a-f]{32}\//)]).toEqual([1, []]);
+    expect([leader.writer.status.layout, leader.keys(NEW_KEY)]).toEqual([1, []]);
     expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
   });
 
@@ -170,43 +218,47 @@ describe('the choice of the layout', () => {
     deny(leader, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list', 'get', 'put', 'delete');
     expect(await layoutOf(leader)).toBe(2);
   });
+});
 
-  it('is 1 while a history record is unreadable, so that the log is still uploaded', async () => {
-    const leader = await upgrade();
-    const allow = deny(leader, /histories-1/, 'get');
+describe('a new cluster that has begun in layout 1 while it awaited a member', () => {
+  it('stores a marker whose key every later release must know', async () => {
+    expect((await awaitMember()).keys(/^v2/)).toEqual([`v2/awaiting-${CLUSTER}-8`]);
+  });
+
+  it('switches once the member connects, also days and terms later, and removes its marker', async () => {
+    const second = (await awaitMember()).elect();
+    second.members = [{ id: 'n2', reason: 'unconnected' }];
+    await second.workForDays();
+    const third = second.elect();
+    await third.save();
+    expect([third.writer.status.layout, third.keys('awaiting')]).toEqual([2, []]);
+    expect((await third.verifiedRanges()).at(-1)?.[1]).toBe(third.commit);
+  });
+
+  it('stays there if the member runs an older release, even in a store that refuses deletions', async () => {
+    const leader = await awaitMember();
+    deny(leader, /^/, 'delete');
+    leader.members = [{ id: 'n2', reason: 'old' }];
     await leader.flush();
-    allow();
-    expect(leader.writer.status.waitsFor).toMatch('access denied');
-    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
+    expect(leader.keys(/^v2/)).toContain(`v2/awaiting-${CLUSTER}-old`);
+    leader.members = [];
+    expect([await layoutOf(leader.elect('rehearsal')), await layoutOf(leader)]).toEqual([1, 1]);
   });
 
-  it.each([1, 5])('is 1 on a copy whose original has archived %i more entries', async (count) => {
-    const original = new Leader();
-    await original.backUp();
-    const copy = original.elect('rehearsal');
-    original.write(count);
-    await original.uploadLog();
+  it('stays there after a leader of an older release has written', async () => {
+    const leader = await awaitMember();
+    const [copy, rolledBack] = [leader.elect('rehearsal'), leader.elect()];
+    rolledBack.write(1);
+    await rolledBack.uploadLog();
     await copy.save();
-    expect([await layoutOf(copy.elect()), copy.keys(/^v2/)]).toEqual([1, []]);
+    expect([await layoutOf(copy.elect()), await layoutOf(rolledBack.elect())]).toEqual([1, 1]);
   });
 
-  it('is 1 on a copy whose log is compacted while it is compared with the archive', async () => {
-    const original = new Leader();
-    await original.backUp();
-    const copy = original.elect('rehearsal');
-    copy.write(3);
-    original.now += HOUR;
-    original.write(1);
-    await original.uploadLog();
-    compactDuringRead(copy, original.commit);
-    expect([await layoutOf(copy), copy.base]).toEqual([1, original.commit]);
-    expect(copy.writer.status.waitsFor).toMatch('a copy of this cluster');
-  });
-
-  it('is 2 on an original whose log is compacted while it is compared with the archive', async () => {
-    const leader = await upgrade();
-    compactDuringRead(leader, 6);
-    expect([await layoutOf(leader), leader.base]).toEqual([2, 6]);
+  it('stays there if another cluster has begun to write layout 1 meanwhile', async () => {
+    const leader = await awaitMember();
+    leader.archive.objects.set(`v1/${NEIGHBOUR}/a`, Uint8Array.of(1));
+    leader.members = [];
+    expect(await layoutOf(leader)).toBe(1);
   });
 });
 
@@ -355,7 +407,7 @@ describe('the handover', () => {
     [{ generations: 3, days: 0 }, 16],
     [{ generations: 1, days: 3 }, 3],
   ])('suggests no deletion while the retention %o keeps an old backup', async (retention, days) => {
-    const released = new Leader(undefined, { retention });
+    const released = new Leader(undefined, { retention, isRequested: true });
     await released.backUp();
     // The last checkpoint of the first day lies in layout 1.
     const leader = released.elect(undefined, DAY);

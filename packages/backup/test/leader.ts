@@ -52,7 +52,7 @@ export class Leader extends Replica implements AncestryPort {
       }),
       warn,
     };
-    const options = { isRequested: false, everyMs: HOUR, term: this.term, warn, ...this.#options };
+    const options = { isRequested: false, term: this.term, warn, ...this.#options };
     this.#writer ??= new ArchiveWriter(this.createClient(), source, this, options);
     return this.#writer;
   }

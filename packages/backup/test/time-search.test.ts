@@ -110,7 +110,7 @@ it('selects times on both sides of the switch, and refuses one that both show', 
 });
 
 it('only warns of a corrected jump from before the switch', async () => {
-  const leader = new Leader();
+  const leader = new Leader(undefined, { isRequested: true });
   await leader.backUp();
   const jump = leader.commit;
   leader.jumpAhead(60 * DAY, 0);

@@ -1,19 +1,42 @@
 /*
- * These checks decide whether a cluster may start to write layout 2 to an archive location, such as a bucket.
- * Releases up to 0.6.0 refuse the whole location once it has one key of layout 2. So a cluster does not
- * switch by itself while another cluster, or a copy of this one, may still write layout 1 there. Its
- * credentials must also allow the keys of layout 2.
+ * This file decides whether a cluster may write layout 2 to an archive location, such as a bucket. Releases
+ * up to 0.6.0 refuse the whole location once it has one key of layout 2, and no listing shows whether one of
+ * them still needs it. So a location that has keys of layout 1 changes its layout only on request.
+ *
+ * The exception is a group that began in an empty location while it awaited a member. Each of its leaders
+ * stores a *marker* before it writes layout 1, under a key that the earlier releases ignore:
+ *
+ *   v2/awaiting-<cluster>-<term>   the leader of this term would have written layout 2
+ *   v2/awaiting-<cluster>-old      the awaited member runs an older release, which voids the markers
  */
-import { type ArchiveObject, type ClusterId, type Entry, SmaltiError } from '@smalti/core';
+import { type ArchiveObject, type ClusterId, SmaltiError } from '@smalti/core';
 import { clusterFolder, PLACEHOLDER_BODY } from '../ancestry/epoch-objects.ts';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
-import type { LogSource } from '../upload/segment-upload.ts';
-import { surveyCluster } from './reader.ts';
+import { groupByGeneration } from '../archive/layout.ts';
+import { parseSegments } from '../archive/log-layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { readSegment } from '../archive/segment.ts';
 
-const CLUSTER_FOLDER_PATTERN = /^(v1|v2|log)\/([0-9a-f]{32})\//;
-/** A writer of layout 1 counts as running for at least this long after its last object. */
-const MIN_ACTIVE_MS = 25 * 3_600_000;
+const OLD_KEY_PATTERN = /^(?:v1|log)\/([0-9a-f]{32})\//;
+const NEW_KEY_PATTERN = /^v2\/[0-9a-f]{32}\//;
+const VOID_SUFFIX = 'old';
+
+/** What a listing shows of a location, for one cluster. */
+export interface LocationState {
+  /** True if the location has epochs of this cluster. */
+  readonly hasEpochs: boolean;
+  /** Why the cluster must write layout 1 here, or null if it may write layout 2. */
+  readonly obstacle: string | null;
+  /** True if objects of layout 1 would become an obstacle unless a marker precedes them. */
+  readonly needsMarker: boolean;
+}
+
+const OPEN: LocationState = { hasEpochs: false, obstacle: null, needsMarker: false };
+const WITH_OLD_LAYOUT: LocationState = {
+  ...OPEN,
+  obstacle:
+    'this location has backups in layout 1, which releases up to 0.6.0 can read; to use layout 2, give the nodes a new archive location',
+};
 
 export async function listOldObjects(
   client: ArchiveClient,
@@ -32,109 +55,143 @@ export function requireRefusal(error: unknown): SmaltiError {
   return error;
 }
 
-/**
- * Throws unless `error` is a refusal that spares the cluster's folders of layout 1. Such narrow credentials
- * must not stop its backups.
- */
-export async function requireOldAccess(
-  client: ArchiveClient,
-  cluster: ClusterId,
-  error: unknown,
-  signal: AbortSignal,
-): Promise<void> {
-  requireRefusal(error);
-  await listOldObjects(client, cluster, signal);
+export function accessCheckKey(cluster: ClusterId): string {
+  return `${clusterFolder(cluster)}access-check`;
+}
+
+/** One cluster's view of an archive location. */
+export class Location {
+  readonly #client: ArchiveClient;
+  readonly #cluster: ClusterId;
+  readonly #isRequested: boolean;
+  #markedTerms: number[] = [];
+  #hasOwnOldObjects: boolean | undefined;
+
+  /** @param isRequested true if the operator asks for layout 2, and so gives up the older releases. */
+  constructor(client: ArchiveClient, cluster: ClusterId, isRequested: boolean) {
+    this.#client = client;
+    this.#cluster = cluster;
+    this.#isRequested = isRequested;
+  }
+
+  /**
+   * Credentials that cover only the cluster's folders of layout 1 must not stop its backups. So a refused
+   * listing is an obstacle if those folders can be listed, and the refusal then repeats.
+   * @param hasEpochs lists the cluster's epochs, and returns true if there are any.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  async inspect(hasEpochs: () => Promise<boolean>, signal: AbortSignal): Promise<LocationState> {
+    const list = async (): Promise<LocationState> => {
+      if (await hasEpochs()) return { ...OPEN, hasEpochs: true };
+      return this.#isRequested ? OPEN : await this.#inspectAllClusters(signal);
+    };
+    const first = await list().catch(requireRefusal);
+    if (!(first instanceof SmaltiError)) return first;
+    await listOldObjects(this.#client, this.#cluster, signal);
+    const second = await list().catch(requireRefusal);
+    if (!(second instanceof SmaltiError)) return second;
+    const obstacle = `this location may have backups in layout 1, because it cannot be listed (${second.message}); let the nodes list all of it`;
+    return { ...OPEN, obstacle };
+  }
+
+  /** Returns true if the cluster has objects of layout 1. The first answer is kept. */
+  async hasOwnOldObjects(signal: AbortSignal): Promise<boolean> {
+    this.#hasOwnOldObjects ??= (await listOldObjects(this.#client, this.#cluster, signal)).length > 0;
+    return this.#hasOwnOldObjects;
+  }
+
+  /**
+   * Writes and reads an object under `v2/`. Returns the store's refusal or null. Backups need no right to
+   * delete, so that object may stay. It lies in the cluster's folder, to which credentials can be limited,
+   * only on request, because the older releases ignore it outside that folder.
+   */
+  async findRefusalOfNewLayout(signal: AbortSignal): Promise<SmaltiError | null> {
+    const [client, cluster] = [this.#client, this.#cluster];
+    const key = this.#isRequested ? accessCheckKey(cluster) : `v2/access-check-${cluster}`;
+    try {
+      await client.list(clusterFolder(cluster), signal);
+      await client.put(key, PLACEHOLDER_BODY, signal);
+      await client.has(key, signal).finally(() => client.delete(key, signal).catch(() => {}));
+      return null;
+    } catch (error) {
+      return requireRefusal(error);
+    }
+  }
+
+  /** Stores the marker of a term. If the store refuses it, the cluster stays in layout 1. */
+  async mark(term: number, signal: AbortSignal): Promise<void> {
+    if (this.#markedTerms.includes(term)) return;
+    await this.#client.put(this.#markerKey(term), PLACEHOLDER_BODY, signal).catch(requireRefusal);
+    await this.removeMarkers(term, signal);
+    this.#markedTerms.push(term);
+  }
+
+  /** Records that the awaited member runs an older release. */
+  async voidMarkers(signal: AbortSignal): Promise<void> {
+    if (this.#markedTerms.length === 0) return;
+    await this.#client.put(this.#markerKey(VOID_SUFFIX), PLACEHOLDER_BODY, signal).catch(requireRefusal);
+    await this.removeMarkers(Infinity, signal);
+  }
+
+  /** Deletes the known markers of the terms before `end`. One that stays does no harm. */
+  async removeMarkers(end: number, signal: AbortSignal): Promise<void> {
+    const earlier = this.#markedTerms.filter((term) => term < end);
+    this.#markedTerms = this.#markedTerms.filter((term) => term >= end);
+    for (const term of earlier) await this.#client.delete(this.#markerKey(term), signal).catch(() => {});
+  }
+
+  #markerKey(suffix: number | string): string {
+    return `v2/awaiting-${this.#cluster}-${suffix}`;
+  }
+
+  /** Returns false if the cluster has no marker, or its markers are void. */
+  async #listMarkers(signal: AbortSignal): Promise<boolean> {
+    const prefix = this.#markerKey('');
+    const suffixes = (await this.#client.list(prefix, signal)).map(({ key }) => key.slice(prefix.length));
+    this.#markedTerms = suffixes.map(Number).filter(Number.isSafeInteger);
+    return this.#markedTerms.length > 0 && !suffixes.includes(VOID_SUFFIX);
+  }
+
+  async #inspectAllClusters(signal: AbortSignal): Promise<LocationState> {
+    const client = this.#client;
+    if ((await client.list('v2/', signal)).some(({ key }) => NEW_KEY_PATTERN.test(key))) return OPEN;
+    const own: ArchiveObject[] = [];
+    for (const prefix of ['v1/', 'log/']) {
+      for (const object of await client.list(prefix, signal)) {
+        const [, cluster] = OLD_KEY_PATTERN.exec(object.key) ?? [];
+        if (cluster === this.#cluster) own.push(object);
+        else if (cluster !== undefined) return WITH_OLD_LAYOUT;
+      }
+      // A marker precedes its term's objects, so it is listed after them.
+      const isUnmarked = own.length > 0 && !(await this.#listMarkers(signal));
+      if (/* mark: unmarked-objects */ isUnmarked) return WITH_OLD_LAYOUT;
+    }
+    // A leader of an older release stores no marker, so its uploads have a higher term.
+    const hasOlderLeader = (await readNewestTerm(client, own, signal)) > Math.max(0, ...this.#markedTerms);
+    return /* mark: unmarked-term */ hasOlderLeader ? WITH_OLD_LAYOUT : { ...OPEN, needsMarker: true };
+  }
 }
 
 /**
- * Lists the cluster's folder, and writes and reads an object under `v2/`. Returns the store's refusal or
- * null. Backups need no right to delete, so that object may stay.
- * @param isRequested true if the operator has given up the older releases. Only then does the object lie in
- * the cluster's folder, to which credentials can be limited. Those releases ignore it outside that folder.
+ * Returns the higher term of the newest segment and the newest checkpoint among the objects: 0 if there is
+ * neither, and infinity if one cannot be read.
  */
-export async function findRefusalOfNewLayout(
+async function readNewestTerm(
   client: ArchiveClient,
-  cluster: ClusterId,
-  isRequested: boolean,
+  objects: readonly ArchiveObject[],
   signal: AbortSignal,
-): Promise<SmaltiError | null> {
-  const key = isRequested ? `${clusterFolder(cluster)}access-check` : `v2/access-check-${cluster}`;
+): Promise<number> {
+  const segment = parseSegments(objects)
+    .sort((a, b) => a.lastTime - b.lastTime || a.last - b.last)
+    .at(-1);
+  const checkpoints = groupByGeneration(objects).flatMap((each) => each.checkpoints);
+  const checkpoint = checkpoints.sort((a, b) => a.time - b.time || a.index - b.index).at(-1);
   try {
-    await client.list(clusterFolder(cluster), signal);
-    await client.put(key, PLACEHOLDER_BODY, signal);
-    await client.has(key, signal).finally(() => client.delete(key, signal).catch(() => {}));
-    return null;
+    const entry = segment && (await readSegment(client, segment, signal)).at(-1);
+    const object = checkpoint && (await readManifestObject(client, checkpoint, signal));
+    return object === null ? Infinity : Math.max(entry?.term ?? 0, object?.manifest.anchor.term ?? 0);
   } catch (error) {
-    return requireRefusal(error);
+    requireRefusal(error);
+    return Infinity;
   }
-}
-
-/**
- * Describes another writer that may still use layout 1 in this location. Returns null if the location is open
- * to layout 2.
- * @param everyMs the longest time between two uploads of a running cluster.
- */
-export async function findOtherWriter(
-  client: ArchiveClient,
-  source: LogSource,
-  everyMs: number,
-  signal: AbortSignal,
-): Promise<string | null> {
-  let objects: ArchiveObject[];
-  try {
-    objects = [...(await client.list('v', signal)), ...(await client.list('log/', signal))];
-  } catch (error) {
-    await requireOldAccess(client, source.cluster, error, signal);
-    return `other clusters may use this location, which cannot be listed (${(error as Error).message})`;
-  }
-  const storedAt = new Map<string, number>();
-  for (const object of objects) {
-    const [, folder, cluster] = CLUSTER_FOLDER_PATTERN.exec(object.key) ?? [];
-    if (folder === 'v2') return null;
-    if (cluster !== undefined)
-      storedAt.set(cluster, Math.max(storedAt.get(cluster) ?? 0, object.storedAt ?? 0));
-  }
-  // Without timestamps, or without objects of its own, this cluster counts every other one as active.
-  const activeMs = Math.max(MIN_ACTIVE_MS, 2 * everyMs);
-  const since = (storedAt.get(source.cluster) ?? 0) - activeMs;
-  const [other] = [...storedAt].find(([cluster, time]) => cluster !== source.cluster && time >= since) ?? [];
-  if (other !== undefined) return `cluster ${other} also uses this location`;
-  try {
-    const hasCopy = storedAt.has(source.cluster) && (await hasActiveCopy(client, source, activeMs, signal));
-    return hasCopy ? 'a copy of this cluster also uses this location' : null;
-  } catch (error) {
-    return `a copy of this cluster may use this location, which cannot be read (${requireRefusal(error).message})`;
-  }
-}
-
-/**
- * Returns true if layout 1 has a recent history that is not this node's, as when an upgrade is rehearsed on a
- * copy of a volume.
- */
-async function hasActiveCopy(
-  client: ArchiveClient,
-  { cluster, log }: LogSource,
-  activeMs: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const { old } = await surveyCluster(client, cluster, signal);
-  const since = client.ports.clock.wallNow() - activeMs;
-  const [recent, second] = old
-    .map(({ history }) => history)
-    .filter((each) => endOfParts([each]).time >= since);
-  if (recent === undefined || second !== undefined) return second !== undefined;
-  const [{ index }, time] = [endOfParts([recent]), lastGroupTimeOf(recent)];
-  const entry = await readFirstFrom(log, index);
-  if (entry === undefined) return index > log.commit;
-  return entry.index === index ? entry.stamp !== time : entry.stamp < time;
-}
-
-/**
- * Returns the first committed entry from `index` on that the log still has, even if a compaction overtakes
- * the read.
- */
-async function readFirstFrom(log: LogSource['log'], index: number): Promise<Entry | undefined> {
-  const first = Math.max(index, log.base + 1);
-  const [entry] = await log.read(first, 1);
-  return entry === undefined && first <= log.base ? readFirstFrom(log, index) : entry;
 }

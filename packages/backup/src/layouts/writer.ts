@@ -8,28 +8,35 @@ import type { ArchivedCheckpoint, Layout } from '../archive/layout.ts';
 import { ArchiveUploader } from '../legacy/archive-uploader.ts';
 import { LogUploader } from '../legacy/log-uploader.ts';
 import { CheckpointUploader, type Upload, type UploaderOptions } from '../upload/checkpoint-uploader.ts';
+import type { ExpiryMemory } from '../upload/deferred-expiry.ts';
 import { DAY_MS, DEFAULT_RETENTION } from '../upload/retention.ts';
 import type { LogSource } from '../upload/segment-upload.ts';
 import { Handover } from './handover.ts';
-import { findOtherWriter, findRefusalOfNewLayout, listOldObjects, requireOldAccess } from './location.ts';
+import { Location, type LocationState } from './location.ts';
 
 /**
  * A new leader waits this long for the switch to become possible, so that a new cluster writes no object of
  * layout 1.
  */
 const SWITCH_WAIT_MS = 10_000;
-/** How often a leader inspects a location that another writer or a refusal keeps in layout 1. */
+/** How often a leader inspects a location to which it writes layout 1. */
 const INSPECT_EVERY_MS = 3_600_000;
 
+/** The reason why a leader cannot write layout 2. Only a `lasting` one needs an operator. */
+interface Obstacle {
+  readonly reason: string;
+  readonly kind: 'unapplied' | 'brief' | 'lasting';
+}
+
 export interface ArchiveWriterOptions extends UploaderOptions {
-  /** True if the operator asks for layout 2 although other writers may use the location. */
+  /** True if the operator asks for layout 2 although the location may have backups in layout 1. */
   readonly isRequested: boolean;
-  /** The maximum time between two archived checkpoints. */
-  readonly everyMs: number;
   /** The term in which this node leads. Without it, every applied entry counts as one of that term. */
   readonly term?: number;
   /** How long a new leader deletes nothing. Default: five minutes. */
   readonly deleteAfterMs?: number;
+  /** Lets a later process delete what has expired while this one had to wait. */
+  readonly memory?: ExpiryMemory;
   /** The writer of this node's previous term, whose caches and counters are taken over. */
   readonly previous?: ArchiveWriter | undefined;
 }
@@ -52,12 +59,11 @@ export class ArchiveWriter {
   readonly #uploaders: Readonly<Record<Layout, CheckpointUploader>>;
   readonly #logs: { readonly 1: LogUploader; readonly 2: EpochLogUploader };
   readonly #handover: Handover;
+  readonly #location: Location;
   readonly #waitsUntil: number;
   #layout: Layout | null = null;
   #waitsFor: string | null = null;
-  #hasEpochs: boolean | undefined;
-  #hasOldObjects: boolean | undefined;
-  #inspection: { readonly at: number; readonly obstacle: string | null } | null = null;
+  #inspection: (LocationState & { readonly at: number }) | null = null;
   /** During a handover, the upload of a checkpoint uploads the log too, so the calls need a queue. */
   #logQueue: Promise<unknown> = Promise.resolve();
 
@@ -70,7 +76,9 @@ export class ArchiveWriter {
     const { clock } = client.ports;
     const group = new GroupAccess(source, ancestry, options.term ?? 0, clock);
     const isSameCluster = previous !== undefined && previous.#group.source.cluster === source.cluster;
-    const keeper = isSameCluster ? previous.#keeper : new EpochKeeper(client, group, options.deleteAfterMs);
+    const keeper = isSameCluster
+      ? previous.#keeper
+      : new EpochKeeper(client, group, options.deleteAfterMs, options.memory);
     keeper.group = group;
     this.#client = client;
     this.#options = options;
@@ -84,6 +92,7 @@ export class ArchiveWriter {
       2: new EpochLogUploader(client, source, keeper),
     };
     this.#handover = new Handover(client, keeper, group);
+    this.#location = new Location(client, source.cluster, options.isRequested);
     this.#waitsUntil = clock.now() + SWITCH_WAIT_MS;
   }
 
@@ -111,17 +120,9 @@ export class ArchiveWriter {
    */
   async prepare(signal: AbortSignal, mayWait = true): Promise<boolean> {
     if (this.#layout === 2) return false;
-    const { ancestry, source } = this.#group;
-    const applied = ancestry.current();
+    const { clock } = this.#client.ports;
+    const applied = this.#group.ancestry.current();
     if (applied === null) return false;
-    this.#hasEpochs ??= await this.#keeper.listEpochs(signal).then(
-      ({ epochs }) => epochs.length > 0,
-      async (error: unknown) => {
-        if (applied.epochs.length > 0) throw error;
-        await requireOldAccess(this.#client, source.cluster, error, signal);
-        return false;
-      },
-    );
     const obstacle = await this.#trySwitch(applied, signal);
     this.#waitsFor = obstacle?.reason ?? null;
     if (obstacle === null) {
@@ -131,71 +132,63 @@ export class ArchiveWriter {
       return hasChanged;
     }
     // The entries that are not applied yet may hold the switch.
-    if (obstacle.kind === 'unapplied' && this.#hasEpochs) return false;
-    if (
-      this.#layout === null &&
-      obstacle.kind !== 'lasting' &&
-      mayWait &&
-      this.#client.ports.clock.now() < this.#waitsUntil
-    ) {
+    if (obstacle.kind === 'unapplied' && this.#inspection?.hasEpochs) return false;
+    if (this.#layout === null && obstacle.kind !== 'lasting' && mayWait && clock.now() < this.#waitsUntil) {
       if (obstacle.kind === 'unapplied') return false;
-      if (!(await this.#usesOldLayout(signal))) return false;
+      if (!(await this.#location.hasOwnOldObjects(signal))) return false;
+    }
+    if (this.#inspection?.needsMarker) {
+      if (obstacle.kind === 'lasting') await this.#location.voidMarkers(signal);
+      else await this.#location.mark(this.#options.term ?? 0, signal);
     }
     this.#layout = 1;
     return false;
   }
 
   /** Resolves with null once the group has switched and may write layout 2 to this location. */
-  async #trySwitch(
-    applied: Ancestry,
-    signal: AbortSignal,
-  ): Promise<{ readonly reason: string; readonly kind: 'unapplied' | 'brief' | 'lasting' } | null> {
-    const group = this.#group;
+  async #trySwitch(applied: Ancestry, signal: AbortSignal): Promise<Obstacle | null> {
     const hasSwitched = applied.epochs.length > 0;
-    if (!hasSwitched) {
-      if (!(await group.isInTerm(applied)))
-        return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
-      const blockers = group.ancestry.blockers();
-      const reasons = blockers.map(({ id, reason }) =>
-        reason === 'old'
-          ? `member ${id} must be upgraded to a release after 0.6.0`
-          : `member ${id} is not connected`,
-      );
-      if (blockers.length > 0)
-        return {
-          reason: reasons.join(', '),
-          kind: blockers.some(({ reason }) => reason === 'old') ? 'lasting' : 'brief',
-        };
-    }
+    const inGroup = hasSwitched ? null : await this.#findObstacleInGroup(applied);
     const at = this.#client.ports.clock.now();
-    if (this.#inspection === null || at - this.#inspection.at >= INSPECT_EVERY_MS)
-      this.#inspection = { at, obstacle: await this.#inspectLocation(hasSwitched, signal) };
-    if (this.#inspection.obstacle !== null) return { reason: this.#inspection.obstacle, kind: 'lasting' };
-    const failure = hasSwitched ? null : await group.propose('switchLayout', signal);
+    let inspection = this.#inspection;
+    // Another cluster may have begun to write layout 1 while this one awaited a member.
+    const mayProceed = inGroup === null && inspection?.obstacle === null && !inspection.hasEpochs;
+    if (inspection === null || mayProceed || at - inspection.at >= INSPECT_EVERY_MS) {
+      const hasEpochs = async () => (await this.#keeper.listEpochs(signal)).epochs.length > 0;
+      inspection = { ...(await this.#location.inspect(hasEpochs, signal)), at };
+      this.#inspection = inspection;
+    }
+    if (inGroup?.kind === 'unapplied') return inGroup;
+    if (inspection.obstacle !== null) {
+      const reason = inGroup === null ? inspection.obstacle : `${inGroup.reason}, and ${inspection.obstacle}`;
+      return { reason, kind: 'lasting' };
+    }
+    if (inGroup !== null || (hasSwitched && inspection.hasEpochs)) return inGroup;
+    // The switch cannot be undone, so it must not stop backups that work in layout 1.
+    const usesOldLayout = this.#layout === 1 || (await this.#location.hasOwnOldObjects(signal));
+    const refusal = usesOldLayout ? await this.#location.findRefusalOfNewLayout(signal) : null;
+    if (refusal !== null) {
+      const reason = `the store refuses objects under v2/ (${refusal.message}); give the nodes the same permissions there as under v1/`;
+      this.#inspection = { ...inspection, obstacle: reason, needsMarker: false };
+      return { reason, kind: 'lasting' };
+    }
+    const failure = hasSwitched ? null : await this.#group.propose('switchLayout', signal);
     return failure === null ? null : { reason: `the switch was not committed: ${failure}`, kind: 'brief' };
   }
 
-  /** Returns the reason why this location cannot take layout 2, or null. */
-  async #inspectLocation(hasSwitched: boolean, signal: AbortSignal): Promise<string | null> {
-    const [client, { source }, { isRequested, everyMs }] = [this.#client, this.#group, this.#options];
-    const other =
-      this.#hasEpochs || isRequested ? null : await findOtherWriter(client, source, everyMs, signal);
-    if (other !== null)
-      return `${other}, and releases up to 0.6.0 cannot restore from a location with layout 2; set --archive-layout 2 once none of them needs it`;
-    // The switch cannot be undone, so it must not stop backups that work in layout 1.
-    if (hasSwitched || !(await this.#usesOldLayout(signal))) return null;
-    const refusal = await findRefusalOfNewLayout(client, source.cluster, isRequested, signal);
-    return (
-      refusal &&
-      `the store refuses objects under v2/ (${refusal.message}); give the nodes the same permissions there as under v1/`
+  async #findObstacleInGroup(applied: Ancestry): Promise<Obstacle | null> {
+    const group = this.#group;
+    if (!(await group.isInTerm(applied)))
+      return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
+    const blockers = group.ancestry.blockers();
+    if (blockers.length === 0) return null;
+    const reasons = blockers.map(({ id, reason }) =>
+      reason === 'old'
+        ? `member ${id} must be upgraded to a release after 0.6.0`
+        : `member ${id} is not connected`,
     );
-  }
-
-  async #usesOldLayout(signal: AbortSignal): Promise<boolean> {
-    if (this.#layout === 1) return true;
-    const { cluster } = this.#group.source;
-    this.#hasOldObjects ??= (await listOldObjects(this.#client, cluster, signal)).length > 0;
-    return this.#hasOldObjects;
+    const kind = blockers.some(({ reason }) => reason === 'old') ? 'lasting' : 'brief';
+    return { reason: reasons.join(', '), kind };
   }
 
   async #uploadCheckpoint(upload: Upload): Promise<ArchivedCheckpoint> {
@@ -210,6 +203,7 @@ export class ArchiveWriter {
     await handover.storeBridges(manifest, signal);
     const checkpoint = await this.#uploaders[2].upload({ ...upload, expectsBackups: false });
     handover.needsCheckpoint = false;
+    await this.#location.removeMarkers(Infinity, signal);
     this.#logs[2].refresh();
     await this.log.upload(signal);
     return checkpoint;

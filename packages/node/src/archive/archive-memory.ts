@@ -1,6 +1,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogPoint } from '@smalti/backup';
+import type { ExpiryMemory, ExpiryNote } from '@smalti/backup/internal';
 import { NODE_FILES } from '../data-directory/layout.ts';
 
 const MAX_RECORDED_ELECTIONS = 32;
@@ -11,6 +12,8 @@ interface ArchiveRecord {
   readonly elections: readonly LogPoint[];
   /** The last checkpoint that this node has uploaded. */
   readonly uploaded: (LogPoint & { readonly location: string }) | null;
+  /** The expired objects that this node could not delete yet. */
+  readonly expiry?: ExpiryNote | null;
 }
 
 /**
@@ -63,6 +66,18 @@ export class ArchiveMemory {
     this.#save({ ...this.#recordFor(cluster), uploaded: { location, index, time } });
   }
 
+  expiryOf(cluster: string): ExpiryMemory {
+    const memory = this;
+    return {
+      get expiry() {
+        return memory.#recordFor(cluster).expiry ?? null;
+      },
+      set expiry(expiry) {
+        if (expiry !== this.expiry) memory.#save({ ...memory.#recordFor(cluster), expiry });
+      },
+    };
+  }
+
   /**
    * Waits for the pending writes. An upload that ends later must not write into a directory that the node has
    * released.
@@ -89,10 +104,13 @@ export class ArchiveMemory {
 
 function parseRecord(text: string): ArchiveRecord | null {
   try {
-    const { cluster, elections, uploaded } = JSON.parse(text) as ArchiveRecord;
+    const { cluster, elections, uploaded, expiry = null } = JSON.parse(text) as ArchiveRecord;
     const points = uploaded === null ? elections : [...elections, uploaded];
     const numbers = points.flatMap(({ index, time }) => [index, time]);
-    return numbers.every(Number.isSafeInteger) ? { cluster, elections, uploaded } : null;
+    const hasExpiry =
+      Array.isArray(expiry?.generations) && Array.isArray(expiry.log) && expiry.log.every(Array.isArray);
+    if (!numbers.every(Number.isSafeInteger)) return null;
+    return { cluster, elections, uploaded, expiry: hasExpiry ? expiry : null };
   } catch {
     return null;
   }

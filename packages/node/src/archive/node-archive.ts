@@ -45,6 +45,7 @@ export class NodeArchive {
   readonly #archiveMemory: ArchiveMemory;
   readonly #platform: Platform;
   readonly #writerOptions: Omit<ConstructorParameters<typeof ArchiveWriter>[3], 'term'>;
+  readonly #everyMs: number;
   readonly #store: CheckpointArchive;
   readonly #commandArguments: readonly string[];
   #archiver: Archiver | null = null;
@@ -75,9 +76,14 @@ export class NodeArchive {
         ? ['--config', configFile === undefined ? 'MODULE_WITH_THE_ARCHIVE_PLUGIN' : resolve(configFile)]
         : [locationForCommand(location)];
     const everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
+    const isRequested = settings.archiveLayout === '2';
+    if (isRequested)
+      logger.warn(
+        `${settingName(settings, 'archiveLayout')} switches the whole location to layout 2, even if this node is a copy of the cluster that uses it, and releases up to 0.6.0 then cannot restore from there: prefer a new location, and remove the setting after the switch`,
+      );
+    this.#everyMs = everyMs;
     this.#writerOptions = {
-      everyMs,
-      isRequested: settings.archiveLayout === '2',
+      isRequested,
       retention: {
         generations,
         days,
@@ -124,10 +130,12 @@ export class NodeArchive {
     const status = this.#archiver?.status ?? { ...NON_LEADER_STATUS, uploads: { done: 0, failed: 0 } };
     // Only the leader writes, so the store's warnings would go stale on a follower.
     const ofStore = status.bytes === null ? [] : (this.#store.warnings ?? []);
+    // The epochs of a group that has switched elsewhere name nothing in a location with layout 1.
+    const epoch = status.layout === 1 ? undefined : this.#ancestry?.current()?.epochs.at(-1);
     return {
       location: this.#client.location,
       ...status,
-      history: this.#ancestry?.current()?.epochs.at(-1)?.id.slice(0, 8) ?? null,
+      history: epoch?.id.slice(0, 8) ?? null,
       warnings: [...(status.warnings ?? []), ...ofStore],
       sentBytes: this.#writer?.checkpoints.uploadedBytes ?? 0,
       receivedBytes: this.#receivedBytes,
@@ -148,13 +156,14 @@ export class NodeArchive {
       client: this.#client,
       commandArguments: this.#commandArguments,
       createWriter: (source, term) => {
-        const options = { ...this.#writerOptions, term, previous: this.#writer };
+        const memory = this.#archiveMemory.expiryOf(source.cluster);
+        const options = { ...this.#writerOptions, term, previous: this.#writer, memory };
         this.#writer = new ArchiveWriter(this.#client, source, ancestry, options);
         return this.#writer;
       },
       memory: this.#archiveMemory,
       ancestry,
-      everyMs: this.#writerOptions.everyMs,
+      everyMs: this.#everyMs,
       platform: this.#platform,
     });
     return this.#archiver;

@@ -535,7 +535,7 @@ export const SETTINGS = {
     option: 'archiveLayout',
     type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
     defaultText: 'auto',
-    help: "With the value 2, the group switches to layout 2 of the archive's objects even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location.",
+    help: "With the value 2, the group switches to layout 2 of the archive's objects even if the location has backups in layout 1. Releases up to 0.6.0 then refuse to restore from that location, so prefer a new one.",
   },
   scriptTimeLimitMs: {
     flag: 'script-time-limit',

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { runRestore, runVerify } from '@smalti/cli/internal';
@@ -154,6 +154,50 @@ async function indexAt(file: string, time: number): Promise<number> {
   return JSON.parse(json).index;
 }
 
+it('an archive that 0.7.0 has switched by itself is read as 0.7.0 reads it, and is continued', async () => {
+  using scratch = scratchFolder();
+  const archive = join(scratch.path, 'archive');
+  const [sixth, seventh] = (['0.6.0', '0.7.0'] as const).map((version) => {
+    mkdirSync(join(scratch.path, version));
+    return releasedProgram(findRelease(version), join(scratch.path, version));
+  }) as [string, string];
+  await using cluster = await Cluster.plan({
+    nodes: 1,
+    flags: ['--archive', archive, '--archive-every', '5s'],
+  });
+  const node = cluster.nodes[0] as ClusterNode;
+  /** Runs a release until it has archived a key, and returns the index of that write. */
+  const writeWith = async (program: string, key: string): Promise<number> => {
+    node.program = program;
+    node.launch();
+    await node.ready(WAIT_TIMEOUT_MS);
+    const { headers } = await fetch(`http://${node.http}/kv/${key}`, { method: 'PUT', body: 'paid' });
+    const index = Number(headers.get('smalti-index'));
+    await until(
+      `${key} is archived`,
+      async () => ((await archiveOf(node)).index ?? 0) > index,
+      WAIT_TIMEOUT_MS,
+    );
+    await node.stop();
+    return index;
+  };
+  const first = await writeWith(sixth, 'sixth');
+  await writeWith(seventh, 'seventh');
+  expect(readdirSync(archive).sort()).toEqual(['log', 'v1', 'v2']);
+  for (const flags of [[], ['--list'], ['--to', String(first)]]) {
+    const words = ['verify', archive, '--json', ...flags];
+    const [then, today] = [await run(seventh, words), await run(PROGRAM, words)];
+    expect([then.code, today.code, today.error]).toEqual([0, 0, then.error]);
+    expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
+  }
+
+  const last = await writeWith(PROGRAM, 'today');
+  for (const program of [seventh, PROGRAM])
+    expect(await run(program, ['verify', archive])).toMatchObject({ code: 0, error: '' });
+  expect(await restoreKeys(cluster, archive, first)).toEqual(new Set(['sixth']));
+  expect(await restoreKeys(cluster, archive, last)).toEqual(new Set(['sixth', 'seventh', 'today']));
+});
+
 it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every point restorable', async () => {
   using scratch = scratchFolder();
   const [archive, released] = [
@@ -173,10 +217,15 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   await untilArchive('the first backup exists', ({ index }) => index !== null);
 
   await using writer = new Writer(cluster.nodes);
-  const restart = async (node: ClusterNode, program: string, how: 'stop' | 'kill'): Promise<void> => {
+  const restart = async (
+    node: ClusterNode,
+    program: string,
+    how: 'stop' | 'kill',
+    flags: string[] = [],
+  ): Promise<void> => {
     await node[how]();
     node.program = program;
-    node.launch();
+    node.launch(flags);
     await node.ready(WAIT_TIMEOUT_MS);
     await writer.untilMore();
   };
@@ -198,10 +247,16 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   expect(readdirSync(archive)).not.toContain('v2');
   expect(await run(released, ['verify', archive])).toMatchObject({ code: 0, error: '' });
 
-  // The last upgrade causes the switch, and its leader is killed.
+  // The last upgrade changes nothing in the location.
   for (const node of [b, c, a]) await restart(node, PROGRAM, 'stop');
+  await backUpOn(a);
+  expect(await operator.mustRun('status')).toMatch(/backups still use layout 1: .*a new archive location/);
+  expect(await run(released, ['verify', archive])).toMatchObject({ code: 0, error: '' });
+
+  // The flag causes the switch, and its leader is killed.
+  for (const node of [b, c, a]) await restart(node, PROGRAM, 'stop', ['--archive-layout', '2']);
   await until('the switch has begun', () => readdirSync(archive).includes('v2'), WAIT_TIMEOUT_MS);
-  await restart(await cluster.leader(), PROGRAM, 'kill');
+  await restart(await cluster.leader(), PROGRAM, 'kill', ['--archive-layout', '2']);
   await backUpOn(b);
   expect(await archiveOf(b)).toMatchObject({ layout: 2, waitsFor: null, error: null });
   expect((await run(released, ['verify', archive])).error).toMatch(/STORAGE_VERSION .*layout v2/);

@@ -36,7 +36,7 @@ const ARCHIVE_EVERY_MS = 5_000;
  */
 const OPTIONS = { packBytes: 2_048, maxGapMs: ARCHIVE_EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
 /** The default wait of a new leader would last four of the model's days. */
-const WRITER_OPTIONS = { isRequested: false, everyMs: ARCHIVE_EVERY_MS, deleteAfterMs: 2_000 };
+const WRITER_OPTIONS = { isRequested: false, deleteAfterMs: 2_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
 

@@ -54,7 +54,7 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
-  /** With the value 2, the group switches to layout 2 of the archive's objects even if another cluster uses the same location. Releases up to 0.6.0 then refuse to restore from that location. Default: auto. */
+  /** With the value 2, the group switches to layout 2 of the archive's objects even if the location has backups in layout 1. Releases up to 0.6.0 then refuse to restore from that location, so prefer a new one. Default: auto. */
   readonly archiveLayout?: 'auto' | '2';
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
