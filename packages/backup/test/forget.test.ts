@@ -1,3 +1,4 @@
+import { SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { planForget } from '../src/internal.ts';
@@ -72,6 +73,32 @@ describe('forgetting a history', () => {
     const before = copy.keys();
     await expect(forget(copy, copy.name, () => run(copy))).rejects.toThrow('is still written');
     expect([copy.keys(), copy.keys('probe')]).toEqual([expect.arrayContaining(before), []]);
+  });
+
+  it.each([
+    ['is full', 0, false],
+    ['is a full volume, which may recover', 0, true],
+    ['has space for the probe alone', 1, false],
+  ])('needs the word that the cluster has stopped if the store %s', async (_, space, retryable) => {
+    const { original, copy } = await fork();
+    const [{ archive }, before] = [copy, copy.keys()];
+    const put = archive.put.bind(archive);
+    archive.put = (...args) =>
+      archive.objects.size < before.length + space
+        ? put(...args)
+        : Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'the store is full', { retryable }));
+    const planned = await plan(copy, copy.name);
+    await expect(planned.run(signal)).rejects.toThrow(/the store is full.* add --stopped/);
+    expect(copy.keys()).toEqual(before);
+    await planned.run(signal, true);
+    expect(copy.keys()).toEqual(before.filter((key) => !planned.keys.includes(key)));
+    expect(await original.verifiedRanges()).toEqual([[3, original.commit]]);
+  });
+
+  it('is refused if its leader answers, although the cluster is said to have stopped', async () => {
+    const { copy } = await fork();
+    const planned = await plan(copy, copy.name, () => copy.check());
+    await expect(planned.run(signal, true)).rejects.toThrow('is still written');
   });
 
   it('is refused if the probe disappears', async () => {
@@ -169,6 +196,20 @@ describe('forgetting objects of layout 1', () => {
       if (!isDone) await forget(leader, null);
       expect([leader.keys(OLD_KEY), await leader.verifiedRanges()]).toEqual([[], [[6, 7]]]);
     }
+  });
+
+  it('returns a location to layout 1 that a copy has switched', async () => {
+    const original = createLeader();
+    await original.backUp();
+    const copy = original.elect('rehearsal', 5);
+    original.write(3);
+    await original.backUp();
+    await copy.save();
+    copy.archive.objects.set(`v2/${CLUSTER}/access-check`, Uint8Array.of(0));
+    await forget(copy, copy.name);
+    expect(copy.keys(/^v2/)).toEqual([]);
+    const own = (await original.histories()).find(({ end }) => end.index === original.commit);
+    expect(await original.verifiedRanges(own)).toEqual([[2, original.commit]]);
   });
 
   it('names the old history that remains after its heir is forgotten', async () => {

@@ -36,7 +36,7 @@ import {
   unmergedRanges,
 } from '../download/history-part.ts';
 import { DAY_MS } from '../upload/retention.ts';
-import { listOldObjects } from './location.ts';
+import { accessCheckKey, listOldObjects } from './location.ts';
 import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluster } from './reader.ts';
 
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
@@ -63,9 +63,11 @@ export interface ForgetPlan {
   /**
    * Deletes those of `keys` that still belong to the target alone. For a history in layout 2, it first waits
    * 150 seconds for a writer.
+   * @param isStopped true if the operator knows that the history's cluster has stopped. That replaces the
+   * wait in a store that refuses writes, in which no leader could answer.
    * @throws SmaltiError `BAD_OPTION` if the history is still written; `ARCHIVE_FAILED`.
    */
-  run(signal: AbortSignal): Promise<void>;
+  run(signal: AbortSignal, isStopped?: boolean): Promise<void>;
 }
 
 /** The objects of a target in one listing. */
@@ -122,10 +124,10 @@ export async function planForget(
     sharedBytes: sizeOf(new Set(planned.parts.flatMap(keysOf).filter((key) => !keys.has(key)))),
     ranges: mergeRanges(planned.parts.flatMap((part) => unmergedRanges(part, part.checkpoints, 'warm'))),
     warnings: await findWarnings(client, cluster, survey, planned, signal),
-    async run(stop) {
+    async run(stop, isStopped = false) {
       const { current } = planned;
       if (current !== undefined)
-        return await whenUnwritten(client, cluster, current, stop, (history) =>
+        return await whenUnwritten(client, cluster, current, isStopped, stop, (history) =>
           deleteSelected(selectCurrent(cluster, history), stop),
         );
       const selection = await select(
@@ -199,6 +201,7 @@ async function whenUnwritten(
   client: ArchiveClient,
   cluster: ClusterId,
   { name, line }: EpochHistory,
+  isStopped: boolean,
   signal: AbortSignal,
   work: (history: EpochHistory) => Promise<void>,
 ): Promise<void> {
@@ -213,15 +216,31 @@ async function whenUnwritten(
     answers.some(
       (each) => each.key.startsWith(probe) && (each.epoch === line.tip.epoch || line.contains(each)),
     );
+  /** Returns false if the store refuses the write, which only a stopped cluster makes harmless. */
+  const tryPut = async (key: string): Promise<boolean> => {
+    try {
+      await client.put(key, PLACEHOLDER_BODY, signal);
+      return true;
+    } catch (error) {
+      if (!(error instanceof SmaltiError)) throw error;
+      if (isStopped) return false;
+      const message = `${error.message}. A running leader cannot show itself in a store that refuses writes: make sure that the cluster of history ${name} has stopped, and add --stopped`;
+      throw new SmaltiError(error.code, message, { cause: error });
+    }
+  };
   let isDone = false;
-  await client.put(probe, PLACEHOLDER_BODY, signal);
+  const isProbing = await tryPut(probe);
   try {
-    for (let waitedMs = 0; waitedMs < PROBE_WAIT_MS; waitedMs += PROBE_POLL_MS) {
+    for (let waitedMs = 0; isProbing && waitedMs < PROBE_WAIT_MS; waitedMs += PROBE_POLL_MS) {
       await sleep(clock, PROBE_POLL_MS, signal);
       if (hasAnswered(await listEpochs(client, cluster, signal))) throw written();
     }
+    // The probe may have taken the last space, and left none for an answer. This also removes the check of a
+    // leader that could not delete it, for which the older releases would go on refusing the location.
+    if (isProbing && (await tryPut(accessCheckKey(cluster))))
+      await client.delete(accessCheckKey(cluster), signal);
     const survey = await surveyCluster(client, cluster, signal);
-    if (!survey.probes.includes(probe))
+    if (isProbing && !survey.probes.includes(probe))
       throw refusal(client, `${probe} was deleted while it waited for an answer; run the command again`);
     const unchanged = survey.current.find(
       ({ line: { tip } }) => tip.epoch === line.tip.epoch && tip.index <= line.tip.index,

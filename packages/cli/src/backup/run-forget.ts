@@ -13,7 +13,7 @@ import { openArchiveClient, showRange, signal } from './archive-source.ts';
  * `ARCHIVE_FAILED`, `STORAGE_VERSION`.
  */
 export async function runForget(settings: ForgetSettings, output: Output): Promise<number> {
-  const { file, cluster, history, yes, json } = settings;
+  const { file, cluster, history, yes, stopped = false, json } = settings;
   const client = await openArchiveClient(settings, (message) => output.error(`warning: ${message}\n`));
   if (client === null)
     throw new UsageError(
@@ -36,7 +36,7 @@ export async function runForget(settings: ForgetSettings, output: Output): Promi
   if (yes) {
     if (history !== null)
       print('checking that no node still writes this history, which can take three minutes');
-    await plan.run(signal);
+    await plan.run(signal, stopped);
   }
   print(yes ? `deleted ${subject}` : 'nothing was deleted; add --yes to delete these objects permanently');
   if (json)

@@ -79,6 +79,10 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     .option('--cluster <id>', 'the cluster, as smalti verify --list shows it; never taken from --config')
     .option('--history <name>', 'the history to delete; objects that another history needs are kept')
     .option('--old-layout', 'delete the backups from before the switch to layout 2, instead of a history')
+    .option(
+      '--stopped',
+      "confirm that the history's cluster has stopped; needed if a full store prevents the check",
+    )
     .option('--yes', 'delete the objects, unless a node still writes that history');
 }
 

@@ -96,6 +96,8 @@ export interface ForgetSettings extends Pick<BackupSource, 'file' | 'archive'> {
   readonly history: string | null;
   /** False to only show what would be deleted. */
   readonly yes: boolean;
+  /** True to delete a history although a full store prevents the check that no leader writes it. */
+  readonly stopped?: boolean;
   readonly json: boolean;
 }
 
@@ -252,7 +254,16 @@ export function forgetSettings(location: string | undefined, flags: Flags): Forg
   if (history !== null && isOldLayout)
     throw new UsageError('--history', history, 'cannot be combined with --old-layout; give one of them');
   const yes = readFlag(flags, 'yes', checks.flag, false);
-  return { file, archive, cluster, history, yes, json: readFlag(flags, 'json', checks.flag, false) };
+  const stopped = readFlag(flags, 'stopped', checks.flag, false) && { stopped: true };
+  return {
+    file,
+    archive,
+    cluster,
+    history,
+    yes,
+    ...stopped,
+    json: readFlag(flags, 'json', checks.flag, false),
+  };
 }
 
 /** Without an argument, the source is the archive in the node's configuration. */

@@ -196,6 +196,8 @@ describe('smalti forget', () => {
     );
     const old = await run('forget', 'backups', `--cluster=${cluster}`, '--old-layout', '--yes');
     expect(old.settings).toEqual({ ...settings, history: null, yes: true });
+    const full = await run('forget', 'backups', `--cluster=${cluster}`, '--history=0a1b2c3d', '--stopped');
+    expect(full.settings).toEqual({ ...settings, stopped: true });
   });
 
   it('takes the archive from a configuration, but never the cluster', async () => {
