@@ -129,6 +129,26 @@ export const DATA_BUGS: readonly Bug[] = [
       replace: ';',
     },
   }),
+  ...bugsFor(archiveSeed('before the upgrade'), /the copy switches the location without a request/, {
+    'copy-switches-location': {
+      what: 'An upgraded copy takes the backups in layout 1 for its own, and switches their location',
+      seed: 3,
+      marks: { 'unmarked-objects': 'false', 'unmarked-term': 'false' },
+    },
+  }),
+  ...bugsFor(archiveSeed('older release'), /a restore silently gives index .* has (log|v1)\//, {
+    'late-objects-ignored': {
+      what: 'A restore gives the state from before a rollback of the release',
+      marks: { 'late-objects': '[]' },
+    },
+  }),
+  ...bugsFor(archiveSeed('beside'), /a restore of history .* silently gives .* lost only .*epochs/, {
+    'lost-epoch-silenced': {
+      what: 'The name of a history hides the states behind its lost epoch',
+      seed: 6,
+      marks: { 'behind-lost-epoch': '[]' },
+    },
+  }),
   ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {
       what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',

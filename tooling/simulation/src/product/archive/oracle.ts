@@ -9,16 +9,18 @@ import {
   type LogPoint,
   type RestorableRange,
 } from '@smalti/backup';
-import type { ClusterId } from '@smalti/core';
+import { type ClusterId, SmaltiError } from '@smalti/core';
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import type { World } from '../world.ts';
+import { DefaultStateOracle } from './default-state.ts';
 import { FaultyArchive } from './faulty-archive.ts';
 import { checkTime, type DatedHistory } from './restore-times.ts';
 import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 
 export const { signal: NEVER_ABORTED } = new AbortController();
+const CLUSTER_KEY_PATTERN = /^(v1|log|v2)\/([0-9a-f]{32})\//;
 const SEGMENT_KEY_PATTERN = /^v2\/\w+\/segments\/(\d+)-(\d+)-/;
 const MANIFEST_KEY_PATTERN = /^v2\/.*\/manifests\/(\d+)-/;
 const GENERATION_KEY_PATTERN = /^(.*\/)([^/]+)\/(packs|indexes|manifests)\//;
@@ -46,7 +48,12 @@ export interface AuditedHistory extends DatedHistory {
 export class ArchiveOracle {
   /** Called after each put, before its writer gets the response. */
   onStored: ((key: string) => void) | null = null;
+  /** True while the location has backups of an older release, and no operator has asked for layout 2. */
+  mustKeepOldLayout = false;
   readonly #world: World;
+  readonly #defaultState: DefaultStateOracle;
+  /** The logs whose nodes may not use the keys under `v2/`. */
+  readonly #withoutNewLayout = new Set<TrueLog>();
   readonly #random: SimRandom;
   /** The highest point that each log has archived in layout 2. */
   readonly #tips = new Map<TrueLog, TruePoint | null>();
@@ -62,6 +69,7 @@ export class ArchiveOracle {
   constructor(world: World) {
     this.#world = world;
     this.#random = world.sim.random.fork('archive oracle');
+    this.#defaultState = new DefaultStateOracle(world, (archive) => this.createClient(archive));
   }
 
   /** Returns a client for the operator. Its requests never fail, and take no virtual time. */
@@ -98,7 +106,13 @@ export class ArchiveOracle {
       this.#checkChunkDeletion(log, key, visibleManifests);
       return remove(key);
     };
+    if (this.#withoutNewLayout.has(log)) refuseNewKeys(connection);
     return connection;
+  }
+
+  /** The refusal applies from each node's next start. */
+  refuseNewLayout(log: TrueLog): void {
+    this.#withoutNewLayout.add(log);
   }
 
   /** Returns true if `log` has archived a state that `other` never had. */
@@ -123,17 +137,29 @@ export class ArchiveOracle {
 
   /** Checks all histories while virtual time stands still. After a violation, the promise never resolves. */
   audit(): Promise<AuditedHistory[]> {
+    return this.#hold(() => this.#audit());
+  }
+
+  /** Makes only that check of an audit which holds for copies in layout 1 too. */
+  checkDefaultState(): Promise<void> {
+    return this.#hold(() => this.#defaultState.check(this.#cluster));
+  }
+
+  #hold<T>(check: () => Promise<T>): Promise<T> {
     const world = this.#world;
-    return world.hosts.time
-      .hold(() => this.#audit())
-      .catch((error: Error) => {
-        world.fail('backups-restore', error.message);
-        return new Promise(() => {});
-      });
+    return world.hosts.time.hold(check).catch((error: Error) => {
+      world.fail('backups-restore', error.message);
+      return new Promise(() => {});
+    });
   }
 
   #notePut(log: TrueLog, key: string): void {
-    this.#cluster = key.split('/')[1] as ClusterId;
+    const [, folder, cluster] = CLUSTER_KEY_PATTERN.exec(key) ?? [];
+    if (cluster === undefined) return;
+    if (folder === 'v2' && this.mustKeepOldLayout)
+      this.#world.fail('backups-restore', `the ${log.name} switches the location without a request: ${key}`);
+    this.#cluster = cluster as ClusterId;
+    this.#defaultState.notePut(log, key);
     const { points } = log;
     const [, first, index = MANIFEST_KEY_PATTERN.exec(key)?.[1]] = SEGMENT_KEY_PATTERN.exec(key) ?? [];
     if (index === undefined) return;
@@ -204,6 +230,7 @@ export class ArchiveOracle {
     for (const point of [...this.#keptPoints, ...(await this.#findOldPoints())])
       if (!offered.has(point)) throw new Error(`index ${point.entry.index} can no longer be restored`);
     for (const log of this.#tips.keys()) this.#checkCompleteness(log, audited);
+    await this.#defaultState.check(this.#cluster);
     return audited;
   }
 
@@ -298,6 +325,15 @@ export class ArchiveOracle {
     if (reachable.length > 0 && !audited.some(offersAll))
       throw new Error(`no history offers all archived states of the ${log.name}`);
   }
+}
+
+/** A writer lists the new layout before it uses it, so the refusal of its listings suffices. */
+function refuseNewKeys(connection: FaultyArchive): void {
+  const list = connection.list.bind(connection);
+  connection.list = (prefix) => {
+    if (prefix.startsWith('v2/')) throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
+    return list(prefix);
+  };
 }
 
 async function checkRestore({ history, whole, points }: DatedHistory, index: number): Promise<void> {

@@ -5,7 +5,6 @@
  * its own, and no process is copied with its memory.
  */
 import { SimRandom } from '@smalti/simulator';
-import type { TestNodeConfig } from 'smalti/internal';
 import { Cluster } from '../cluster.ts';
 import type { Plan } from '../plan.ts';
 import type { World } from '../world.ts';
@@ -19,7 +18,8 @@ import {
   waitForNewLayout,
 } from './backups.ts';
 import { CopiedCluster, expectForkWarning } from './copied-directories.ts';
-import { Site } from './site.ts';
+import { configure, Site } from './site.ts';
+import { UPGRADE_FORKS } from './upgrade-forks.ts';
 
 /** A leader that has lasted this long must apply retention. */
 const RETENTION_DELAY_MS = 330_000;
@@ -41,6 +41,9 @@ export const ARCHIVE_SITUATIONS = {
   'a deleted checkpoint': 'deleted checkpoint',
   'a crash in the switch': 'crash in a switch',
   'a handover': 'handover',
+  'a fork before an upgrade': 'fork before an upgrade',
+  'late objects': 'newer state that is late',
+  'a lost epoch': 'newer state that is lost-epoch',
 };
 
 /**
@@ -94,14 +97,14 @@ const FORKS = {
 export interface ArchivePlan {
   /** True if the cluster writes the old layout first. */
   readonly hasHandover: boolean;
-  readonly fork: keyof typeof FORKS;
+  readonly fork: keyof typeof FORKS | keyof typeof UPGRADE_FORKS;
 }
 
 /** Draws the plan of the seed `archive-N`. Odd seeds run a service. */
 export function drawArchivePlan(number: number): Plan {
   const seed = `archive-${number}`;
   const random = new SimRandom(`plan ${seed}`);
-  const fork = random.pick(Object.keys(FORKS)) as ArchivePlan['fork'];
+  const fork = random.pick(Object.keys({ ...FORKS, ...UPGRADE_FORKS })) as ArchivePlan['fork'];
   const shape: Plan['shape'] = {
     durable: random.pick([1, 3] as const),
     ephemeral: 0,
@@ -123,10 +126,32 @@ export function drawArchivePlan(number: number): Plan {
 }
 
 export async function runArchivePlan(world: World, { hasHandover, fork }: ArchivePlan): Promise<void> {
-  const { random } = world;
   const cluster = new Cluster(world, '', []);
   const ids = Array.from({ length: cluster.shape.durable }, (_, i) => `n${i + 1}`);
   for (const id of ids) cluster.addNode(id, ids);
+  if (isUpgradeFork(fork)) {
+    const original = new Site(cluster);
+    await startInOldLayout(original);
+    await UPGRADE_FORKS[fork](original);
+    // The last requests of the stopped nodes may still arrive.
+    await world.sleep(MAX_BACKUP_MS);
+    await world.archiveOracle.checkDefaultState();
+  } else await forkAfterSwitch(cluster, hasHandover, fork);
+  for (const [name, counted] of Object.entries(ARCHIVE_SITUATIONS))
+    if (world.counts.has(counted)) world.count(`archive seed with ${name}`);
+}
+
+function isUpgradeFork(fork: string): fork is keyof typeof UPGRADE_FORKS {
+  return fork in UPGRADE_FORKS;
+}
+
+async function forkAfterSwitch(
+  cluster: Cluster,
+  hasHandover: boolean,
+  fork: keyof typeof FORKS,
+): Promise<void> {
+  const { world } = cluster;
+  const { random } = world;
   const retention = random.pick([{}, { archiveGenerations: 1, archiveDays: 0 }]);
   configure(cluster, { archiveEveryMs: random.pick([60_000, 900_000]), ...retention });
   const original = new Site(cluster);
@@ -153,24 +178,18 @@ export async function runArchivePlan(world: World, { hasHandover, fork }: Archiv
   if (fork !== 'idle original') await applyRetention(running);
   await checkLastBackups(world, running);
   await restoreOriginal(cluster);
-  for (const [name, counted] of Object.entries(ARCHIVE_SITUATIONS))
-    if (world.counts.has(counted)) world.count(`archive seed with ${name}`);
 }
 
-/** The change applies at each node's next start. */
-function configure(
-  { nodes }: Site['cluster'],
-  settings: Partial<Record<`archive${'Layout' | 'EveryMs' | 'Generations' | 'Days'}`, string | number>>,
-  options: TestNodeConfig['options'] = {},
-): void {
-  for (const node of nodes) {
-    const { config } = node;
-    node.config = {
-      ...config,
-      options: { ...config.options, ...options },
-      settings: { ...config.settings, ...settings },
-    };
-  }
+/** Lets the cluster write its first backups in layout 1, as an older release would. */
+async function startInOldLayout(site: Site): Promise<void> {
+  const { world } = site.cluster;
+  world.archive.objects.set(NEIGHBOUR_KEY, Uint8Array.of(0));
+  world.archiveOracle.mustKeepOldLayout = true;
+  await site.start();
+  await site.backUp();
+  // From here on, the cluster's own objects alone must keep the location in that layout.
+  if (world.random.chance(0.7)) world.archive.objects.delete(NEIGHBOUR_KEY);
+  await world.sleep(world.random.between(0, 15_000));
 }
 
 /**
@@ -182,11 +201,8 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   const { world } = cluster;
   const { random, archiveOracle } = world;
   if (hasHandover) {
-    world.archive.objects.set(NEIGHBOUR_KEY, Uint8Array.of(0));
-    await site.start();
-    await site.backUp();
-    await world.sleep(random.between(0, 15_000));
-    configure(cluster, { archiveLayout: '2' });
+    await startInOldLayout(site);
+    site.requestNewLayout();
     site.stop();
     // While one member is down, the leader goes on with the old layout. It then switches within its term.
     if (cluster.nodes.length > 1 && random.chance(0.5)) {

@@ -1,5 +1,5 @@
 import type { SimRandom } from '@smalti/simulator';
-import type { TestNode } from 'smalti/internal';
+import type { TestNode, TestNodeConfig } from 'smalti/internal';
 import { type Cluster, memberOf } from '../cluster.ts';
 import { probesOf } from '../probes.ts';
 import { MAX_RECOVERY_MS, type World } from '../world.ts';
@@ -62,6 +62,26 @@ export class Site {
         : `the ${this.log.name} has not archived entry ${index}: ${JSON.stringify(status)}`;
     });
     return index;
+  }
+
+  /** The request applies at each node's next start. */
+  requestNewLayout(): void {
+    configure(this.cluster, { archiveLayout: '2' });
+    this.#world.archiveOracle.mustKeepOldLayout = false;
+  }
+
+  /**
+   * Runs the stopped nodes until they have compacted their logs, without any request reaching the archive.
+   */
+  async runWithoutArchive(): Promise<void> {
+    const { cluster } = this;
+    const { archiveFaults } = cluster;
+    configure(cluster, {}, { checkpoints: { keepBytes: 0 } });
+    cluster.archiveFaults = 1;
+    await this.start();
+    for (let i = 0; i < 3; i++) await this.#takeCheckpoint();
+    this.stop();
+    cluster.archiveFaults = archiveFaults;
   }
 
   async restart(): Promise<void> {
@@ -186,5 +206,21 @@ export class Site {
 
   #sleepUpTo(maxMs: number): Promise<void> {
     return this.#world.sleep(this.#random.between(0, maxMs));
+  }
+}
+
+/** The change applies at each node's next start. */
+export function configure(
+  { nodes }: Site['cluster'],
+  settings: Partial<Record<`archive${'Layout' | 'EveryMs' | 'Generations' | 'Days'}`, string | number>>,
+  options: TestNodeConfig['options'] = {},
+): void {
+  for (const node of nodes) {
+    const { config } = node;
+    node.config = {
+      ...config,
+      options: { ...config.options, ...options },
+      settings: { ...config.settings, ...settings },
+    };
   }
 }
