@@ -204,7 +204,8 @@ export class Node implements SmaltiNode {
     }
     this.#logOperationQueue = opening.catch(() => {});
     this.#groups.set(slot, opening);
-    opening.catch(() => this.#groups.delete(slot));
+    // A join that ends during its load frees the slot before it rejects, so a later join may have taken it.
+    opening.catch(() => this.#groups.get(slot) === opening && this.#groups.delete(slot));
     return opening;
   }
 

@@ -665,11 +665,14 @@ export interface SmaltiNode extends AsyncDisposable {
    */
   ownerOf(options: GroupNames): CheckpointOwner;
   /**
-   * Opens the group's log and starts taking part. Resolves with the group once the log is open, possibly
-   * before the cluster is bootstrapped. To wait for a leader, await `group.when.online()`.
+   * Opens the group's log and starts taking part. Resolves with the group once the log is open and a stored
+   * checkpoint is loaded, possibly before the cluster is bootstrapped. To wait for a leader, await
+   * `group.when.online()`.
    *
    * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION` or a `STORAGE_*` code, such as `STORAGE_FOREIGN` if the log
-   * belongs to another cluster. A closed node rejects with `GROUP_CLOSED`.
+   * belongs to another cluster. A closed node rejects with `GROUP_CLOSED`, and so does one that closes during
+   * a [deferred load](docs/reference/members.md#loading-members). After a rejection, the caller must close a
+   * checkpoint store that it has opened.
    */
   join<Command, Query, Result>(
     options: JoinOptions<Command, Query, Result>,

@@ -249,6 +249,17 @@ describe('a restart', () => {
     expect(world.restore()).toEqual({ type: 'log' });
   });
 
+  it('defers a large load only if the log holds the checkpoint’s marker as committed', async () => {
+    const world = await World.make();
+    world.store.list = world.store.list.map((manifest) => ({ ...manifest, bytes: 2 ** 30 }));
+    expect(world.restore().type).toBe('checkpoint');
+    // That restore has stored the commit index.
+    expect(world.restore()).toMatchObject({ type: 'deferred', metadata: { anchor: { at: { index: 603 } } } });
+    world.write(world.script.entries.slice(0, 100));
+    expect(world.restore().type).toBe('checkpoint');
+    expect(world.log.base.index).toBe(603);
+  });
+
   it('H39: finishes an interrupted install: the log begins at the anchor, and keeps its term and vote', async () => {
     const world = await World.make();
     world.write(world.script.entries.slice(0, 100));

@@ -40,3 +40,31 @@ it.each([
     expect(close).toHaveBeenCalledOnce();
   },
 );
+
+it.each([
+  ['waits to give its vote to a learner that works', false],
+  ['does not wait for a learner that is stalled or loading', true],
+])('a durable voter that closes %s', async (_, isStalled) => {
+  const sim = new Simulation();
+  const consensus = {
+    view: { configurationIndex: 1 },
+    leader: key('b'),
+    configuration: configuration(['a', 'b', 'c'], ['d']),
+  };
+  const context = { self: key('a'), platform: sim.node('a').ports, consensus, note() {} };
+  const facts = {
+    isStalled: (member: unknown) => isStalled && member === key('d'),
+    isEphemeral: () => false,
+    targetVoters: () => null,
+  };
+  const departure = new Departure(
+    { policy: { replacesVoters: true }, timing } as never,
+    context as never,
+    unanswered,
+    { presences: { isConnected: () => true, announce() {} }, facts } as never,
+  );
+  const close = vi.fn();
+  departure.beforeClose(close);
+  await sim.runFor(100);
+  expect(close).toHaveBeenCalledTimes(isStalled ? 1 : 0);
+});

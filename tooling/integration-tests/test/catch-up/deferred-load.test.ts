@@ -1,4 +1,5 @@
-import { SmaltiError, toPeerId } from '@smalti/core';
+import { type ApplyContext, SmaltiError, toPeerId } from '@smalti/core';
+import { autopilot } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { LoadingCluster, type SlowStart } from '../../src/loading-cluster.ts';
 import { TallyMachine } from '../../src/tally-machine.ts';
@@ -107,6 +108,44 @@ describe('a member that loads a large checkpoint', () => {
     expect(group.status().machineVersion).toMatchObject({ inForce: 1, blockedBy: [id] });
     await finish(start);
     await cluster.until('version 2 is active', () => group.status().machineVersion.inForce === 2);
+  });
+
+  it('asks its empty state machine nothing about the calendar', async () => {
+    const callsWithoutState: string[] = [];
+    let isWatching = false;
+    class Dated extends TallyMachine {
+      calendarLead() {
+        if (isWatching && this.counts.size === 0) callsWithoutState.push('calendarLead');
+        return 0;
+      }
+      setCalendarLead() {}
+    }
+    const { cluster, leader, id, finish } = await setUp({ machine: () => new Dated() });
+    isWatching = true;
+    const start = await cluster.startSlowly(id);
+    await cluster.sim.runFor(2_000);
+    await cluster.write(1);
+    cluster.kill(leader.id);
+    await cluster.untilLeader();
+    await finish(start);
+    expect(callsWithoutState).toEqual([]);
+  });
+
+  it.each([
+    ['keeps its vote from an ephemeral learner after a clean stop', true, 'voter'],
+    ['loses its vote to an ephemeral learner after a crash', false, 'learner'],
+  ])('%s, if the load outlasts replaceAfterMs', async (_, stopsCleanly, role) => {
+    const policy = autopilot({ promoteAfterMs: 500, replaceAfterMs: 5_000 });
+    const { cluster, id, seenByLeader } = await setUp({ join: { policy } });
+    await cluster.boot('e1', { peers: {}, join: [...cluster.ids], ephemeral: true, policy });
+    const { node } = await cluster.boot(id);
+    await cluster.sim.runFor(3_000);
+    if (stopsCleanly) await cluster.sim.complete(node.close());
+    await cluster.sim.runFor(100);
+    cluster.kill(id);
+    await cluster.startSlowly(id);
+    await cluster.sim.runFor(15_000);
+    expect(seenByLeader()).toMatchObject({ loading: true, role });
   });
 
   it('delivers the events of that time after join, so that a program can wait for its leader', async () => {
@@ -245,6 +284,29 @@ describe('a deferred load that does not succeed', () => {
     await context.cluster.checkStates();
   });
 
+  it('skips a skipped command when it falls back to the checkpoint before it', async () => {
+    class Fragile extends TallyMachine {
+      override apply(word: string, context: Pick<ApplyContext, 'at' | 'version'>) {
+        if (word === 'poison') throw new Error('an unknown word');
+        return super.apply(word, context);
+      }
+    }
+    const context = await setUp({ machine: () => new Fragile() });
+    const { cluster, id, leader } = context;
+    await cluster.boot(id);
+    await cluster.converge();
+    await expect(cluster.sim.complete(leader.group.execute('poison'))).rejects.toThrow(/an unknown word/);
+    const index = leader.group.status().machineFailure?.at.index ?? 0;
+    await cluster.sim.runFor(10_000);
+    await cluster.sim.complete((await cluster.untilLeader()).group.skip(index, { reason: 'a test' }));
+    for (const each of cluster.ids) await cluster.restart(each);
+    await cluster.checkpoint();
+    cluster.kill(id);
+    const { group } = await startDamaged(context, 1);
+    expect(group.status().machineFailure).toBeNull();
+    expect(group.status().applied.index).toBeGreaterThan(index);
+  });
+
   it('waits for a repair if no checkpoint is readable', async () => {
     const context = await setUp();
     const { group } = await startDamaged(context, 2);
@@ -294,6 +356,21 @@ describe('a deferred load that does not succeed', () => {
     controller.abort();
     expect(await settle(start)).toMatchObject({ code: 'ABORTED' });
     await cluster.until('the connection has ended', () => seenByLeader()?.bonded === false);
+  });
+
+  it('lets a join follow the abort at once, and the node closes that group', async () => {
+    const { cluster, id } = await setUp();
+    const controller = new AbortController();
+    const start = await cluster.startSlowly(id, { signal: controller.signal });
+    const store = cluster.store(id);
+    controller.abort();
+    await cluster.sim.settle();
+    expect(start.outcome).toBeNull();
+    start.resume();
+    const { checkpoints: _, ...options } = cluster.joinOptions('spare');
+    const group = await cluster.sim.complete(start.node.join({ ...options, checkpoints: { store } }));
+    await cluster.sim.complete(start.node.close());
+    await expect(group.query('word', 'weak')).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
   });
 
   it('ends when the member is removed, with a group that refuses calls', async () => {

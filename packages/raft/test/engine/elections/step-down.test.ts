@@ -1,5 +1,6 @@
+import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { ack, EngineHarness, heartbeatReply, messages } from '../support/engine-harness.ts';
+import { ack, EngineHarness, heartbeat, heartbeatReply, messages } from '../support/engine-harness.ts';
 import { key, TIMING } from '../support/members.ts';
 
 const { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs } = TIMING;
@@ -169,3 +170,16 @@ it.each([
     expect(sent.includes('timeout-now')).toBe(transfers);
   },
 );
+
+it('a suspended node declines a transfer, and accepts one after its suspension', () => {
+  const harness = new EngineHarness();
+  harness.receive('b', heartbeat(2));
+  const campaigns = () =>
+    messages(harness.receive('b', { type: 'timeout-now', term: 2 as Term })).some(
+      ({ type }) => type === 'vote',
+    );
+  harness.step({ type: 'suspend', reason: 'a test' });
+  expect(campaigns()).toBe(false);
+  harness.step({ type: 'suspend', reason: null });
+  expect(campaigns()).toBe(true);
+});

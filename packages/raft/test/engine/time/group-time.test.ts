@@ -6,6 +6,8 @@ import type { Message } from '../../../src/engine/messages.ts';
 import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
 import {
   ack,
+  append,
+  at,
   EngineHarness,
   type EngineHarnessOptions,
   heartbeat,
@@ -249,6 +251,18 @@ describe('a voter’s report of the time since its last entry', () => {
 
   it('keeps a restarted candidate from logging its downtime as a step', () => {
     expect(loggedStepMs(false)).toBe(0);
+  });
+
+  it('depends on the log alone, so that a voter sends it while it loads its state', () => {
+    const reportOf = (logHasEpochs: boolean) => {
+      // Without a state, a node has applied no switch to epochs.
+      const tune = { clockUse: () => 'none' as const, logHasEpochs: () => logHasEpochs };
+      const harness = new EngineHarness({ tune });
+      harness.receive('b', append(2, at(1, 1), [2]));
+      return harness.engine.reportAppended(harness.now);
+    };
+    expect(reportOf(true)).toMatchObject({ appendedIndex: 2, appendedTerm: 2 });
+    expect(reportOf(false)).toEqual({});
   });
 
   it('hides no step from a candidate that has the time of a leader', () => {
