@@ -14,6 +14,7 @@ import { checkpointLeasesHold } from '../src/invariants/checkpoint-leases-hold.t
 import { checkpointQuorum } from '../src/invariants/checkpoint-quorum.ts';
 import { checkpointsMatchTheLog } from '../src/invariants/checkpoints-match-the-log.ts';
 import { groupTimeNeverGoesBack } from '../src/invariants/group-time-never-goes-back.ts';
+import { answersNeedAState, loadingNodesKeepTheirData } from '../src/invariants/no-action-without-state.ts';
 import { oneCluster } from '../src/invariants/one-cluster.ts';
 import { oneMarkerOpen } from '../src/invariants/one-marker-open.ts';
 import { prunedBehindCheckpoints } from '../src/invariants/pruned-behind-checkpoints.ts';
@@ -21,6 +22,7 @@ import { replicasApplyEqually } from '../src/invariants/replicas-apply-equally.t
 import { resetsKeepLogSuffix } from '../src/invariants/resets-keep-log-suffix.ts';
 import { rootsAreEqual } from '../src/invariants/roots-are-equal.ts';
 import { skipsAreUnanimous } from '../src/invariants/skips-are-unanimous.ts';
+import { startsNeedNoPeers } from '../src/invariants/starts-need-no-peers.ts';
 import { stateMatchesReplay } from '../src/invariants/state-matches-replay.ts';
 import { storageIsDurable } from '../src/invariants/storage-is-durable.ts';
 import { timeJumpsNeedQuorum } from '../src/invariants/time-jumps-need-quorum.ts';
@@ -553,5 +555,45 @@ describe('no node has applied a skipped command', () => {
     expect(violationAfter(rootsAreEqual, happens(true, false))).toBeNull();
     expect(violationAfter(rootsAreEqual, happens(true, true))).toContain('which is skipped');
     expect(violationAfter(rootsAreEqual, happens(false, true))).toContain('n3 has 4444');
+  });
+});
+
+describe('a member that loads its state', () => {
+  const sample = { source: 'disk', loadMs: 0, hasSyncDataArrived: false, isHealthy: true } as const;
+
+  it('keeps its checkpoints and its log until its load has ended', () => {
+    const happens =
+      (action: 'prunes' | 'drops', hasEnded: boolean) => (scenario: Scenario, marker: number) => {
+        const { oracle } = scenario;
+        oracle.loading('n2', sample);
+        if (action === 'prunes') oracle.pruning('n2', marker);
+        else oracle.dropping('n2', scenario.at(marker));
+        if (hasEnded) oracle.joinSettled('n2');
+        else oracle.loading('n2', sample);
+      };
+    expect(violationAfter(loadingNodesKeepTheirData, happens('prunes', false))).toContain('n2 prunes');
+    expect(violationAfter(loadingNodesKeepTheirData, happens('drops', false))).toContain('n2 drops');
+    expect(violationAfter(loadingNodesKeepTheirData, happens('prunes', true))).toBeNull();
+  });
+
+  it('answers after a failed load only if it can replay its whole log', () => {
+    const happens = (isCompacted: boolean) => (scenario: Scenario, marker: number) => {
+      const { oracle } = scenario;
+      if (isCompacted) oracle.pruning('n2', marker);
+      oracle.loading('n2', sample);
+      oracle.joinSettled('n2');
+      oracle.answered('n2');
+    };
+    expect(violationAfter(answersNeedAState, happens(false))).toBeNull();
+    expect(violationAfter(answersNeedAState, happens(true))).toContain('n2 answers');
+  });
+
+  it('waits long only for a fetch that receives data', () => {
+    const waits = (source: 'disk' | 'peers', hasSyncDataArrived: boolean) => (scenario: Scenario) => {
+      for (let i = 0; i < 100; i++) scenario.oracle.loading('n2', { ...sample, source, hasSyncDataArrived });
+    };
+    expect(violationAfter(startsNeedNoPeers, waits('peers', true))).toBeNull();
+    expect(violationAfter(startsNeedNoPeers, waits('peers', false))).toContain('receives nothing');
+    expect(violationAfter(startsNeedNoPeers, waits('disk', true))).toContain('on a load that takes');
   });
 });

@@ -7,6 +7,7 @@ import { chooseSeeds, missingFeatures, THOROUGH_ONLY } from '../src/product/cove
 import { FAULTS, WORKLOADS } from '../src/product/plan.ts';
 import { SERVICE_FAULTS } from '../src/product/service/faults.ts';
 import { SERVICE_WORKLOAD } from '../src/product/service/workload.ts';
+import { SLOW_LOAD_SITUATIONS } from '../src/product/slow-loads.ts';
 
 const MAIN = join(import.meta.dirname, '../src/main.ts');
 /**
@@ -24,8 +25,8 @@ const PINNED_SEEDS = [
  */
 const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
-/** Together, these seeds reach every situation of the service's workload. */
-const SERVICE_SEEDS = ['service-333', 'paged-service-29', 'paged-service-3'];
+/** Together, these seeds reach every situation of the service's workload, and of slow loads. */
+const SERVICE_SEEDS = ['service-333', 'paged-service-29', 'paged-service-3', 'service-29'];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
   'service-11': 'service outcome out-of-memory',
@@ -41,6 +42,7 @@ const FAULT_SITUATIONS = [
   'lock held at a close',
   'time that is selected',
   'archive with a fork',
+  ...SLOW_LOAD_SITUATIONS,
 ];
 const RARE_FAULT_SITUATIONS = ['close that times out', 'burst longer than a second', 'time that is warned'];
 /** The liveness checks apply only while a cluster is calm, so they would pass if it hardly ever was. */
@@ -108,6 +110,7 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
     const expected = [
       ...[...Object.keys(SERVICE_FAULTS), 'upgrade'].map((name) => `fault ${name}`),
       ...SERVICE_WORKLOAD.situations,
+      ...SLOW_LOAD_SITUATIONS,
       ...(THOROUGH ? [...Object.values(RARE_SERVICE_SEEDS), 'service outcome too-large'] : []),
     ];
     expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);

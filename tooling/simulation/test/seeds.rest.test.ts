@@ -1,6 +1,7 @@
 import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { FAULTS, LONG_FAULTS, STAGED_FAULTS } from '../src/faults/catalogue.ts';
+import { LOAD_SITUATIONS } from '../src/faults/loads.ts';
 import { formatTimeline } from '../src/run/failure.ts';
 import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
@@ -10,9 +11,10 @@ import { WORKLOADS } from '../src/workloads/catalogue.ts';
 
 /**
  * Together these seeds draw every fault, every workload and every kind of cluster. The first test prints the
- * seeds to use when the plans have changed.
+ * seeds to use when the plans have changed. The seeds 38, 91 and 149 concentrate on slow loads: keep enough
+ * of that kind to reach each of their situations.
  */
-const DEFAULT_SEEDS = [4, 38, 68, 123, 179, 621, 943];
+const DEFAULT_SEEDS = [4, 38, 68, 91, 123, 149, 179, 268, 621, 943];
 const SEEDS = seeds(DEFAULT_SEEDS, 100);
 /** Short runs cover more situations per second. A plan with a slow leader needs more than 15 seconds. */
 const DEFAULT_LENGTH_MS = 16_000;
@@ -28,6 +30,7 @@ function featuresOf(seed: number): string[] {
     'autopilot',
     'checkpoints',
     'leases',
+    'loads',
     'plugins',
     'poison',
     'quiet',
@@ -83,6 +86,10 @@ describe('random faults violate no invariant', () => {
     const { agreed, installs, restarts, pruned } = totals.counts;
     for (const count of [agreed, installs, restarts]) expect(count).toBeGreaterThan(SEEDS.length);
     expect(pruned).toBeGreaterThan(100 * SEEDS.length);
+  });
+
+  it('the runs hit slow loads with each of their faults, and saw each outcome', () => {
+    expect(LOAD_SITUATIONS.filter((name) => totals.faults[name] === 0)).toEqual([]);
   });
 });
 

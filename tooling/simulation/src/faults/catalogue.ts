@@ -34,6 +34,7 @@ import { laggingLeader } from './lagging-leader.ts';
 import { lateJoiner } from './late-joiner.ts';
 import { leaderChurn } from './leader-churn.ts';
 import { liveCopy } from './live-copy.ts';
+import { LOAD_FAULTS } from './loads.ts';
 import { lostReplies } from './lost-replies.ts';
 import { messageLoss } from './message-loss.ts';
 import { duplication, reordering } from './message-reordering.ts';
@@ -150,7 +151,7 @@ export const EXCLUSIVE_FAULTS: readonly Fault[] = [
 
 /**
  * The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync
- * strategies, paging. See `plan.ts`.
+ * strategies, paging, slow loads. See `plan.ts`.
  */
 const SPECIAL_FAULTS: readonly Fault[] = [
   downgrade,
@@ -164,6 +165,7 @@ const SPECIAL_FAULTS: readonly Fault[] = [
   formatDeploy,
   damageEverywhere,
   droppedVersion,
+  ...LOAD_FAULTS,
 ];
 
 export function findFault(name: string): Fault {

@@ -19,6 +19,11 @@ import { leaderCompleteness } from './leader-completeness.ts';
 import { leaderIsNotFarAhead } from './leader-is-not-far-ahead.ts';
 import { logMatching } from './log-matching.ts';
 import { newestCheckpointIsKept } from './newest-checkpoint-is-kept.ts';
+import {
+  answersNeedAState,
+  loadingNodesFollow,
+  loadingNodesKeepTheirData,
+} from './no-action-without-state.ts';
 import { noResourceLeaks } from './no-resource-leaks.ts';
 import { oneChangeAtATime } from './one-change-at-a-time.ts';
 import { oneCluster } from './one-cluster.ts';
@@ -38,6 +43,7 @@ import { rootsAreEqual } from './roots-are-equal.ts';
 import { sendQueuesAreBounded } from './send-queues-are-bounded.ts';
 import { skipsAreUnanimous } from './skips-are-unanimous.ts';
 import { slowLeaderStepsDown } from './slow-leader-steps-down.ts';
+import { startsNeedNoPeers } from './starts-need-no-peers.ts';
 import { stateMachineSafety } from './state-machine-safety.ts';
 import { stateMatchesReplay } from './state-matches-replay.ts';
 import { statusIsAccurate } from './status-is-accurate.ts';
@@ -94,4 +100,8 @@ export const INVARIANTS: readonly CheckerFactory[] = [
   onlineMeansCaughtUp,
   leaderIsNotFarAhead,
   slowLeaderStepsDown,
+  loadingNodesFollow,
+  answersNeedAState,
+  loadingNodesKeepTheirData,
+  startsNeedNoPeers,
 ];

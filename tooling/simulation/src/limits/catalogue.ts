@@ -1,4 +1,4 @@
-import type { Limits } from './limit.ts';
+import type { DrawnLimits, Limits } from './limit.ts';
 
 /**
  * A time slice length that always counts as used up. Virtual time stands still during an event loop turn, so
@@ -194,4 +194,8 @@ export const LIMITS: Limits = {
   'snapshot-sync/peer-leases': [{ name: 'MAX_REMEMBERED', values: [1, 2] }],
   'raft/limited-warnings': [{ name: 'MAX_KEYS', values: [1, 16] }],
   'core/initial-view': [{ name: 'MAX_COPY_BYTES', values: [0] }],
+  'raft/restore': [{ name: 'MIN_DEFERRED_BYTES', values: [0] }],
 };
+
+/** With these limits, a starting node defers the load of any checkpoint. */
+export const DEFERRED_LOAD_LIMITS: DrawnLimits = { 'raft/restore:MIN_DEFERRED_BYTES': 0 };

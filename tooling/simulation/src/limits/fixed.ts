@@ -212,7 +212,6 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
-    'raft/restore',
     'raft/supported-checkpoint',
     'core/headroom',
     'core/buffer-pool',

@@ -1,5 +1,5 @@
 import type { ChunkName, Cursor, Lane, LogWrite, Manifest, MemberKey } from '@smalti/core';
-import type { GroupStatus } from '@smalti/raft';
+import type { GroupStatus, LoadProgress } from '@smalti/raft';
 import type { GroupMessage } from '@smalti/wire';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { HistoryDigest } from '../world/kv-snapshot.ts';
@@ -52,6 +52,17 @@ export interface SettledNode {
   read(chunk: ChunkName, done: (bytes: Uint8Array | null) => void): void;
 }
 
+/** One heartbeat interval of a deferred load. */
+export interface LoadSample {
+  readonly source: LoadProgress['source'];
+  /** The time that one attempt to load the node's own checkpoint takes, in milliseconds. */
+  readonly loadMs: number;
+  /** True if the node has received sync data in this interval. */
+  readonly hasSyncDataArrived: boolean;
+  /** True if the node's disk and its sync strategies work. */
+  readonly isHealthy: boolean;
+}
+
 /** The response that a client received. */
 export interface ClientResponse {
   readonly command: KvCommand;
@@ -100,6 +111,12 @@ export interface Checker {
    * @param ready null if its readiness is not tracked.
    */
   statusPolled?(node: string, status: GroupStatus, sound: HealthySince, ready: boolean | null): void;
+  /** Called when a deferred load begins, and then in each heartbeat interval until it ends. */
+  loading?(node: string, sample: LoadSample): void;
+  /** A node's `join` has resolved or rejected. */
+  joinSettled?(node: string): void;
+  /** A node has answered a weak read right after a deferred load. */
+  answered?(node: string): void;
   /** A node whose readiness is tracked has just come online. */
   online?(node: string, status: GroupStatus): void;
   /** The run is over, and the node is still running. */

@@ -15,7 +15,14 @@ import type { ObservedMessage } from '../world/faulty-provider.ts';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { HistoryDigest } from '../world/kv-snapshot.ts';
 import { type Bounds, DEFAULT_BOUNDS } from '../world/settings.ts';
-import type { CheckerFactory, ClientResponse, HealthySince, SentMessage, SettledNode } from './checker.ts';
+import type {
+  CheckerFactory,
+  ClientResponse,
+  HealthySince,
+  LoadSample,
+  SentMessage,
+  SettledNode,
+} from './checker.ts';
 import { checkpointEntriesIn } from './checkpoint-entries.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { ClientSessions } from './client-sessions.ts';
@@ -70,6 +77,8 @@ export class Oracle {
   #newestTerm = 0;
   /** The commit index that each running process has revealed. */
   readonly commitIndexes = new Map<string, number>();
+  /** The nodes that have deferred their load, until they have a state or their `join` settles. */
+  readonly loadingNodes = new Set<string>();
   /** The number of entries overwritten by entries from another leader. */
   truncations = 0;
   /** The number of configuration entries that leaders have written. */
@@ -253,6 +262,7 @@ export class Oracle {
 
   /** @param isInitial true if a paged node has installed the view of the initial state. */
   restored(node: string, values: Iterable<[string, string]>, trail: HistoryDigest, isInitial = false): void {
+    this.loadingNodes.delete(node);
     this.checkpoints.restored(node);
     this.skips.restored(node);
     this.#addToTimeline(`${node} has the state of a checkpoint, after ${trail.last}`);
@@ -433,6 +443,20 @@ export class Oracle {
     for (const hook of this.#hooks.statusPolled) hook(node, status, sound, ready);
   }
 
+  loading(node: string, sample: LoadSample): void {
+    this.loadingNodes.add(node);
+    for (const hook of this.#hooks.loading) hook(node, sample);
+  }
+
+  joinSettled(node: string): void {
+    this.loadingNodes.delete(node);
+    for (const hook of this.#hooks.joinSettled) hook(node);
+  }
+
+  answered(node: string): void {
+    for (const hook of this.#hooks.answered) hook(node);
+  }
+
   online(node: string, status: GroupStatus): void {
     for (const hook of this.#hooks.online) hook(node, status);
   }
@@ -457,6 +481,7 @@ export class Oracle {
     this.checkpoints.processEnded(node);
     this.skips.processEnded(node);
     this.commitIndexes.delete(node);
+    this.loadingNodes.delete(node);
     for (const hook of this.#hooks.ended) hook(node);
   }
 }

@@ -113,6 +113,7 @@ const FEATURES: readonly Feature[] = [
   ['overlapping faults', ({ lanes }) => lanes > 1],
   ['liveness mode', ({ isLiveness }) => isLiveness],
   ['copied data directories', ({ copies }) => copies === true],
+  ['slow loads', ({ hasSlowLoads, shape }) => hasSlowLoads === true && shape.tuning !== 'default'],
   ['a restore of several voters', ({ restores, shape }) => restores && shape.durable >= 3],
 ];
 

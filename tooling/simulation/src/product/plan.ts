@@ -148,6 +148,8 @@ export interface Plan {
   readonly restores: boolean;
   /** True if a copy of the data directories runs for a while after the faults, with the same archive. */
   readonly copies?: boolean;
+  /** True if members restart with slow loads of their checkpoints, after the other faults. */
+  readonly hasSlowLoads?: boolean;
   /** True if I/O may overtake a timer of 0 ms. */
   readonly hasLateTimers?: boolean;
   /** Set for a seed `archive-N`, which has its own course instead of workloads and faults. */
@@ -215,6 +217,7 @@ export function drawPlan(seed: number): Plan {
     faults: [...new Set([...faults, ...threats()])],
     ...drawPhases(random, shape, isLiveness),
     hasLateTimers: seed % 3 === 2,
+    hasSlowLoads: drawSlowLoads(seed, shape, faults),
   };
 }
 
@@ -265,7 +268,14 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     ...phases,
     lanes,
     hasLateTimers: number % 3 === 1,
+    hasSlowLoads: drawSlowLoads(seed, shape, faults),
   };
+}
+
+/** A plan with crashes suits restarts. A paged member or a sole voter never defers its load. */
+function drawSlowLoads(seed: number | string, shape: Shape, faults: readonly string[]): boolean {
+  const isPossible = shape.durable >= 3 && shape.service?.isPaged !== true && faults.includes('crash');
+  return isPossible && new SimRandom(`slow loads ${seed}`).chance(0.5);
 }
 
 function drawPhases(random: SimRandom, shape: Shape, isLiveness: boolean) {

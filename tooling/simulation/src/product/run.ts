@@ -20,6 +20,7 @@ import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.
 import { expectMajorityProgress, healAll, waitForAllMembers } from './recovery.ts';
 import { SERVICE_FAULTS } from './service/faults.ts';
 import { SERVICE_WORKLOAD, setUpService } from './service/workload.ts';
+import { runSlowLoads } from './slow-loads.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
 import { MAX_RECOVERY_MS, World } from './world.ts';
 
@@ -111,6 +112,7 @@ async function runCluster(cluster: Cluster): Promise<void> {
   await waitForAllMembers(cluster);
   for (const name of solos) await injectSolo(cluster, name);
   await calm.recover();
+  if (plan.hasSlowLoads && cluster.prefix === '') await runSlowLoads(cluster);
   if (plan.copies && cluster.prefix === '') await runCopy(cluster);
 
   const orphans = possibleOrphans(cluster);

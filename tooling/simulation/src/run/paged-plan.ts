@@ -64,7 +64,7 @@ export function isPagedSeed(seed: number | string): boolean {
 export function drawPaged(seed: string, lengthMs = 15_000): Plan {
   const random = new SimRandom(`paging ${seed}`);
   const nodes = random.pick([1, 3, 3, 3, 3, 5]);
-  const plan = draw(seed, { nodes, lengthMs });
+  const plan = draw(seed, { nodes, lengthMs, hasSlowLoads: false });
   const isSole = nodes === 1;
   const checkpoints = drawCheckpoints(random, nodes + plan.settings.others);
   const { bounds } = plan.settings;

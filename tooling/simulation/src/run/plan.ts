@@ -8,6 +8,7 @@ import type { Fault, FaultParams } from '../faults/fault.ts';
 import { faultyStrategy } from '../faults/faulty-strategy.ts';
 import { invalidMessages } from '../faults/invalid-messages.ts';
 import { invalidStrategies } from '../faults/invalid-strategies.ts';
+import { LOAD_FAULTS } from '../faults/loads.ts';
 import { lostReplies } from '../faults/lost-replies.ts';
 import { slowElections } from '../faults/slow-elections.ts';
 import { slowLeader } from '../faults/slow-leader.ts';
@@ -45,6 +46,8 @@ export interface Plan {
 export interface PlanOptions {
   readonly nodes?: number;
   readonly lengthMs?: number;
+  /** If false, the plan is left as it is before slow loads and their faults are added. Default true. */
+  readonly hasSlowLoads?: boolean;
 }
 
 /** The number of nodes that may join later. */
@@ -122,6 +125,35 @@ function withSlowLeader(plan: Plan): Plan {
     // itself.
     workloads: plan.workloads.filter((name) => name !== 'members'),
     faults: [slow, ...plan.faults.filter(({ at }) => at >= UNDISTURBED_MS)],
+  };
+}
+
+/** Among the runs with checkpoints, the share whose nodes load them slowly after they have connected. */
+const SLOW_LOADS_SHARE = 3 / 4;
+/**
+ * Under many faults a group seldom agrees on a checkpoint. So some runs with slow loads concentrate on them:
+ * they have all faults of a load and few others, and keep a short log. The rest have few faults of a load.
+ */
+const LOAD_RUNS_SHARE = 1 / 5;
+const FEW_FAULTS_SHARE = 1 / 5;
+
+/** @param allows returns true if the run survives the fault with this name. */
+function withSlowLoads(plan: Plan, allows: (name: string) => boolean): Plan {
+  const { settings, lengthMs } = plan;
+  const { seed, nodes, checkpoints } = settings;
+  const random = new SimRandom(`slow loads ${seed}`);
+  if (!random.chance(SLOW_LOADS_SHARE) || checkpoints === undefined) return plan;
+  const loads = { maxMs: random.pick([50, 500, 1_500]) };
+  const isLoadRun = random.chance(LOAD_RUNS_SHARE);
+  const isKept = (): boolean => random.chance(FEW_FAULTS_SHARE);
+  const run = { nodes: nodeIds({ nodes, others: 0 }), lengthMs: 0.7 * lengthMs };
+  const added = LOAD_FAULTS.filter(({ like }) => (isLoadRun || isKept()) && allows(like)).flatMap((fault) =>
+    drawRepeated(random, fault, 1, run),
+  );
+  return {
+    ...plan,
+    settings: { ...settings, loads, ...(isLoadRun && { checkpoints: { ...checkpoints, keepBytes: 0 } }) },
+    faults: [...(isLoadRun ? plan.faults.filter(isKept) : plan.faults), ...added].sort((a, b) => a.at - b.at),
   };
 }
 
@@ -267,7 +299,8 @@ const DISK_PRESERVING_FAULTS: ReadonlySet<string> = new Set([
 ]);
 
 /** Samples a plan: which faults are enabled, how often they occur, and what clients do (swarm testing). */
-export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: PlanOptions = {}): Plan {
+export function draw(seed: number | string, options: PlanOptions = {}): Plan {
+  const { nodes = 5, lengthMs = 30_000, hasSlowLoads = true } = options;
   const random = new SimRandom(`plan ${seed}`);
   const upgrade = drawUpgrade(new SimRandom(`upgrade ${seed}`), nodes, lengthMs);
   const poison = drawPoison(new SimRandom(`poison ${seed}`), nodes);
@@ -403,7 +436,10 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     // they stop dialling removed nodes. Nodes cannot join a second group. And some runs need every disk, but
     // this workload's operators wipe disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
-  return withSlowLeader({ settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs });
+  const plan = { settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs };
+  const allows = (name: string): boolean =>
+    isAlone ? SOLO_BOOTSTRAP_FAULTS.has(name) : !isSpared || DISK_PRESERVING_FAULTS.has(name);
+  return withSlowLeader(hasSlowLoads ? withSlowLoads(plan, allows) : plan);
 }
 
 /** Picks the fault whose interval of the cumulative weights contains `at`. */

@@ -4,6 +4,7 @@ import { checkLinearizability } from '@smalti/simulator';
 import { findFault } from '../faults/catalogue.ts';
 import { INVARIANTS } from '../invariants/catalogue.ts';
 import { setLimits } from '../limits/adjustable.ts';
+import { DEFERRED_LOAD_LIMITS } from '../limits/catalogue.ts';
 import type { CheckerFactory, SettledNode } from '../observe/checker.ts';
 import type { Violation } from '../observe/oracle.ts';
 import { findWorkload } from '../workloads/catalogue.ts';
@@ -116,7 +117,8 @@ export async function runPlan(
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
-    setLimits(plan.settings.limits ?? {});
+    const { limits, loads } = plan.settings;
+    setLimits({ ...limits, ...(loads && DEFERRED_LOAD_LIMITS) });
     return await new Run(plan, invariants).run();
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
@@ -678,12 +680,12 @@ class Run {
   #formatNodes(): string {
     return this.#world.members
       .filter(({ notStarted }) => !notStarted)
-      .map(({ id, condition, group, lost, sim, queuedBytes }) => {
+      .map(({ id, condition, load, group, lost, sim, queuedBytes }) => {
         const status = group?.status();
         const what = status
           ? `${status.role} of term ${status.term}, leader ${status.leader}, log to ${status.log.last}, committed ${status.committed.index}, applied ${status.applied.index}, bonds ${status.bonds.map((bond) => bond.id).join(',')}, ${status.doubt ? 'in doubt' : 'sure'}, ${status.members.map((each) => `${each.id} ${each.role}`).join(' ')}, ${status.trouble ?? 'no trouble'}, ${formatCatchUp(status)}, ${status.pending.commands} commands of ${status.pending.commandBytes} bytes and ${status.pending.reads} reads wait, ${queuedBytes()} bytes queued on its links, still waiting for ${this.#world.faultyProviders.get(id)?.probe.unanswered.join(', ') || 'nothing'}`
           : '';
-        return `${id} ${condition}${lost ? ' for good' : ''}${sim.process.paused ? ' paused' : ''} ${what}`;
+        return `${id} ${load === null ? condition : 'loading'}${lost ? ' for good' : ''}${sim.process.paused ? ' paused' : ''} ${what}`;
       })
       .join('\n');
   }

@@ -1,4 +1,5 @@
 import { FAULTS, STAGED_FAULTS } from '../faults/catalogue.ts';
+import { LOAD_SITUATIONS } from '../faults/loads.ts';
 import type { Counts, Outcome } from './run-plan.ts';
 
 /** The counts that enough seeds must make positive. */
@@ -26,7 +27,7 @@ export class Totals {
   /** Empty until the first run is added. */
   readonly counts = {} as Record<Exclude<keyof Counts, 'faults'>, number>;
   readonly faults: Record<string, number> = Object.fromEntries(
-    [...FAULTS, ...STAGED_FAULTS].map(({ name }) => [name, 0]),
+    [...[...FAULTS, ...STAGED_FAULTS].map(({ name }) => name), ...LOAD_SITUATIONS].map((name) => [name, 0]),
   );
 
   add({ counts: { faults, ...counts } }: Outcome): void {
@@ -64,7 +65,7 @@ export class Totals {
       `${number(poisoned)} clusters with poison commands, ${number(failures)} machine failures; ${number(skipped)} commands skipped, ${number(refusedSkips)} skips refused`,
       `${number(lateDuplicates)} duplicate commands arrived after their client session had expired; ${number(laneOverflows)} messages found their lane full`,
       ...Object.entries(this.faults).map(
-        ([name, count]) => `  ${name.padEnd(32)} ${number(count).padStart(9)}`,
+        ([name, count]) => `  ${name.padEnd(48)} ${number(count).padStart(9)}`,
       ),
     ];
   }

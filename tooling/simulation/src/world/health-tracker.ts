@@ -76,13 +76,18 @@ export class HealthTracker {
     );
   }
 
-  #isNodeHealthy({ id, live, sim, diskHangs }: Member): boolean {
-    const { disk } = sim;
+  /** Returns true if no fault affects the node's disk now. */
+  isDiskHealthy({ sim: { disk }, diskHangs }: Member): boolean {
+    const isWhole = disk.capacity === NEVER && disk.plannedFaults === 0;
+    return !diskHangs && isWhole && disk.latency === this.#world.latency;
+  }
+
+  #isNodeHealthy(member: Member): boolean {
+    const { id, live } = member;
     const { now } = this.#world.sim;
     if (this.#world.plugins?.faultsOf(id).misbehavior != null) this.#misbehavedAt.set(id, now);
     if (now - (this.#misbehavedAt.get(id) ?? -COOLDOWN_MS) < COOLDOWN_MS) return false;
-    const isWhole = disk.capacity === NEVER && disk.plannedFaults === 0;
-    return live !== null && !diskHangs && isWhole && disk.latency === this.#world.latency;
+    return live !== null && this.isDiskHealthy(member);
   }
 
   #isLinkHealthy(from: string, to: string): boolean {

@@ -8,10 +8,11 @@ import type { ObservedSnapshots } from './observed-snapshots.ts';
 import type { PagedKv } from './paged-machine.ts';
 import type { PagedProcess } from './paged-process.ts';
 import type { Readiness } from './readiness.ts';
+import type { StartingProcess } from './starting-process.ts';
 import type { Mistake } from './strategies/invalid-lists.ts';
 
 /**
- * The state of a node's process: not running, opening its store, participating, or shutting down gracefully.
+ * The state of a node's process: not running, waiting for `join`, participating, or shutting down gracefully.
  */
 export type ProcessState = 'down' | 'starting' | 'up' | 'closing';
 
@@ -24,6 +25,10 @@ export class Member {
   machine: KvMachine | PagedKv | null = null;
   node: SmaltiNode | null = null;
   checkpoints: ObservedSnapshots | null = null;
+  /** The start of the current process, once its stores are open. */
+  start: StartingProcess | null = null;
+  /** The duration of the next deferred load in milliseconds, or null for a random one. */
+  nextLoadMs: number | null = null;
   /** Null unless the node's latest process is paged. */
   paged: PagedProcess | null = null;
   /** The number of the node's starts, in a run with paging. */
@@ -74,6 +79,11 @@ export class Member {
   /** The address at which peers reach the node. */
   get address(): string {
     return addressAfterMoves(this.id, this.moves);
+  }
+
+  /** The start of the current process, if it is connected and has no state yet. */
+  get load(): StartingProcess | null {
+    return this.start?.isLoading === true ? this.start : null;
   }
 
   /** The group, if the node is running and participating. */

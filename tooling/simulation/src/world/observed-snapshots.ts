@@ -2,6 +2,7 @@ import type { Clock, SnapshotLease, SnapshotStore } from '@smalti/core';
 import { forwardingTo } from '@smalti/core/internal';
 import type { Oracle } from '../observe/oracle.ts';
 import type { CrashPoints } from './crash-points.ts';
+import type { StartingProcess } from './starting-process.ts';
 
 /** A checkpoint store that tracks its leases. */
 export interface ObservedSnapshots extends SnapshotStore {
@@ -19,8 +20,8 @@ export function observedSnapshots(
   traps: CrashPoints,
   alive: () => boolean,
   clock: Pick<Clock, 'now'>,
+  start: Pick<StartingProcess, 'scheduleRead' | 'chunksStored'>,
 ): ObservedSnapshots {
-  oracle.checkpoints.opened(node, store.manifests());
   /** The expiry time of each lease. */
   const leases = new Map<SnapshotLease, number>();
   return {
@@ -37,12 +38,13 @@ export function observedSnapshots(
     has: (name) => store.has(name),
     hasTree: (name) => store.hasTree?.(name) === true,
     collectNow: () => store.collectNow?.(),
-    get: forwardingTo([store.get], store.get.bind(store)),
+    get: forwardingTo([store.get], (name, done) => start.scheduleRead(name, () => store.get(name, done))),
     ...(store.getMany && { getMany: forwardingTo([store.getMany], store.getMany.bind(store)) }),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
     put: (chunks, done, onProgress) => {
       for (const [name, bytes] of chunks) oracle.checkpoints.recordChunk(name, bytes);
       store.put(chunks, done, onProgress);
+      start.chunksStored();
     },
     commit: (manifest, done, onProgress) => {
       // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer,

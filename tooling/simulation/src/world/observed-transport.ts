@@ -13,6 +13,8 @@ export interface TransportHooks {
   alive(): boolean;
   /** Called before a message is sent. Returns true if the process crashes here. */
   crashesAtSend(): boolean;
+  /** Called when a message arrives on the bulk lane. */
+  syncDataArrived(): void;
   readonly reorderer: MessageReorderer;
   /** The node's source of impossible messages. */
   readonly corrupter: MessageCorrupter;
@@ -88,6 +90,7 @@ function createTap(node: string, watch: TransportHooks): Tap {
       return sent;
     },
     arrive(bond, lane, bytes, deliver) {
+      if (lane === 'bulk') watch.syncDataArrived();
       if (lane !== 'control' || !reorderer.active) return deliver(bytes);
       reorderer.arrived(node, bytes, (copy) => {
         if (!ended.has(bond)) deliver(copy);

@@ -150,6 +150,11 @@ export interface Settings {
   readonly leases?: boolean;
   /** Default: no checkpoints. */
   readonly checkpoints?: CheckpointSettings;
+  /**
+   * Nodes defer the load of every checkpoint, and a load takes up to `maxMs` milliseconds. Default: they load
+   * before they connect.
+   */
+  readonly loads?: { readonly maxMs: number };
   /** Restarted nodes run a newer state machine, which has a bug if `atOnce` is set. Default: no upgrades. */
   readonly upgrades?: { readonly atOnce: boolean };
   /**

@@ -41,6 +41,7 @@ import { PagedProcess } from './paged-process.ts';
 import { type MachineListeners, ProgramSelector } from './programs.ts';
 import { Readiness } from './readiness.ts';
 import { AUTOPILOT_DELAYS, boundsOf, nodeIds, type Settings, TIMING } from './settings.ts';
+import { StartingProcess } from './starting-process.ts';
 import { applyMistake, isConfigError } from './strategies/invalid-lists.ts';
 import { Plugins } from './strategies/plugins.ts';
 
@@ -105,7 +106,7 @@ export class World {
     'room refused, and no power': 0,
     'leader back at a joint step': 0,
   };
-  /** Counts of the situations that paged nodes have reached. */
+  /** Counts of the situations that paged nodes and loading nodes have reached. */
   readonly situations: Record<string, number> = {};
   readonly hub: Hub;
   readonly programs: ProgramSelector;
@@ -305,6 +306,7 @@ export class World {
       corrupter: this.corrupterOf(id),
       alive: current,
       crashesAtSend: () => this.crashPoints.crashesAtSend(id),
+      syncDataArrived: () => start.syncDataArrived(),
     };
     const transport = observedTransport(this.hub.transport(member.address, ports), id, watch);
     member.queuedBytes = () => transport.queued;
@@ -325,6 +327,9 @@ export class World {
     const paged =
       paging && checkpoints ? PagedProcess.draw(this, member, paging, checkpoints, current) : null;
     member.paged = paged;
+    if (checkpoints !== null) this.oracle.checkpoints.opened(id, (paged?.store ?? checkpoints).manifests());
+    const start = new StartingProcess(this, member, node, current);
+    member.start = start;
     const listeners: MachineListeners = {
       applied: (at, command, result) => {
         if (current()) this.oracle.applied(id, at, command, result);
@@ -335,13 +340,22 @@ export class World {
       restored: (values, trail) => {
         if (!current()) return;
         paged?.restored();
+        start.restored();
         this.oracle.restored(id, values, trail, paged?.root === null);
         this.crashPoints.installing(id, 'after the state');
       },
     };
     const kept =
       checkpoints &&
-      observedSnapshots(paged?.store ?? checkpoints, id, this.oracle, this.crashPoints, current, ports.clock);
+      observedSnapshots(
+        paged?.store ?? checkpoints,
+        id,
+        this.oracle,
+        this.crashPoints,
+        current,
+        ports.clock,
+        start,
+      );
     const storedVersion = this.oracle.checkpoints.versionOf(id);
     const machine = this.programs.createMachine(id, member.isInitial, listeners, paged, storedVersion);
     this.oracle.supportedVersions.set(id, 'version' in machine ? machine.version : 1);
@@ -374,6 +388,7 @@ export class World {
       sync: [...added, ...sync],
       namedBy: sync,
       ...flags,
+      ...start.joinOptions,
       preference: this.#leaderPreferenceOf(member),
       policy: this.settings.autopilot ? autopilot(AUTOPILOT_DELAYS) : null,
       timing: TIMING,
@@ -389,7 +404,7 @@ export class World {
         });
     joining.then(
       (group) => {
-        if (!current()) return;
+        if (!current() || !start.joined(group)) return;
         this.starting -= 1;
         if (member.configMistake !== null) this.#expectExit(member, current);
         Object.assign(member, { condition: 'up', group, machine, node, checkpoints: kept });
@@ -399,7 +414,7 @@ export class World {
         this.note(`${id} is up`);
       },
       (error: SmaltiError) => {
-        if (current()) this.#onErrorExit(member, error);
+        if (current() && start.failed(error)) this.#onErrorExit(member, error);
       },
     );
   }
@@ -528,7 +543,7 @@ export class World {
   announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
     const isLost = this.#hasAnyNodeMoved && !this.isListed(member) && member.givenPeers.join() !== now.join();
-    if (!isLost || member.live === null) return;
+    if (!isLost || (member.live === null && member.load === null)) return;
     this.note(`${member.id} is told where the others are`);
     this.kill(member);
   }
@@ -567,6 +582,7 @@ export class World {
         member.sim.process.post(0, 'exit', () => this.#onErrorExit(member, fault));
       },
       warn: (message, fields) => {
+        if (current()) member.start?.warned(message);
         if (!current() || message !== 'a peer gave a wrong answer') return;
         const { peer, reason } = fields as { readonly peer: string; readonly reason: string };
         // Blaming a peer with a damaged disk is justified too, because that disk can serve bad data before
@@ -625,6 +641,7 @@ export class World {
     this.hub.kill(member.address);
     Object.assign(member, { condition: 'down', group: null, machine: null, node: null, checkpoints: null });
     member.readiness = null;
+    member.start = null;
     this.oracle.processEnded(id);
     for (const listener of this.#exitListeners) listener(member);
   }

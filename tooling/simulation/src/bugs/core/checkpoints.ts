@@ -276,8 +276,8 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       'restarts-from-what-is-not-agreed': {
         what: 'H40: A start begins with the newest checkpoint, whether it is agreed or not',
         file: 'packages/raft/src/checkpoints/start/restore.ts',
-        find: 'filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index)',
-        replace: 'filter(({ anchor }) => anchor.index >= log.base.index)',
+        find: 'manifests.filter(({ agreed }) => agreed).reverse()',
+        replace: 'manifests.toReversed()',
       },
     },
   ),

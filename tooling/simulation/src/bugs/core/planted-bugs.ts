@@ -5,6 +5,7 @@ import { CLIENT_SESSION_BUGS } from './client-sessions.ts';
 import { COLLECTION_BUGS } from './collections.ts';
 import { ELECTION_BUGS } from './elections.ts';
 import { KEYED_TREE_BUGS } from './keyed-trees.ts';
+import { LOADING_BUGS } from './loading.ts';
 import { LOG_STORAGE_BUGS } from './log-storage.ts';
 import { MACHINE_BUGS } from './machine.ts';
 import { MEMBERSHIP_BUGS } from './members.ts';
@@ -28,6 +29,7 @@ export const BUGS: readonly Bug[] = [
   ...CATCH_UP_BUGS,
   ...MEMBERSHIP_BUGS,
   ...CHECKPOINT_BUGS,
+  ...LOADING_BUGS,
   ...PAGING_BUGS,
   ...KEYED_TREE_BUGS,
   ...MACHINE_BUGS,
