@@ -8,7 +8,7 @@ export const OLDEST_CORE: Readonly<Record<string, string>> = {
   '@smalti/log-replay': '0.1.6',
   '@smalti/platform-node': '0.1.6',
   '@smalti/snapshot-sync': '0.1.6',
-  '@smalti/storage-chunks': '0.1.6',
+  '@smalti/storage-chunks': '0.1.7',
   '@smalti/storage-memory': '0.1.5',
   '@smalti/storage-s3': '0.1.3',
   '@smalti/storage-sqlite': '0.1.1',
