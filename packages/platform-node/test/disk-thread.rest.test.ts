@@ -305,6 +305,7 @@ describe('a hashed read', () => {
 
   it('gives the bytes and the hash of each range, also from a parked file', async () => {
     const file = await createFilled();
+    expect(file.readHashedFor).toBe(file.readAt);
     expect(await readHashed(file)).toEqual({ bytes: CONTENT.slice(10), hashes: HASHES });
     file.park?.();
     for (let i = 0; i < 2; i++)

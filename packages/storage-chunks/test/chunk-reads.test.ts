@@ -3,6 +3,7 @@ import {
   type ChunkName,
   type Disk,
   DiskError,
+  type DiskFile,
   declareBorrower,
   type SnapshotStore,
 } from '@smalti/core';
@@ -204,13 +205,15 @@ describe('chunks that the disk hashes', () => {
   const { manifest, chunks } = checkpoint(1, 300);
   const names = [...chunks.keys()];
 
+  const withOwnRead = (readAt: DiskFile['readAt']) => ({ readAt, readHashedFor: readAt });
+
   /** The disk reports the hashes that `report` selects. `sha256` counts the hashes of the store itself. */
-  function setUp(report = (hashes: readonly string[]) => hashes, isReadAtWrapped = false) {
+  function setUp(report = (hashes: readonly string[]) => hashes) {
     const world = new World();
     const { hasher } = world.node.ports;
     const sha256 = vi.fn(hasher.sha256);
     const disk = withPacks(world.node.ports.disk, (file) => ({
-      readAt: isReadAtWrapped ? file.readAt.bind(file) : declareBorrower(file.readAt.bind(file)),
+      ...withOwnRead(file.readAt.bind(file)),
       readHashed: (offset, length, ranges, _, done) =>
         file.readHashed?.(offset, length, ranges, hasher, (error, found) =>
           done(error, { ...found, hashes: report(found.hashes) }),
@@ -237,10 +240,19 @@ describe('chunks that the disk hashes', () => {
     expect(sha256).toHaveBeenCalledTimes(names.length - 4);
   });
 
-  it('are read with readAt if a wrapper has replaced it', () => {
-    const { world, store, sha256 } = setUp(undefined, true);
+  it('are read with readAt if a wrapper has replaced it, although the wrapper passes readHashed on', () => {
+    const world = new World();
+    const invert = (bytes: Uint8Array) => bytes.map((byte) => ~byte);
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      writeAt: (offset, bytes, done) => file.writeAt(offset, invert(bytes), done),
+      writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, invert(bytes), done),
+      readAt: declareBorrower<DiskFile['readAt']>((offset, length, done) =>
+        file.readAt(offset, length, (error, bytes) => done(error, invert(bytes))),
+      ),
+    }));
+    const store = world.open({}, { disk });
+    world.keep(store, { manifest, chunks });
     expect(readAll(world, store, names)).toEqual([...chunks.values()]);
-    expect(sha256).toHaveBeenCalledTimes(names.length);
   });
 
   it('are forgotten if they are damaged', () => {

@@ -72,12 +72,11 @@ export interface DiskFile {
    */
   readNow?(offset: number, length: number): Uint8Array;
   /**
-   * Reads as `readAt` does, and hashes ranges of the result on another thread, which spares the caller's.
-   * `hashes` has the SHA-256 in lower-case hex of the first ranges. It may have fewer elements than `ranges`,
-   * or none, and the caller then hashes the other ranges itself.
+   * Reads as `readAt` does, and hashes ranges of the result on another thread. `hashes[i]` is the SHA-256 of
+   * `ranges[i]`, in lower-case hex. `hashes` may end early or be empty, and the caller then hashes the other
+   * ranges itself.
    *
-   * A store calls this method only if `readAt` was passed to `declareBorrower`, so that a wrapper which
-   * replaces `readAt` sees every read.
+   * A store calls this method only if `readHashedFor` is the file's `readAt`.
    *
    * @param ranges pairs of a start and an exclusive end, counted from `offset`.
    * @param hasher the caller's hasher. Hash nothing unless the other thread runs the same implementation.
@@ -89,6 +88,11 @@ export interface DiskFile {
     hasher: Hasher,
     done: DiskCallback<{ readonly bytes: Uint8Array; readonly hashes: readonly string[] }>,
   ): void;
+  /**
+   * The `readAt` whose bytes `readHashed` returns. A wrapper that replaces `readAt` thus sees every read,
+   * even if it passes all other members on.
+   */
+  readonly readHashedFor?: DiskFile['readAt'] | undefined;
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**
@@ -108,8 +112,8 @@ export interface DiskFile {
   size(done: DiskCallback<number>): void;
   /**
    * Lets the disk close the file's descriptor between reads, so that many files can stay open. No operation
-   * that changes the file may be in flight. Afterwards the caller only reads and closes the file,
-   * and does not read the file once it is renamed or unlinked.
+   * that changes the file may be in flight. Afterwards the caller only reads and closes the file, and does
+   * not read the file once it is renamed or unlinked.
    */
   park?(): void;
   /** Closes the file, without making its writes durable. */

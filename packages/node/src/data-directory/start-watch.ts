@@ -55,16 +55,18 @@ export class StartWatch {
   /** Returns a file whose calls are watched until the start ends. */
   trackFile(file: DiskFile): DiskFile {
     if (this.#clock === null) return file;
+    const readAt = forwardingTo<DiskFile['readAt']>([file.readAt], (offset, length, done, ...target) =>
+      file.readAt(offset, length, this.track(done), ...target),
+    );
     return {
       get path() {
         return file.path;
       },
       ...(file.readNow && { readNow: file.readNow.bind(file) }),
       ...(file.park && { park: file.park.bind(file) }),
-      readAt: forwardingTo<DiskFile['readAt']>([file.readAt], (offset, length, done, ...target) =>
-        file.readAt(offset, length, this.track(done), ...target),
-      ),
+      readAt,
       ...(file.readHashed && {
+        readHashedFor: file.readHashedFor === file.readAt ? readAt : undefined,
         readHashed: (offset, length, ranges, hasher, done) =>
           file.readHashed?.(offset, length, ranges, hasher, this.track(done)),
       }),

@@ -42,6 +42,16 @@ describe('the watch over a start', () => {
     expect([watch.isStalled, done.mock.calls]).toEqual([false, [[null, found]]]);
   });
 
+  it('offers a hashed read only if it stands for the readAt of the file', () => {
+    const { watch } = setUp();
+    const readAt = vi.fn();
+    const isOffered = (readHashedFor: unknown) => {
+      const file = watch.trackFile({ readAt, readHashed: vi.fn(), readHashedFor } as unknown as DiskFile);
+      return file.readHashedFor === file.readAt;
+    };
+    expect([readAt, vi.fn(), undefined].map(isOffered)).toEqual([true, false, false]);
+  });
+
   it('raises no alarm as long as a slow step advances', () => {
     const { watch, warn, sync, finish } = setUp();
     void watch.during(new Promise(() => {}));

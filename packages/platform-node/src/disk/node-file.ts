@@ -38,6 +38,7 @@ export class NodeFile implements DiskFile {
   }
 
   readonly path: string;
+  readonly readHashedFor: DiskFile['readAt'] = NodeFile.prototype.readAt;
   readonly #location: string;
   /**
    * Once the file is parked, the pool may close this descriptor, and its number may belong to another file.

@@ -18,6 +18,7 @@ export class SimFile implements DiskFile {
   }
 
   readonly path: string;
+  readonly readHashedFor: DiskFile['readAt'] = SimFile.prototype.readAt;
   readonly #disk: SimDisk;
   readonly #user: DiskUser;
   readonly #content: SectorFile;

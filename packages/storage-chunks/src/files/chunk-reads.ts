@@ -124,8 +124,9 @@ export class ChunkReads {
       });
     };
     const { hasher } = this.#env;
+    const isOwnRead = pack.file.readHashedFor === pack.file.readAt;
     // A chunk for a peer seldom needs a hash: see `#verify`.
-    if (response === undefined && pack.file.readHashed !== undefined && isBorrower(pack.file.readAt)) {
+    if (response === undefined && pack.file.readHashed !== undefined && isOwnRead) {
       const ranges = run.map((chunk) => [chunk.at - at, chunk.at - at + chunk.length] as const);
       pack.file.readHashed(at, length, ranges, hasher, (error, found) =>
         onRead(error, found?.bytes, found?.hashes),

@@ -21,10 +21,12 @@ export function folderDisk(disk: Disk, folder: string): Disk {
 
 /** Wraps a file so that its path is relative to the folder. */
 function withRelativePath(file: DiskFile, path: string): DiskFile {
+  const readAt = forwardingTo([file.readAt], file.readAt.bind(file));
   return {
     path,
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),
-    readAt: forwardingTo([file.readAt], file.readAt.bind(file)),
+    readAt,
+    readHashedFor: file.readHashedFor === file.readAt ? readAt : undefined,
     ...(file.readNow === undefined ? {} : { readNow: file.readNow.bind(file) }),
     ...(file.readHashed === undefined ? {} : { readHashed: file.readHashed.bind(file) }),
     ...(file.park === undefined ? {} : { park: file.park.bind(file) }),
