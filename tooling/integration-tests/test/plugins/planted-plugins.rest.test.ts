@@ -7,6 +7,8 @@ import {
   snapshotStoreSuite,
 } from '@smalti/compliance';
 import { THOROUGH } from '@smalti/config/thorough';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { simHasher } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import {
   CHECKPOINT_TEMPLATE,
@@ -49,4 +51,19 @@ it('a simulated disk passes the checkpoint store template, and skips only option
   expect(
     cases.filter(({ outcome, reason }) => outcome !== 'passed' && !reason?.startsWith('the store has no ')),
   ).toEqual([]);
+});
+
+// A read reports no errors, so it would swallow that of a failed change.
+it('the checkpoint store template changes no file when it reads a damaged chunk', async () => {
+  const { openStore } = await import(join(plant(CHECKPOINT_TEMPLATE, []), 'index.ts'));
+  const harness = await simulatedSnapshotStore({ open: openStore }).create(1);
+  const store = await harness.drive(harness.open());
+  const bytes = Uint8Array.of(3, 1, 2, 3);
+  const name = nameOfChunk(bytes, simHasher);
+  await harness.drive(new Promise((done) => store.put(new Map([[name, bytes]]), done)));
+  await harness.damage(bytes);
+  const before = await harness.readFiles?.();
+  await harness.drive(new Promise((done) => store.get(name, done)));
+  expect(store.has(name)).toBe(false);
+  expect(await harness.readFiles?.()).toEqual(before);
 });

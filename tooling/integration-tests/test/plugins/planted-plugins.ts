@@ -126,12 +126,12 @@ export const CHECKPOINT_TEMPLATE_BUGS: readonly PlantedBug[] = [
   ['swallows a partial write', 'short-writes', 'swallows write errors', SWALLOW_IN_PUT],
   ['swallows the sync errors of a put', 'sync-errors', 'swallows sync errors', SWALLOW_IN_PUT],
   ['swallows the sync errors of a commit', 'sync-errors-commit', 'swallows sync errors', SWALLOW_IN_COMMIT],
-  ['never collects garbage', 'drop', 'never frees a chunk', ['index.ts', 'garbage.length > 0', 'false']],
+  ['never collects garbage', 'drop', 'never frees a chunk', ['index.ts', 'garbage.length === 0', 'true']],
   [
     'forgets its garbage, but never frees it',
     'drop-frees',
     'never frees a chunk',
-    ['index.ts', 'await this.#medium.remove(names.map((name) => CHUNK_PREFIX + name));', ''],
+    ['index.ts', 'await this.#medium.remove(garbage.map((name) => CHUNK_PREFIX + name));', ''],
   ],
   [
     'counts a damaged manifest as empty',

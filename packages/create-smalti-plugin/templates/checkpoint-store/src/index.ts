@@ -192,19 +192,15 @@ class Store implements SnapshotStore {
   }
 
   /**
-   * Returns null for a chunk that is missing or damaged. A damaged chunk is removed, and can be put again.
+   * Returns null for a chunk that is missing or damaged. A damaged chunk counts as missing from then on, and
+   * can be put again. This method must not change the medium, because `get` and `put` ignore its errors.
    */
   async #read(name: ChunkName): Promise<Uint8Array | null> {
     if (!this.has(name)) return null;
     const bytes = await this.#medium.read(CHUNK_PREFIX + name);
     if (nameOfChunk(bytes, this.#ports.hasher) === name) return bytes;
-    await this.#remove([name]);
+    this.#chunks.delete(name);
     return null;
-  }
-
-  async #remove(names: readonly ChunkName[]): Promise<void> {
-    for (const name of names) this.#chunks.delete(name);
-    await this.#medium.remove(names.map((name) => CHUNK_PREFIX + name));
   }
 
   /** Adds the chunks below `root` to `reached`. Returns false if a missing chunk hides its children. */
@@ -253,6 +249,9 @@ class Store implements SnapshotStore {
     const leases = [...this.#leases];
     const isNeeded = (name: ChunkName) => reached.has(name) || leases.some(({ put }) => put.has(name));
     const garbage = [...this.#chunks].filter((name) => !isNeeded(name));
-    if (garbage.length > 0) await this.#remove(garbage);
+    if (garbage.length === 0) return;
+    // Forget the chunks before the next await, or a new lease could rely on them.
+    for (const name of garbage) this.#chunks.delete(name);
+    await this.#medium.remove(garbage.map((name) => CHUNK_PREFIX + name));
   }
 }

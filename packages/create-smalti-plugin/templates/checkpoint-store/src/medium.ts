@@ -16,7 +16,10 @@ import {
 export interface Medium {
   /** Names the storage in error messages. */
   readonly location: string;
-  /** Returns all keys. The store calls it once, when it opens. */
+  /**
+   * Returns all keys. The store calls it once, when it opens, and relies on the result being durable: sync
+   * what a killed process may have left unsynced.
+   */
   keys(): Promise<readonly string[]>;
   /** Returns the value of a stored key, in an array that the caller owns. */
   read(key: string): Promise<Uint8Array>;
