@@ -5,7 +5,7 @@ import { simHasher } from '@smalti/simulator';
 import { check, failsWith, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
-import { checkpoint, SMALL_FORMAT } from './checkpoints.ts';
+import { checkpoint, randomCheckpoint, SMALL_FORMAT } from './checkpoints.ts';
 
 const unknownChunk = '00'.repeat(32) as ChunkName;
 
@@ -145,7 +145,10 @@ export const basicCases: readonly SnapshotStoreCase[] = [
         same(lease.root, kept.manifest.root, 'the root of a lease');
         lease.renew(fixture.harness.now() + 400_000);
         await fixture.drop(store, kept);
-        await fixture.waitForGc();
+        const garbage = randomCheckpoint(20, 1);
+        await fixture.save(store, garbage);
+        await fixture.drop(store, garbage);
+        await fixture.waitForGcOf(store, garbage);
         for (const name of kept.chunks.keys())
           check(store.has(name), `chunk ${name} was collected despite a lease`);
         if (how === 'release') lease.release();
@@ -171,7 +174,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
         await fixture.put(store, new Map([chunk]));
         await fixture.harness.wait(1000);
       }
-      await fixture.waitForGc();
+      await fixture.waitForGcOf(store, { manifest, chunks });
       await fixture.commit(store, next);
       lease.release();
       await fixture.waitForGc();
@@ -210,7 +213,7 @@ export const basicCases: readonly SnapshotStoreCase[] = [
         const next = checkpoint(i + 2, 1, 150, 1, format);
         await fixture.save(store, next);
         await fixture.drop(store, previous);
-        await fixture.waitForGc();
+        await fixture.waitForGcOf(store, previous);
         fixture.expectManifests(store, [next.manifest]);
         await fixture.expectComplete(store, next);
         previous = next;

@@ -50,8 +50,7 @@ export const damageCases: readonly SnapshotStoreCase[] = [
       disk.failReads([...new Set(places.map(({ path }) => path))]);
       const store = await openOrRefuse(fixture);
       if (store !== null && store.manifests().length <= newer.length) {
-        await fixture.waitForGc();
-        await fixture.waitForBackground(() => !store.has(oldest.manifest.root));
+        await fixture.waitForGcOf(store, oldest);
         await fixture.close(store).catch(() => {});
       }
       await disk.repair();

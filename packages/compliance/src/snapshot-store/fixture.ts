@@ -90,6 +90,15 @@ export class SnapshotStoreFixture {
   }
 
   /**
+   * Waits for garbage collection before a case checks what it has kept. On a real disk, a collection takes
+   * real time, so the wait lasts until the root of `garbage` is gone.
+   */
+  async waitForGcOf(store: SnapshotStore, garbage: Checkpoint): Promise<void> {
+    await this.waitForGc();
+    await this.waitForBackground(() => !store.has(garbage.manifest.root));
+  }
+
+  /**
    * Waits for garbage collection, and asserts that it has removed the chunks of `garbage` that `kept` lacks.
    */
   async expectCollected(

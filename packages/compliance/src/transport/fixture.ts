@@ -62,6 +62,14 @@ export class TransportFixture {
     }
   }
 
+  /** Calls `listener` once the `close` of a running node's transport has settled. */
+  onClosed(name: string, listener: () => void): void {
+    const transport = this.#transportOf(name);
+    const close = transport.close.bind(transport);
+    // Unlike an assignment, this does not throw if the transport is frozen.
+    Reflect.set(transport, 'close', () => Promise.resolve(close()).finally(listener));
+  }
+
   /** Returns the address of a running node. */
   addressOf(name: string): string {
     return this.#transportOf(name).address;

@@ -1,4 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import {
@@ -6,10 +9,13 @@ import {
   reportOf,
   snapshotStoreSuite,
   socketTransport,
+  type TransportHarness,
   transportSuite,
 } from '@smalti/compliance';
 import { childProcessLogStore, childProcessSnapshotStore } from '@smalti/compliance/child-process';
 import { needs } from '@smalti/config/requirements';
+import type { Transport } from '@smalti/core';
+import { nodePlatform } from '@smalti/platform-node';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   applyEdit,
@@ -139,6 +145,17 @@ describe('a checkpoint store on a real disk', { ...needs('strace'), timeout: 900
       ['index.ts', 'const bytes = await', 'const bytes = this[name] ?? await'],
     ],
     [
+      'ignores leases, and takes a while to collect',
+      'lease',
+      'despite a lease',
+      ['index.ts', 'if (root !== null) await this.#mark(root, reached);', ';'],
+      [
+        'index.ts',
+        'const leases = [',
+        'await new Promise((resolve) => setTimeout(resolve, 1000)); const leases = [',
+      ],
+    ],
+    [
       'never lets a lease expire',
       'lease',
       'the end of its lease',
@@ -198,6 +215,31 @@ describe('real sockets', { timeout: 120_000 }, () => {
     expect(report.cases).toMatchObject([{ outcome: 'passed' }]);
   });
 
+  it('pass a transport whose harness waits for a server of its own', async () => {
+    const { tcpTransport } = await import(join(plant(TRANSPORT_TEMPLATE, []), 'index.ts'));
+    const factory = socketTransport({ open: tcpTransport });
+    const create = async (): Promise<TransportHarness> => {
+      const harness = await factory.create();
+      const servers: Server[] = [];
+      return {
+        ...harness,
+        async start(name, limits) {
+          const server = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+          servers.push(server);
+          await once(server, 'listening');
+          return await harness.start(name, limits);
+        },
+        async dispose() {
+          await harness.dispose();
+          for (const server of servers) await once(server.close(), 'close');
+        },
+      };
+    };
+    const cases = transportSuite({ ...factory, create });
+    const report = await reportOf(cases.filter(({ id }) => id === 'transport/close-does-not-wait'));
+    expect(report.cases).toMatchObject([{ outcome: 'passed' }]);
+  });
+
   const reader = 'building-blocks/transport/stream/segments.ts';
   const link = 'building-blocks/transport/stream/stream-link.ts';
   const start = 'read(chunk: Uint8Array): void {';
@@ -226,22 +268,47 @@ describe('real sockets', { timeout: 120_000 }, () => {
   });
 });
 
-/** Returns the cases for the Unix transport of the guide. */
-async function unixCases(...edits: readonly Edit[]) {
+/** Returns the Unix transport of the guide. */
+async function plantUnixTransport(edits: readonly Edit[]) {
   const guide = readFileSync(join(import.meta.dirname, '../../../../docs/toolkit/transports.md'), 'utf8');
   const code = /^```ts\n(.*?)^const factory/ms.exec(guide)?.[1];
   const file = join(plant(TRANSPORT_TEMPLATE, []), 'unix.ts');
   const program = `${code?.replace(/^import .*'node:test';$/m, '')}export { unixTransport };`;
   writeFileSync(file, edits.reduce(applyEdit, program));
-  const { unixTransport } = await import(file);
+  return (await import(file)).unixTransport;
+}
+
+async function unixCases(...edits: readonly Edit[]) {
+  const open = await plantUnixTransport(edits);
   const listen = (name: string, directory: string) => join(directory, `${name}.sock`);
-  return transportSuite(socketTransport({ open: unixTransport, listen }));
+  return transportSuite(socketTransport({ open, listen }));
 }
 
 describe('Unix sockets', { timeout: 120_000 }, () => {
   it('pass the transport of the guide, and skip no case', async () => {
     const { cases } = await reportOf(await unixCases());
     expect(cases.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
+  });
+
+  it('let only one of two concurrent starts replace a stale socket', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'smalti-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const listen = join(directory, 'n1.sock');
+    const killed = createServer().listen(`${listen}~`);
+    await once(killed, 'listening');
+    renameSync(`${listen}~`, listen);
+    killed.close();
+    const start = (open: (options: object) => Promise<Transport>) => open({ ...nodePlatform(), listen });
+    // The second transport starts after the first one has found the socket stale.
+    const first = await plantUnixTransport([
+      ['unix.ts', 'probe.destroy();', 'probe.destroy(); await unixTransport.onProbed();'],
+    ]);
+    const second = await plantUnixTransport([]);
+    const listening: Transport[] = [];
+    first.onProbed = () => start(second).then((transport) => listening.push(transport), String);
+    listening.push(await start(first));
+    for (const transport of listening) await transport.close();
+    expect(listening).toHaveLength(1);
   });
 
   it.for<PlantedBug>([
