@@ -5,6 +5,7 @@ import {
   type Logger,
   type SmaltiError,
   type SnapshotStore,
+  silentLogger,
   silentMeter,
 } from '@smalti/core';
 import {
@@ -143,7 +144,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
-  protected constructor(settings: MemberSettings, deps: NodeDeps, logger: Logger) {
+  protected constructor(settings: MemberSettings, deps: NodeDeps, logger: Logger = silentLogger) {
     const { id, listen, resp, http, timing, plugins } = settings;
     this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.#machineHost = new MachineHost(settings, { clock: this.ports.clock, logger });
