@@ -60,11 +60,13 @@ export const LOADING_BUGS: readonly Bug[] = [
       marks: { 'own-load-resumes': 'false' },
     },
   }),
-  ...bugsFor(DEFERRED_LOAD_TEST, /drops the second load only for an install/, {
+  ...bugsFor('packages/raft/test/checkpoints/deferred-load.test.ts', /dropped for the first fetch/, {
     'every-fetch-drops-the-load': {
       what: 'Each new fetch drops the load, so that a flapping link starves it',
       marks: { 'first-fetch-only': 'null' },
     },
+  }),
+  ...bugsFor(DEFERRED_LOAD_TEST, /drops the second load only for an install/, {
     'load-outlives-an-install': {
       what: 'The load of the own checkpoint goes on while a newer one is installed',
       marks: { 'install-drops-load': 'void 0' },
