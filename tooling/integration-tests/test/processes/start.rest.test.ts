@@ -102,6 +102,7 @@ describe('smalti start', () => {
     await until('the cluster is noted', () =>
       /"cluster": "/.test(readFileSync(`${place.data}/cluster.json`, 'utf8')),
     );
+    await until('the start is recorded', () => readFileSync(`${place.data}/n1/last-open`).length > 0);
     const before = treeHash(place.data);
     const refused = place.launch(['--base-port', String(other.basePort)]);
     expect((await refused.ended).code).toBe(1);
