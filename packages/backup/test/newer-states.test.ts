@@ -86,6 +86,12 @@ it('late objects of layout 1 count although they are older', async () => {
   expect(await newerThan(await leader.history())).toEqual([`late ${rolledBack.commit}`]);
 });
 
+it('the end of layout 1 shows the last segment of a handover', async () => {
+  const leader = await upgrade();
+  leader.lose(/^v2.*segments/);
+  expect(await newerThan(await leader.history())).toEqual([`unfinished ${leader.commit}`]);
+});
+
 it('a history record of layout 1 shows a checkpoint whose manifest and log are missing', async () => {
   const leader = new Leader();
   await leader.backUp();

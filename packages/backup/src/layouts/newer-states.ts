@@ -83,8 +83,9 @@ function findInOtherHistories(survey: ClusterSurvey, history: JoinedHistory, ind
 }
 
 /**
- * A leader stores an epoch, or in layout 1 a history record, just before the log that leads to it. Returns
- * such a point beyond the history's end, unless only elections and clock steps lie in between.
+ * An epoch, the end of layout 1 and a history record each name an index, and can precede the log that leads
+ * there. Returns those beyond the history's end. Epochs do not count if only their first entries are missing,
+ * which hold no write.
  */
 function findAnnounced(history: JoinedHistory): LogPoint[] {
   const end = endOfParts(partsOf(history));
@@ -93,9 +94,15 @@ function findAnnounced(history: JoinedHistory): LogPoint[] {
     // The key of a record has no time.
     return indexes.filter((index) => index > end.index).map((index) => ({ index, time: end.time }));
   }
-  const later = history.current.line.epochs.filter(({ first }) => first > end.index);
+  const { line, ends } = history.current;
+  const later = line.epochs.filter(({ first }) => first > end.index);
   const last = later.at(-1);
-  return last !== undefined && last.first > end.index + later.length ? [startDateOf(last)] : [];
+  const oldEnds = ends
+    .filter(({ index }) => index > end.index)
+    .map(({ index, time }) => ({ index, time: time - (line.epochAt(index)?.leadMs ?? 0) }));
+  return last !== undefined && last.first > end.index + later.length
+    ? [startDateOf(last), ...oldEnds]
+    : oldEnds;
 }
 
 /** Returns the histories whose ancestry breaks off before it meets this one, and that have a backup. */
