@@ -169,7 +169,7 @@ it('an archive that 0.7.0 has switched by itself is read as 0.7.0 reads it, and 
   /** Runs a release until it has archived a key, and returns the index of that write. */
   const writeWith = async (program: string, key: string): Promise<number> => {
     node.program = program;
-    node.launch();
+    cluster.launch();
     await node.ready(WAIT_TIMEOUT_MS);
     const { headers } = await fetch(`http://${node.http}/kv/${key}`, { method: 'PUT', body: 'paid' });
     const index = Number(headers.get('smalti-index'));
