@@ -329,6 +329,8 @@ export class Node implements SmaltiNode {
       runtime.start(restored);
       if (restored.type === 'deferred')
         await /* mark: join-awaits-state */ this.#awaitLoad(runtime, join.signal);
+      // The replica begins after one more read of the log, and until then a weak read would find no state.
+      else if (restored.type !== 'log') await runtime.loadEnded;
     } catch (error) {
       await facade.close();
       throw error;

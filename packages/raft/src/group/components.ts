@@ -100,6 +100,8 @@ export interface GroupComponents extends GroupContext {
    * Ends the wait of `join` for a deferred load, with the load's error or null. Only the first call counts.
    */
   endLoadWait(error: SmaltiError | null): void;
+  /** Lets `join` resolve, and delivers the events that were held until then. */
+  onStateLoaded(): void;
   /** Retries the forwarded commands and reads that were held back. */
   retryHeldCalls(): void;
 }

@@ -591,9 +591,7 @@ export class Replica implements ReplicaComponents {
     group.health.setLoading(false);
     this.stalls.announceOwnState();
     group.updateSuspension();
-    group.endLoadWait(null);
-    // By then, the caller of `join` can listen.
-    group.platform.scheduler.nextTurn(() => group.events.release());
+    group.onStateLoaded();
   }
 
   #installInitialState(): void {

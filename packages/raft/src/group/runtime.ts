@@ -119,7 +119,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly actionDrain: ActionDrain | undefined;
   readonly shutdown = new Shutdown(this);
   /**
-   * Resolves when a deferred load has ended, with its error or null. It also resolves when the group ends.
+   * Resolves when the restored state is installed or the group has ended, or with the error of a deferred
+   * load.
    */
   readonly loadEnded: Promise<SmaltiError | null>;
   endLoadWait: (error: SmaltiError | null) => void = () => {};
@@ -239,9 +240,9 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
    */
   start(restored: Restored): void {
     this.#restoredState = restored;
+    if (restored.type !== 'log') this.events.hold();
     if (restored.type === 'deferred') {
       this.health.setLoading(true);
-      this.events.hold();
       // The first connections may precede the replica.
       this.presences.announce({ stalled: true, loading: true });
     }
@@ -252,6 +253,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     );
     this.membership.open(this.transportGroup);
     this.ownCluster.open();
+  }
+
+  onStateLoaded(): void {
+    this.endLoadWait(null);
+    // By then, the caller of `join` can listen.
+    this.platform.scheduler.nextTurn(() => this.events.release());
   }
 
   updateSuspension(): void {
@@ -510,5 +517,6 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.membership.begin();
     this.ownCluster.onConfiguration();
     this.wake();
+    if (restored.type !== 'log' && restored.type !== 'deferred') this.onStateLoaded();
   }
 }

@@ -382,3 +382,13 @@ describe('a deferred load that does not succeed', () => {
     await expect(cluster.member(id).group.query('word', 'weak')).rejects.toMatchObject({ code: 'REMOVED' });
   });
 });
+
+it.each(['memory', 'wal'] as const)(
+  'a weak read right after a join with a small checkpoint sees that state (%s)',
+  async (storage) => {
+    const { cluster, id } = await setUp({ storage });
+    const { joined } = await cluster.launch(id);
+    const { result } = await cluster.sim.complete(joined.then(({ group }) => group.query('word', 'weak')));
+    expect(result).toBeGreaterThanOrEqual(2);
+  },
+);
