@@ -4,6 +4,8 @@ import { type ArchiveWriterOptions, type ExpiryMemory, planForget } from '../src
 import { DAY, HOUR, KEEP_LITTLE, Leader, MINUTE } from './leader.ts';
 import { CLUSTER, signal } from './replica.ts';
 
+const PROBE_POLL_MS = 10_000;
+
 /** A program that leads only briefly after each start. */
 class Program {
   readonly memory: ExpiryMemory = { expiry: null };
@@ -102,6 +104,27 @@ describe('the epochs of many starts', { timeout: 60_000 }, () => {
     await program.leader.elect('staging').save();
     await program.start(40, HOUR, 10);
     expect(program.count('epochs/')).toBe(402);
+  });
+
+  it('let forget delete a copy that has branched before the oldest kept one', async () => {
+    const program = new Program();
+    await program.start(8, HOUR, 10);
+    const volume = program.leader;
+    await program.start(40, HOUR, 10);
+    const { leader } = program;
+    // The copy's packs stay with the generation that it shares.
+    const described = /epochs|manifests|segments/;
+    const before = leader.keys(described);
+    const copy = volume.elect('staging', leader.now - volume.now);
+    await copy.save();
+    expect(await leader.histories()).toHaveLength(2);
+    const client = leader.createClient((ms, wake) => {
+      if (ms === PROBE_POLL_MS) queueMicrotask(wake);
+      return { cancel() {} };
+    });
+    await (await planForget(client, CLUSTER, { history: copy.name }, signal)).run(signal);
+    expect(leader.keys(described)).toEqual(before);
+    expect((await leader.verifiedRanges()).at(-1)?.[1]).toBe(leader.commit);
   });
 
   it('stay if the clock has shown their times again', async () => {

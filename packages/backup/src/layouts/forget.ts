@@ -16,6 +16,7 @@ import {
   probeKey,
   readLabels,
 } from '../ancestry/epoch-objects.ts';
+import { mayBePruned } from '../ancestry/epoch-pruning.ts';
 import { type Placed, startOf } from '../ancestry/lines.ts';
 import { type ArchiveClient, forEachConcurrently, sleep } from '../archive/archive-client.ts';
 import {
@@ -287,7 +288,10 @@ function selectCurrent(
   answers: ClusterSurvey['answers'] = [],
 ): Selection {
   const { line, others, generations, checkpoints, segments, bridges, ends } = current;
-  const isExclusive = (object: Placed): boolean => line.hasExclusively(object, others);
+  // A pruned history would otherwise protect every copy that is older than its first epoch, for ever.
+  const unpruned = others.filter((other) => !mayBePruned(other));
+  const isExclusive = (object: Placed): boolean =>
+    line.hasExclusively(object, unpruned) && !others.some((other) => other.contains(object));
   const steps = [
     segments.filter(isExclusive).map(segmentKey),
     ...checkpointSteps(generations, checkpoints.filter(isExclusive), others.length > 0),
