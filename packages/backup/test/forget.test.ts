@@ -101,6 +101,15 @@ describe('forgetting a history', () => {
     await expect(planned.run(signal, true)).rejects.toThrow('is still written');
   });
 
+  it("deletes a leader's access check from a full store too", async () => {
+    const leader = new Leader();
+    await leader.save();
+    leader.archive.objects.set(`v2/${CLUSTER}/access-check`, Uint8Array.of(0));
+    leader.archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'the store is full'));
+    await (await plan(leader, leader.name)).run(signal, true);
+    expect(leader.keys()).toEqual([]);
+  });
+
   it('is refused if the probe disappears', async () => {
     const { copy } = await fork();
     const removeProbe = async () => copy.archive.objects.delete(copy.keys('probe')[0] ?? '');

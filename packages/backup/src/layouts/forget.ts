@@ -236,10 +236,10 @@ async function whenUnwritten(
       await sleep(clock, PROBE_POLL_MS, signal);
       if (hasAnswered(await listEpochs(client, cluster, signal))) throw written();
     }
-    // The probe may have taken the last space, and left none for an answer. This also removes the check of a
-    // leader that could not delete it, for which the older releases would go on refusing the location.
-    if (isProbing && (await tryPut(accessCheckKey(cluster))))
-      await client.delete(accessCheckKey(cluster), signal);
+    // The probe may have taken the last space, and left none for an answer.
+    if (isProbing) await tryPut(accessCheckKey(cluster));
+    // A leader may have left this key too, for which the older releases would go on refusing the location.
+    await client.delete(accessCheckKey(cluster), signal);
     const survey = await surveyCluster(client, cluster, signal);
     if (isProbing && !survey.probes.includes(probe))
       throw refusal(client, `${probe} was deleted while it waited for an answer; run the command again`);
