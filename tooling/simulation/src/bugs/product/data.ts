@@ -96,6 +96,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'jump-counts-as-shown': {
       what: 'A restore takes the times that the clock has jumped over for times that it has shown',
+      seed: 3,
       file: 'packages/backup/src/ancestry/time-search.ts',
       find: 'time - jumpMs - previousLeadMs',
       replace: 'time - previousLeadMs',
