@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type DiskCallback, DiskError, type DiskLock } from '@smalti/core';
 import { nextTick } from '../real-timers.ts';
 import { isResourceError, toDiskError } from './disk-errors.ts';
-import { lockFile } from './file-lock.ts';
+import { type FileLock, lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { retryFileCall } from './retry.ts';
 import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
@@ -106,7 +106,14 @@ export async function findLiveHolder(
 
 async function acquire(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
-  const file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
+  let file: FileLock;
+  try {
+    file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
+  } catch (error) {
+    // A node may run without a lock that it cannot write, but never beside its holder.
+    const isHeld = await isSocketHeld(found, name).catch(() => false);
+    throw isHeld ? await lockedError(found, folder, name) : error;
+  }
   if (file.state === 'taken') throw await lockedError(found, folder, name);
   const releaseFile = file.state === 'held' ? file.release : () => {};
   try {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
@@ -111,6 +111,18 @@ describe('composeNode', () => {
       expect((await Promise.all(outcomes)).sort()).toEqual(['STORAGE_LOCKED', 'runs']);
     },
   );
+
+  it('is kept out by a running node whose lock files it cannot write', async () => {
+    await using _running = await compose({ logStore: memoryStore });
+    // Unlike a file of another user, a dangling link also stops root.
+    for (const name of readdirSync(data).filter((each) => each.startsWith('.smalti-'))) {
+      rmSync(join(data, name));
+      symlinkSync(join(home, 'missing'), join(data, name));
+    }
+    await expect(compose({ logStore: memoryStore }, { listen: 'other' })).rejects.toMatchObject({
+      code: 'STORAGE_LOCKED',
+    });
+  });
 
   it('accepts a store that has locked the directory beforehand', async () => {
     const store = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n1'), options });
