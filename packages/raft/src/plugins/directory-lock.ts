@@ -119,8 +119,10 @@ export class DirectoryLock {
           },
         });
       });
-    return new Proxy(this.#disk, {
-      get(disk, key) {
+    const disk = this.#disk;
+    // A proxy may not replace the properties of a frozen target.
+    return new Proxy(Object.isFrozen(disk) ? { ...disk } : disk, {
+      get(_, key) {
         const value: unknown = key === 'lock' ? lock : Reflect.get(disk, key);
         return typeof value === 'function' ? value.bind(disk) : value;
       },

@@ -124,6 +124,17 @@ describe('composeNode', () => {
     });
   });
 
+  it('accepts a frozen disk', async () => {
+    const openFrozenDisk = async (path: string) => {
+      const disk = await openDisk(path);
+      const names = ['open', 'makeDirectory', 'list', 'rename', 'unlink', 'syncDirectory', 'lock'] as const;
+      const methods = Object.fromEntries(names.map((name) => [name, disk[name].bind(disk)]));
+      return Object.freeze({ location: disk.location, ...methods });
+    };
+    await using node = await compose({}, { platform: { ...platform, openDisk: openFrozenDisk } });
+    expect(node.address).toBe('n1');
+  });
+
   it('accepts a store that has locked the directory beforehand', async () => {
     const store = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n1'), options });
     await using node = await compose({ logStore: () => store });
