@@ -80,13 +80,14 @@ export function autoSync(
     createProvider: (context) => new AutoSyncProvider(sorted, context),
     createSession: (context, position, leaderCommit, entries) =>
       new AutoSyncSession({ strategies: sorted, order, choose, position, leaderCommit, entries }, context),
-    withArchive: (archive) =>
-      autoSync(
-        strategies.map(
-          (strategy) => requireSync(strategy, 'withArchive', strategy.withArchive?.(archive)) ?? strategy,
-        ),
-        { choose, name },
-      ),
+    withArchive(archive) {
+      // A new strategy would lose the changes of a copy, such as `{ ...autoSync(children), name }`.
+      if (this !== combined) return this;
+      const children = strategies.map(
+        (strategy) => requireSync(strategy, 'withArchive', strategy.withArchive?.(archive)) ?? strategy,
+      );
+      return autoSync(children, { choose, name });
+    },
   };
   // A ready-made node rebuilds the strategy from these parts to apply its settings. A wrapper does not copy
   // the property, because it is not enumerable.

@@ -89,6 +89,11 @@ describe('the whole list of strategies', () => {
     expect(resolve({ strategies: sync }, 'auto', archive)).toBe('cheapest(replay+archive snapshot+archive)');
   });
 
+  it('keeps a changed copy of autoSync if the node has an archive', () => {
+    const copy = { ...autoSync([replay, snapshot]), name: 'copy' };
+    expect(strategies(new NodePlugins({ strategies: [copy] }), 'auto', {} as ChunkArchive)[0]).toBe(copy);
+  });
+
   it('keeps a wrapper of autoSync', () => {
     expect(resolve({ sync: sync.map((each) => labelled(each, 'wrapper')) })).toBe('wrapper');
   });
