@@ -96,7 +96,7 @@ export async function runRestore(
     async createNode() {
       const directory = await beginRestore(data);
       held.push(directory);
-      const node = await NewNode.make(directory.log, settings, keys);
+      const node = await NewNode.make(directory.log, settings, keys, warn);
       begun.push(node);
       return node;
     },

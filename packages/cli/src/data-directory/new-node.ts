@@ -5,7 +5,6 @@ import {
   type LogStore,
   SmaltiError,
   type SnapshotStore,
-  silentLogger,
   toHex,
   toNetworkId,
   toPeerId,
@@ -20,11 +19,12 @@ import {
   recordMachine,
   storeId,
 } from '@smalti/node/internal';
-import { nodeHasher, nodePlatform } from '@smalti/platform-node';
+import { nodeHasher } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import { appendOrigin, type LogAdditions } from '@smalti/raft/internal';
 import type { NodeConfig } from '../settings/config-module.ts';
 import { awaitStore } from './await-store.ts';
+import { storePlatform } from './store-platform.ts';
 
 /** The identity and location of a new node. */
 export interface NewNodeSettings extends NodeConfig {
@@ -60,8 +60,9 @@ export class NewNode {
     folder: string,
     { data, id, address, network, plugins, machine }: NewNodeSettings,
     keys: readonly Uint8Array[],
+    warn: (message: string) => void,
   ): Promise<NewNode> {
-    const platform = nodePlatform({ logger: silentLogger });
+    const platform = storePlatform(warn);
     const { signature } = await declaredMachine(machine);
     await recordMachine(data, signature);
     const [group] = deriveGroupIds(toNetworkId(network), keys, platform.hasher, signature);

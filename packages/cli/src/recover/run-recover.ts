@@ -44,7 +44,9 @@ export async function runRecover(
     await refuseUsed(into.data);
   }
   const successor = await readSuccessor(data);
-  const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun: into === null }, keys);
+  const warn = (message: string): void => output.error(`warning: ${message}\n`);
+  const isDryRun = into === null;
+  const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun }, keys, warn);
   try {
     const survivor = await inspectSurvivor(old, nodeHasher);
     const call = () => findRunningMembers(survivor, old.identity, settings.network, keys);
@@ -59,7 +61,7 @@ export async function runRecover(
     await requireConfirmation(settings, findings, ask);
     // Check again, because the user may have taken a long time to confirm.
     refuseRunning(await call(), survivor, old.identity);
-    const { founder } = await makeNode(settings, into, keys, old, survivor);
+    const { founder } = await makeNode(settings, into, keys, old, survivor, warn);
     if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
     else output.out(describeNextSteps(settings, findings, { ...into, cluster: founder.cluster }));
     return ExitCode.done;
@@ -122,11 +124,12 @@ async function makeNode(
   keys: readonly Uint8Array[],
   old: SurvivingNode,
   survivor: SurvivingReplica,
+  warn: (message: string) => void,
 ): Promise<NewNode> {
   const { data: from, id } = settings;
   const { log: folder, release } = await beginRestore(data);
   try {
-    const node = await NewNode.make(folder, { ...settings, data, address }, keys);
+    const node = await NewNode.make(folder, { ...settings, data, address }, keys, warn);
     try {
       const origin = { cluster: survivor.cluster, index: survivor.last.index, history: null };
       await node.writeLog(origin, survivor.time, (log) =>

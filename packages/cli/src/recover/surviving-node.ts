@@ -6,7 +6,6 @@ import {
   SmaltiError,
   type SnapshotStore,
   type StoreIdentity,
-  silentLogger,
   toPeerId,
 } from '@smalti/core';
 import {
@@ -18,9 +17,9 @@ import {
   NodePlugins,
   refuseLocked,
 } from '@smalti/node/internal';
-import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
+import { storePlatform } from '../data-directory/store-platform.ts';
 import type { NodeConfig } from '../settings/config-module.ts';
 
 /**
@@ -54,8 +53,9 @@ export class SurvivingNode implements GroupStores {
     settings: Omit<GroupNaming, 'signature'> &
       NodeConfig & { readonly id: string; readonly isDryRun: boolean },
     keys: readonly Uint8Array[],
+    warn: (message: string) => void,
   ): Promise<SurvivingNode> {
-    const platform = nodePlatform({ logger: silentLogger });
+    const platform = storePlatform(warn);
     const { data, id, isDryRun } = settings;
     // Taking the lock would write to the directory.
     if (isDryRun) await refuseLocked(data);

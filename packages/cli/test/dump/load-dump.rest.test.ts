@@ -157,7 +157,12 @@ describe('smalti restore of a dump', () => {
   async function backupOf(dump: string): Promise<string> {
     const file = await BackupFile.openInput('-', pipe(dump));
     const reader = new DumpReader(file, () => {});
-    const target = await NewNode.make(join(folder, 'log'), { ...restoreSettings(), data: folder }, keys.keys);
+    const target = await NewNode.make(
+      join(folder, 'log'),
+      { ...restoreSettings(), data: folder },
+      keys.keys,
+      () => {},
+    );
     try {
       const root = rootOfDump(await reader.readHeader());
       await reader.readRows();

@@ -42,7 +42,7 @@ async function writeBackupOfSample(): Promise<void> {
   const file = await BackupFile.open(SAMPLE);
   const reader = new DumpReader(file, () => {});
   const settings = { data: folder, id: 'n1', address: '', network: 'smalti' };
-  const node = await NewNode.make(join(folder, 'log'), settings, NO_KEY.keys);
+  const node = await NewNode.make(join(folder, 'log'), settings, NO_KEY.keys, () => {});
   const root = rootOfDump(await reader.readHeader());
   await reader.readRows();
   const { manifest } = await storeRows(node, root, reader.sortedRows(), () => {});

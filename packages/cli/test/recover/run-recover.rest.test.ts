@@ -420,3 +420,14 @@ describe.runIf(THOROUGH)('with store plugins that derive an outside location fro
     expect(directories).toEqual([settings.data, join(dir, 'new')].map((each) => join(each, 'checkpoints')));
   });
 });
+
+it('prints the warnings about a slow method of the old and of the new store', async () => {
+  await convertToRewriting(settings.data, GROUP);
+  const logStore: typeof rewriting.logStore = (context) => {
+    context.logger.warn('close has not finished', { method: 'close' });
+    context.logger.warn('a detail of the store');
+    return rewriting.logStore(context);
+  };
+  const { out } = await recover({ plugins: { ...rewriting, logStore } });
+  expect(out.match(/^warning: .*/gm)).toEqual(Array(2).fill('warning: close has not finished'));
+});
