@@ -193,6 +193,12 @@ describe.each(Object.entries(WRAPPERS))('the wrappers of a %s', (contract, wrap)
   const members = (CONTRACTS.get(contract) ?? []).filter(({ name }) => !CALLED_BY_WRAPPER.includes(name));
 
   it.each(members)('pass on $name', async ({ name, isMethod }) => {
+    if (name === 'readHashedFor') {
+      // It names the file's `readAt`, which the wrapper replaces.
+      const file = wrap({ readAt: noop, readHashed: noop, readHashedFor: noop });
+      expect(file.readHashedFor).toBe(file.readAt);
+      return;
+    }
     if (!isMethod) {
       for (const value of name in VALUES ? [VALUES[name]] : [true, false])
         expect(await wrap({ [name]: value })).toMatchObject({ [name]: value });
