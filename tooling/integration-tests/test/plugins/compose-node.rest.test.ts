@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
+import { DiskError, silentLogger, toNetworkId, toPeerId } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import { defineService, mapOf } from '@smalti/machine';
 import type { LogStoreContext, Plugins } from '@smalti/node';
-import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ComposedNode, type ComposeOptions, composeNode, createNode } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { openChunks } from '@smalti/storage-chunks';
@@ -13,7 +13,7 @@ import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { openSqlite } from '@smalti/storage-sqlite';
 import { openWal } from '@smalti/storage-wal';
 import { memoryHub } from '@smalti/transport-memory';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 const KEY = '32 random bytes from a secret store';
 const platform = nodePlatform({ logger: silentLogger });
@@ -122,6 +122,43 @@ describe('composeNode', () => {
     await expect(compose({ logStore: memoryStore }, { listen: 'other' })).rejects.toMatchObject({
       code: 'STORAGE_LOCKED',
     });
+  });
+
+  describe('on a disk that does not identify the holder of a lock', () => {
+    /** @param refusals is how often another process seems to hold the main lock. */
+    function composeOnPlainDisk(logStore: ComposeOptions['plugins']['logStore'], refusals = 0) {
+      let attempts = 0;
+      const openPlainDisk = async (path: string) => {
+        const disk = await openDisk(path);
+        const lock = disk.lock.bind(disk);
+        disk.lock = (name, done) => {
+          const refuse = () => done(new DiskError('locked', name, 'it is held'), undefined as never);
+          if (name === 'lock' && attempts++ < refusals) process.nextTick(refuse);
+          else lock(name, (error, held) => (error?.code === 'locked' ? refuse() : done(error, held)));
+        };
+        return disk;
+      };
+      return compose({ logStore }, { platform: { ...platform, openDisk: openPlainDisk } });
+    }
+
+    it('opens a store only once if it takes the lock through the given disk', async () => {
+      const logStore = vi.fn(smallWal);
+      await using _node = await composeOnPlainDisk(logStore);
+      expect(logStore).toHaveBeenCalledOnce();
+    });
+
+    it('takes the lock if its holder has left while the store closed', async () => {
+      await using _node = await composeOnPlainDisk(memoryStore, 1);
+      expect(await findHolder(data, 'lock')).not.toBeNull();
+    });
+  });
+
+  it('refuses a directory that a recovery has replaced while the store opened', async () => {
+    const logStore = (context: LogStoreContext) => {
+      writeFileSync(join(data, 'given-up'), '');
+      return memoryStore(context);
+    };
+    await expect(compose({ logStore })).rejects.toThrow('smalti recover has replaced its cluster');
   });
 
   it('accepts a frozen disk', async () => {
