@@ -40,12 +40,12 @@ function readSection(failing?: number) {
 }
 
 describe('a checkpoint reader', () => {
-  it('reads each chunk once, and one batch ahead, also across inner nodes', () => {
+  it('reads each chunk once, and a few batches ahead, also across inner nodes', () => {
     const { leaves, requested, ahead, error } = readSection();
     expect([error, ahead.length]).toEqual([null, ITEMS.length]);
     expect(requested.toSorted()).toEqual(leaves.toSorted());
     expect(Math.min(...ahead.slice(0, -BATCH_CHUNKS))).toBeGreaterThan(0);
-    expect(Math.max(...ahead)).toBeLessThan(2 * BATCH_CHUNKS);
+    expect(Math.max(...ahead)).toBeLessThan(8 * BATCH_CHUNKS);
   });
 
   it('fails with the error of a read ahead once it needs that batch', () => {

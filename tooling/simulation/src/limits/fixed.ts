@@ -212,6 +212,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
+    'core/walk:AHEAD_NODES',
     'raft/supported-checkpoint',
     'core/headroom',
     'core/buffer-pool',

@@ -40,6 +40,11 @@ export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
  * The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk.
  */
 const MAX_BATCH_CHUNKS = 64;
+/**
+ * The children of this many inner nodes are announced together. A store then needs fewer reads, and a disk
+ * thread that is scheduled late does not hold up the walk.
+ */
+const AHEAD_NODES = 4;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const MAX_YIELD_BYTES = 256 * 1024;
 
@@ -78,7 +83,7 @@ export function* observeWalk(
   if (tree.top === null) return;
   const walker = new TreeWalker(format, hasher, observer);
   const { top, items, bytes } = tree;
-  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }], null, []);
+  yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }], null);
 }
 
 /** The items of a leaf that has no split items. */
@@ -112,25 +117,17 @@ class TreeWalker {
     this.#hasher = hasher;
   }
 
-  /**
-   * @param parent the node whose children `nodes` are, or null for the top.
-   * @param following the children of the next parent, if that parent has been read.
-   */
-  *walk(
-    nodes: readonly ExpectedChunk[],
-    parent: InnerChunk | null,
-    following: readonly ExpectedChunk[],
-  ): Walk {
+  /** @param parent the node whose children `nodes` are, or null for the top. */
+  *walk(nodes: readonly ExpectedChunk[], parent: InnerChunk | null): Walk {
     for (let at = 0; at < nodes.length; at += MAX_BATCH_CHUNKS) {
       const end = at + MAX_BATCH_CHUNKS;
       const some = nodes.slice(at, end);
-      const next =
-        end < nodes.length ? nodes.slice(end, end + MAX_BATCH_CHUNKS) : following.slice(0, MAX_BATCH_CHUNKS);
-      if (next.length > 0) this.#observer.onUpcoming?.(next.map(({ name }) => name));
+      this.#announce(nodes.slice(end, end + MAX_BATCH_CHUNKS));
       const chunks = yield* this.#fetchChunks(some);
-      let below = chunks[0]?.below ?? [];
+      const belows: (readonly ExpectedChunk[])[] = [];
       for (const [i, { chunk }] of chunks.entries()) {
-        const belowNext = chunks[i + 1]?.below ?? [];
+        if (i % AHEAD_NODES === 0) this.#lookAhead(chunks, belows, i + 2 * AHEAD_NODES);
+        const below = belows[i] as readonly ExpectedChunk[];
         if (chunk.kind === 'leaf') {
           const leaf = some[i] as NodeRef;
           yield* this.#walkLeaf(leaf, chunk, below);
@@ -138,11 +135,22 @@ class TreeWalker {
           const lastKey = this.#lastKey as Uint8Array;
           this.#observer.onLeaf?.({ name, items, bytes, last: parent?.childAt(at + i).last, lastKey });
         } else {
-          yield* this.walk(below, chunk as InnerChunk, belowNext);
+          yield* this.walk(below, chunk as InnerChunk);
         }
-        below = belowNext;
       }
     }
+  }
+
+  /** Extends `belows` to the children of the chunks before `end`, and announces those of inner nodes. */
+  #lookAhead(chunks: readonly CheckedChunk[], belows: (readonly ExpectedChunk[])[], end: number): void {
+    for (const { chunk, below } of chunks.slice(belows.length, end)) {
+      belows.push(below);
+      if (chunk.kind !== 'leaf') this.#announce(below.slice(0, MAX_BATCH_CHUNKS));
+    }
+  }
+
+  #announce(chunks: readonly ExpectedChunk[]): void {
+    if (chunks.length > 0) this.#observer.onUpcoming?.(chunks.map(({ name }) => name));
   }
 
   /**
