@@ -56,7 +56,11 @@ export class DiskThread {
   #exitError: Error | null = null;
   readonly #memory = createSharedMemory();
   readonly #callsBeforeStart: (() => void)[] = [];
-  readonly #pendingCalls = new Map<number, Done<never>>();
+  /**
+   * A completed call's callback is cleared. The outgrown tables of a `Map` would otherwise keep it, and the
+   * buffers that it has received, until a full garbage collection.
+   */
+  readonly #pendingCalls = new Map<number, { done: Done<never> | null }>();
   #nextId = 1;
   /** The call that occupies the slot of the shared memory. */
   #slotId: number | null = null;
@@ -188,7 +192,7 @@ export class DiskThread {
     Atomics.add(this.#memory.signals, CALL_COUNT, 1);
     Atomics.notify(this.#memory.signals, CALL_COUNT);
     if (this.#pendingCalls.size === 0) this.#worker?.ref();
-    this.#pendingCalls.set(this.#nextId++, inCurrentContext(done));
+    this.#pendingCalls.set(this.#nextId++, { done: inCurrentContext(done) });
   }
 
   #onReply(reply: Reply): void {
@@ -208,8 +212,10 @@ export class DiskThread {
    * reply would cost each write a turn of a busy event loop.
    */
   #complete(id: number, error: Error | null, value: unknown): void {
-    const done = this.#pendingCalls.get(id) as Done<unknown> | undefined;
-    if (done === undefined) return;
+    const call = this.#pendingCalls.get(id);
+    if (call === undefined) return;
+    const done = call.done as Done<unknown>;
+    call.done = null;
     this.#pendingCalls.delete(id);
     if (id === this.#slotId) this.#slotId = null;
     if (this.#pendingCalls.size === 0) this.#worker?.unref();
@@ -237,7 +243,7 @@ export class DiskThread {
     // The error has no code, so it counts as a failure of the device, and is never retried.
     const error = new Error(`the disk thread has exited (${cause.message})`, { cause });
     this.#exitError = error;
-    for (const done of this.#pendingCalls.values()) setImmediate(() => done(error, undefined as never));
+    for (const { done } of this.#pendingCalls.values()) setImmediate(() => done?.(error, undefined as never));
     this.#pendingCalls.clear();
   }
 }

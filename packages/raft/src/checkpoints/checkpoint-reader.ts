@@ -58,8 +58,11 @@ export class CheckpointReader {
   /** Returns true once the result is no longer needed. */
   readonly #isCancelled: () => boolean;
   readonly #timeSlice: TimeSlice;
-  /** The batches that the walk has announced and not yet requested, by the name of their first chunk. */
-  readonly #readsAhead = new Map<ChunkName | undefined, Steps<Chunks>>();
+  /**
+   * The batches that the walk has announced and not yet requested. The outgrown tables of a `Map` would keep
+   * the finished ones until a full garbage collection.
+   */
+  readonly #readsAhead: { readonly first: ChunkName | undefined; readonly read: Steps<Chunks> }[] = [];
   #rootBytes = 0;
 
   constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean, sliceFactor = 1) {
@@ -134,7 +137,7 @@ export class CheckpointReader {
     const section = root.sections.find((each) => each.name === name);
     if (section === undefined) throw this.#invalidContentError(`it has no section ${name}`);
     const walk: Walk = observeWalk(section, root.format, this.#deps.hasher, {
-      onUpcoming: (names) => this.#readsAhead.set(names[0], readAhead(this.#deps, names)),
+      onUpcoming: (names) => this.#readsAhead.push({ first: names[0], read: readAhead(this.#deps, names) }),
       onLeaf,
     });
     let answer: WalkAnswer;
@@ -172,9 +175,9 @@ export class CheckpointReader {
   }
 
   *#readChunks(names: readonly ChunkName[]): Steps<Chunks> {
-    const read = this.#readsAhead.get(names[0]) ?? getChunks(this.#deps.store, names);
-    this.#readsAhead.delete(names[0]);
-    const found = yield* read;
+    const at = this.#readsAhead.findIndex(({ first }) => first === names[0]);
+    const [ahead] = at < 0 ? [] : this.#readsAhead.splice(at, 1);
+    const found = yield* ahead?.read ?? getChunks(this.#deps.store, names);
     this.#timeSlice.begin();
     return found;
   }
