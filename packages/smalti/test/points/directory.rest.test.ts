@@ -206,7 +206,7 @@ it('a start or a close that fails at any point reports the cause, and releases e
 it.each([
   ['machine opens', 'ABORTED', abort],
   ['checkpoints opens', 'ABORTED', abort],
-  ['open ./checkpoints', 'STORAGE_ACCESS', fail],
+  ['mkdir ./checkpoints', 'STORAGE_ACCESS', fail],
 ])(
   'a start that ends at "%s" with %s keeps that error if any step of its cleanup fails',
   async (first, code, event) => {
