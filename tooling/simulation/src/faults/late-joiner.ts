@@ -105,10 +105,15 @@ function addJoinerAgain(world: World, member: Member): void {
   const preference = member.observer ? 'observer' : 'normal';
   world.note(`${id} is wanted back`);
   world.oracle.addRequested(key);
-  group.members.add({ id, incarnation, address: member.address, preference }, { timeoutMs: TIMEOUT_MS }).then(
-    () => {
-      if (!member.heldDown && world.oracle.mirror(id).key === key) world.restart(member);
-    },
-    () => {},
-  );
+  const start = (): void => {
+    if (!member.heldDown && world.oracle.mirror(id).key === key) world.restart(member);
+  };
+  // The change can take effect although its call fails or never returns, and a removed process does not
+  // resume by itself.
+  world.sim.schedule(TIMEOUT_MS + LATE_EFFECT_MS, `look whether ${id} was added`, () => {
+    if (member.removed && isInConfiguration(world, member)) start();
+  });
+  group.members
+    .add({ id, incarnation, address: member.address, preference }, { timeoutMs: TIMEOUT_MS })
+    .then(start, () => {});
 }
