@@ -21,7 +21,7 @@ const OLD_KEY_PATTERN = /^(?:v1|log)\/([0-9a-f]{32})\//;
 const NEW_KEY_PATTERN = /^v2\/[0-9a-f]{32}\//;
 const VOID_SUFFIX = 'old';
 
-/** What a listing shows of a location, for one cluster. */
+/** The result of listing a location, for one cluster. */
 export interface LocationState {
   /** True if the location has epochs of this cluster. */
   readonly hasEpochs: boolean;

@@ -5,7 +5,7 @@
  * enough.
  *
  * That is safe for a copy too. If the note is older than the copy, the original's own retention has given up
- * those objects. If the copy has made the note, the original has had the time to show itself.
+ * those objects. If the copy has made the note, the original has had time to upload a newer state.
  */
 import type { Segment } from '../archive/log-layout.ts';
 import type { ExpiredObjects } from './retention.ts';

@@ -31,7 +31,7 @@ const DISK_FAULTS: steps.DiskFaults = {
     new SmaltiError('STORAGE_FAILED', `${location}: ${cause.message}; check the device`, { cause }),
 };
 
-/** What differs between the callers of {@link StoreDirectory.open}. */
+/** The options of {@link StoreDirectory.open}. */
 export interface StoreOpening<Opened extends Store> {
   readonly kind: StoreKind;
   /** The name of the store, if it is known before the store opens. */

@@ -20,7 +20,7 @@ interface Load {
 
 /**
  * A deferred load waits only for a fetch that receives data. Apart from that time it ends within a bound,
- * whatever the peers and the links do.
+ * even if its peers or links fail.
  */
 export const startsNeedNoPeers: CheckerFactory = (oracle) => {
   const name = 'a start does not depend on peers';

@@ -14,7 +14,7 @@ const MAX_CHECKPOINTS = 8;
 
 const QUORUM_SITUATION = 'write that a loading member has stored';
 const FETCH_SITUATION = 'load that a fetch has replaced';
-/** What the scenarios count when they reach their aim. */
+/** The names of the situations that the scenarios count. */
 export const SLOW_LOAD_SITUATIONS = [QUORUM_SITUATION, FETCH_SITUATION];
 
 /** A start whose load waits until it is resumed. */

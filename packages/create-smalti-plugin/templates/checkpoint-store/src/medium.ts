@@ -18,7 +18,7 @@ export interface Medium {
   readonly location: string;
   /**
    * Returns all keys. The store calls it once, when it opens, and relies on the result being durable: sync
-   * what a killed process may have left unsynced.
+   * the writes that a killed process has left unsynced.
    */
   keys(): Promise<readonly string[]>;
   /** Returns the value of a stored key, in an array that the caller owns. */
