@@ -54,7 +54,7 @@ it('a simulated disk passes the checkpoint store template, and skips only option
 });
 
 // A read reports no errors, so it would swallow that of a failed change.
-it('the checkpoint store template changes no file when it reads a damaged chunk', async () => {
+it('the checkpoint store template changes no file when it reads a damaged chunk, but collects it', async () => {
   const { openStore } = await import(join(plant(CHECKPOINT_TEMPLATE, []), 'index.ts'));
   const harness = await simulatedSnapshotStore({ open: openStore }).create(1);
   const store = await harness.drive(harness.open());
@@ -66,4 +66,7 @@ it('the checkpoint store template changes no file when it reads a damaged chunk'
   await harness.drive(new Promise((done) => store.get(name, done)));
   expect(store.has(name)).toBe(false);
   expect(await harness.readFiles?.()).toEqual(before);
+  await harness.wait(600_000);
+  await harness.drive(new Promise((done) => store.close(done)));
+  expect((await harness.drive(harness.open())).has(name)).toBe(false);
 });

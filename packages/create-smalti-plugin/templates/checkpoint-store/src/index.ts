@@ -80,6 +80,8 @@ class Store implements SnapshotStore {
   readonly #medium: Medium;
   readonly #ports: StoreOptions;
   readonly #chunks: Set<ChunkName>;
+  /** The stored chunks that have failed their hash check in this process. */
+  readonly #damaged = new Set<ChunkName>();
   /** The manifests, by the index of their anchor. */
   readonly #manifests: Map<number, Manifest>;
   readonly #leases = new Set<Lease>();
@@ -104,7 +106,7 @@ class Store implements SnapshotStore {
   }
 
   has(name: ChunkName): boolean {
-    return this.#chunks.has(name);
+    return this.#chunks.has(name) && !this.#damaged.has(name);
   }
 
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
@@ -123,6 +125,7 @@ class Store implements SnapshotStore {
         const isIntact = (await this.#read(name).catch(() => null)) !== null;
         if (!isIntact) await this.#medium.write(CHUNK_PREFIX + name, bytes);
         this.#chunks.add(name);
+        this.#damaged.delete(name);
         for (const lease of this.#leases) if (lease.root === null) lease.put.add(name);
         onProgress?.();
       }
@@ -199,7 +202,7 @@ class Store implements SnapshotStore {
     if (!this.has(name)) return null;
     const bytes = await this.#medium.read(CHUNK_PREFIX + name);
     if (nameOfChunk(bytes, this.#ports.hasher) === name) return bytes;
-    this.#chunks.delete(name);
+    this.#damaged.add(name);
     return null;
   }
 
@@ -251,7 +254,10 @@ class Store implements SnapshotStore {
     const garbage = [...this.#chunks].filter((name) => !isNeeded(name));
     if (garbage.length === 0) return;
     // Forget the chunks before the next await, or a new lease could rely on them.
-    for (const name of garbage) this.#chunks.delete(name);
+    for (const name of garbage) {
+      this.#chunks.delete(name);
+      this.#damaged.delete(name);
+    }
     await this.#medium.remove(garbage.map((name) => CHUNK_PREFIX + name));
   }
 }
