@@ -110,7 +110,7 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
   try {
     file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
   } catch (error) {
-    // A node may run without a lock that it cannot write, but never beside its holder.
+    // A node may run without a lock that it cannot write, unless the socket reveals a holder.
     const isHeld = await isSocketHeld(found, name).catch(() => false);
     throw isHeld ? await lockedError(found, folder, name) : error;
   }

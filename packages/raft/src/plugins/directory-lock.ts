@@ -120,8 +120,8 @@ export class DirectoryLock {
         });
       });
     const disk = this.#disk;
-    // A proxy may not replace the properties of a frozen target.
-    return new Proxy(Object.isFrozen(disk) ? { ...disk } : disk, {
+    // The target is a copy, because a proxy may not replace the read-only properties of its target.
+    return new Proxy<Disk>(Object.setPrototypeOf({ ...disk }, Object.getPrototypeOf(disk)), {
       get(_, key) {
         const value: unknown = key === 'lock' ? lock : Reflect.get(disk, key);
         return typeof value === 'function' ? value.bind(disk) : value;

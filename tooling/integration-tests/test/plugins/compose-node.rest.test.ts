@@ -161,14 +161,20 @@ describe('composeNode', () => {
     await expect(compose({ logStore })).rejects.toThrow('smalti recover has replaced its cluster');
   });
 
-  it('accepts a frozen disk', async () => {
-    const openFrozenDisk = async (path: string) => {
+  it.each([
+    ['that is frozen', Object.freeze],
+    [
+      'with a read-only method',
+      (disk: object) => Object.defineProperty(disk, 'lock', { writable: false, configurable: false }),
+    ],
+  ])('accepts a disk %s', async (_, protect) => {
+    const openProtected = async (path: string) => {
       const disk = await openDisk(path);
       const names = ['open', 'makeDirectory', 'list', 'rename', 'unlink', 'syncDirectory', 'lock'] as const;
       const methods = Object.fromEntries(names.map((name) => [name, disk[name].bind(disk)]));
-      return Object.freeze({ location: disk.location, ...methods });
+      return protect({ location: disk.location, ...methods });
     };
-    await using node = await compose({}, { platform: { ...platform, openDisk: openFrozenDisk } });
+    await using node = await compose({}, { platform: { ...platform, openDisk: openProtected } });
     expect(node.address).toBe('n1');
   });
 
