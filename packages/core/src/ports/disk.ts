@@ -92,7 +92,7 @@ export interface DiskFile {
    * The `readAt` whose bytes `readHashed` returns. A wrapper that replaces `readAt` thus sees every read,
    * even if it passes all other members on.
    */
-  readonly readHashedFor?: DiskFile['readAt'] | undefined;
+  readonly readHashedFor?: ((...args: never[]) => void) | undefined;
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**

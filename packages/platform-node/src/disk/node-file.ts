@@ -33,12 +33,11 @@ const MAX_ZEROS_BYTES = 16 * 1024 * 1024;
  * `readNow`.
  */
 export class NodeFile implements DiskFile {
-  static {
-    declareBorrower(NodeFile.prototype.readAt);
-  }
+  /** Stays the original if a test replaces the method of the prototype. */
+  static readonly #ownReadAt = declareBorrower(NodeFile.prototype.readAt);
 
   readonly path: string;
-  readonly readHashedFor: DiskFile['readAt'] = NodeFile.prototype.readAt;
+  readonly readHashedFor: DiskFile['readAt'] = NodeFile.#ownReadAt;
   readonly #location: string;
   /**
    * Once the file is parked, the pool may close this descriptor, and its number may belong to another file.
