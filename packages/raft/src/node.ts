@@ -345,7 +345,7 @@ export class Node implements SmaltiNode {
    * @throws the error of the load, or SmaltiError `ABORTED` or `GROUP_CLOSED`.
    */
   async #awaitLoad(runtime: GroupRuntime, signal: AbortSignal | undefined): Promise<void> {
-    const unlisten = onAbort([signal, this.#closeController.signal], () =>
+    const unlisten = onAbort([/* mark: signal-ends-load */ signal, this.#closeController.signal], () =>
       runtime.endLoadWait(signal?.aborted ? abortedError() : nodeClosedError()),
     );
     const failure = await runtime.loadEnded;

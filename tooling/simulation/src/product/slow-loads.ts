@@ -43,6 +43,10 @@ class HeldStart {
     this.done = cluster.start(node);
   }
 
+  get isHeld(): boolean {
+    return this.#heldRead !== null;
+  }
+
   resume(): void {
     this.#isResumed = true;
     this.#heldRead?.();
@@ -122,7 +126,7 @@ async function loadBehindCompaction(cluster: Cluster): Promise<void> {
   for (let i = 0; i < MAX_CHECKPOINTS && !isCompacted(); i++) await takeCheckpoint(cluster);
   const start = new HeldStart(cluster, node);
   await sleepUntil(cluster.world, 5_000, () => node.process !== null);
-  if (node.process !== null) cluster.world.count(FETCH_SITUATION);
+  if (node.process !== null && start.isHeld) cluster.world.count(FETCH_SITUATION);
   start.resume();
   await start.done;
 }

@@ -70,10 +70,13 @@ export class StartingProcess {
     return { signal: this.#controller.signal, onLoadProgress: (progress) => this.#onProgress(progress) };
   }
 
-  /** Starts a read from the checkpoint store, at once or later. */
+  /**
+   * Starts a read from the checkpoint store, at once or later. A held read never starts after a stop, so a
+   * node that ignores the stop cannot finish its load.
+   */
   scheduleRead(chunk: ChunkName, read: () => void): void {
     if (!this.isLoading || chunk !== this.stateChunk || this.#holdMs === 0 || this.#world.isHealed) read();
-    else this.#member.sim.process.post(this.#holdMs, 'slow load', read);
+    else this.#member.sim.process.post(this.#holdMs, 'slow load', () => this.#stop === null && read());
   }
 
   chunksStored(): void {
@@ -100,9 +103,11 @@ export class StartingProcess {
     this.#stop = { how, end };
     if (how === 'signal') this.#controller.abort();
     else this.#closeNode(end);
+    const wasHealthy = this.#isHealthy;
     world.sim.schedule(STOP_TIMEOUT_MS, `patience with ${id}`, () => {
-      if (this.#isAlive() && !this.#isSettled && this.#isDiskHealthy && !this.#member.sim.process.paused)
-        world.oracle.violate('a stop ends a load', `the join of ${id} still waits`);
+      const call = this.#isSettled ? 'close' : 'join';
+      if (this.#isAlive() && wasHealthy && this.#isHealthy)
+        world.oracle.violate('a stop ends a load', `the ${call} of ${id} still waits`);
       end('takes too long to close');
     });
   }
@@ -155,8 +160,14 @@ export class StartingProcess {
     );
   }
 
-  get #isDiskHealthy(): boolean {
-    return this.#world.health.isDiskHealthy(this.#member);
+  /** True if neither the disk nor a plugin has an injected fault. */
+  get #areStoresHealthy(): boolean {
+    const { health, plugins } = this.#world;
+    return health.isDiskHealthy(this.#member) && plugins?.faultsOf(this.#member.id).misbehavior == null;
+  }
+
+  get #isHealthy(): boolean {
+    return this.#areStoresHealthy && !this.#member.sim.process.paused;
   }
 
   #onProgress({ source }: LoadProgress): void {
@@ -176,7 +187,7 @@ export class StartingProcess {
       source,
       loadMs: this.#holdMs,
       hasSyncDataArrived: this.#hasSyncDataArrived,
-      isHealthy: this.#isDiskHealthy && world.plugins?.faultsOf(id).misbehavior == null,
+      isHealthy: this.#areStoresHealthy,
     });
     this.#hasSyncDataArrived = false;
   }

@@ -47,6 +47,13 @@ export const LOADING_BUGS: readonly Bug[] = [
       marks: { 'join-awaits-state': 'null' },
     },
   }),
+  ...bugsFor(simulateSlowLoads, /^a stop ends a load:/, {
+    'load-ignores-the-signal': {
+      what: 'A member goes on loading its state after the signal of `join` has aborted',
+      seed: 3,
+      marks: { 'signal-ends-load': 'undefined' },
+    },
+  }),
   ...bugsFor('packages/raft/test/checkpoints/restore.test.ts', /defers a large load only if/, {
     'interrupted-install-is-deferred': {
       what: 'A member connects before it has finished an interrupted install',
