@@ -3,7 +3,7 @@ import { CheckpointCutter, type CheckpointHeader, type ItemSource } from '@smalt
 import { CheckpointViews } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 
-const HEADER = {
+export const HEADER = {
   format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
   cluster: 'c3'.repeat(16),
   group: 'a1'.repeat(32),

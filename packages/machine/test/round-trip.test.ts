@@ -1,6 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, type Snapshot } from '@smalti/core';
-import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
+import { type CheckpointBase, CheckpointCutter } from '@smalti/core/checkpoint';
 import { isLossless } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import fc from 'fast-check';
@@ -13,17 +13,8 @@ import {
   mapOf,
   PagedStore,
 } from '../src/index.ts';
+import { HEADER } from './disk.ts';
 import { ServiceReplica } from './service-replica.ts';
-
-const HEADER = {
-  format: { version: 2, minBytes: 256, targetBytes: 300, maxBytes: 400 },
-  cluster: 'c'.repeat(32),
-  group: 'd'.repeat(64),
-  anchor: { index: 1, term: 1 },
-  time: 0,
-  machine: { signature: 'maps', version: 1 },
-  configuration: new Uint8Array(0),
-} as CheckpointHeader;
 
 /** Sets or, without a value, deletes `count` keys that start with `prefix`. */
 interface Write {
@@ -66,7 +57,8 @@ const REPLICAS: Record<string, () => Replica> = {
 
 function cut(snapshot: Snapshot, base: CheckpointBase | null = null) {
   const sections = new Map([['machine', snapshot]]);
-  const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher, base });
+  const header = { ...HEADER, format: { ...HEADER.format, version: 2 } };
+  const cutter = new CheckpointCutter({ header, sections, hasher: simHasher, base });
   while (cutter.result === null) cutter.step(1 << 20);
   return { root: cutter.result.name, base: cutter.base, reused: cutter.reused };
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import type { ApplyContext, Snapshot } from '@smalti/core';
-import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
-import { simHasher } from '@smalti/simulator';
+import type { ApplyContext } from '@smalti/core';
+import type { CheckpointBase } from '@smalti/core/checkpoint';
 import {
   type Changes,
   demandsOf,
@@ -23,6 +22,7 @@ import { textItem } from '../../src/storage/items/value.ts';
 import { packedText } from '../../src/types/jobs/packed-text.ts';
 import { QUEUE_PARTS } from '../../src/types/jobs/queue-keys.ts';
 import { decodeLinks, overlaps, queueKey } from '../../src/wire.ts';
+import { cutSnapshot } from '../machine/cut-snapshot.ts';
 import type { Op } from './generators.ts';
 import { AMPLE_LIMITS, apply, type Entry, isScriptStep, isStep, Sequence } from './sequence.ts';
 import { hasSameMembers, idOf, type Place, type StoredKey, StoredState } from './stored-state.ts';
@@ -350,28 +350,11 @@ function liveState(machine: KvMachine, { context }: Entry, stored?: StoredState)
   return state;
 }
 
-const CHECKPOINT_HEADER = {
-  format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
-  cluster: 'c'.repeat(32),
-  group: 'd'.repeat(64),
-  anchor: { index: 1, term: 1 },
-  time: 0,
-  machine: { signature: 'keyspace', version: 1 },
-  configuration: new Uint8Array(0),
-} as CheckpointHeader;
-
 function cutChunks(machine: KvMachine, base: CheckpointBase | null) {
   const snapshot = machine.createSnapshot();
   const checkpoint = cutSnapshot(snapshot, base);
   snapshot.release();
   return checkpoint;
-}
-
-function cutSnapshot(snapshot: Snapshot, base: CheckpointBase | null) {
-  const sections = new Map([['machine', snapshot]]);
-  const cutter = new CheckpointCutter({ header: CHECKPOINT_HEADER, sections, hasher: simHasher, base });
-  while (cutter.result === null) cutter.step(1 << 20);
-  return { root: cutter.result.name, base: cutter.base };
 }
 
 /**

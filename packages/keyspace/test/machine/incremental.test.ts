@@ -1,25 +1,11 @@
 import { often } from '@smalti/config/thorough';
-import { type ChunkName, cursor } from '@smalti/core';
-import {
-  type CheckpointBase,
-  CheckpointCutter,
-  type CheckpointHeader,
-  type Section,
-} from '@smalti/core/checkpoint';
+import { cursor } from '@smalti/core';
+import type { CheckpointBase, Section } from '@smalti/core/checkpoint';
 import { BaseRecorder, isLossless, observeWalk } from '@smalti/core/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';
-
-const HEADER = {
-  format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
-  cluster: 'c'.repeat(32),
-  group: 'd'.repeat(64),
-  anchor: { index: 1, term: 1 },
-  time: 0,
-  machine: { signature: 'keyspace', version: 4 },
-  configuration: new Uint8Array(0),
-} as CheckpointHeader;
+import { cutSnapshot } from './cut-snapshot.ts';
 
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at));
@@ -45,16 +31,9 @@ const hset = (
 function checkpoint(machine: KvMachine, base: CheckpointBase | null, meanwhile = (): void => {}) {
   const snapshot = machine.createSnapshot();
   meanwhile();
-  const cutter = new CheckpointCutter({
-    header: HEADER,
-    sections: new Map([['machine', snapshot]]),
-    hasher: simHasher,
-    base,
-  });
-  const chunks = new Map<ChunkName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(1 << 20)) chunks.set(name, bytes);
+  const cut = cutSnapshot(snapshot, base);
   snapshot.release();
-  return { root: cutter.result.name, base: cutter.base, done: cutter.done, result: cutter.result, chunks };
+  return cut;
 }
 
 /** Loads a full checkpoint into a new machine as a node does, and returns the base that the load records. */

@@ -1,6 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import type { Snapshot } from '@smalti/core';
-import { CheckpointCutter, type CheckpointHeader, type WalkAnswer, walkTree } from '@smalti/core/checkpoint';
+import { type WalkAnswer, walkTree } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KvMachine, type KvPlainCommand } from '../../src/index.ts';
@@ -8,16 +8,9 @@ import type { KvSnapshot } from '../../src/machine/snapshot.ts';
 import { DeadlineLoader } from '../../src/storage/items/deadline-loader.ts';
 import { createDeadlineSet } from '../../src/storage/ordered-map.ts';
 import { OrderedTree } from '../../src/storage/tree/index.ts';
+import { cutSnapshot, SMALL_CHUNKS } from './cut-snapshot.ts';
 
-const HEADER = {
-  format: { version: 1, minBytes: 512, targetBytes: 1024, maxBytes: 2048 },
-  cluster: 'c'.repeat(32),
-  group: 'd'.repeat(64),
-  anchor: { index: 1, term: 1 },
-  time: 0,
-  machine: { signature: 'keyspace', version: 4 },
-  configuration: new Uint8Array(0),
-} as CheckpointHeader;
+const FORMAT = { ...SMALL_CHUNKS, minBytes: 512, targetBytes: 1024, maxBytes: 2048 };
 const START = Date.UTC(2026, 0);
 
 const times = <T>(count: number, make: (at: number) => T): T[] =>
@@ -25,12 +18,9 @@ const times = <T>(count: number, make: (at: number) => T): T[] =>
 
 function checkpoint(machine: KvMachine) {
   const snapshot = machine.createSnapshot();
-  const sections = new Map([['machine', snapshot]]);
-  const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
-  const chunks = new Map<string, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(1 << 20)) chunks.set(name, bytes);
+  const { root, result, chunks } = cutSnapshot(snapshot, null, FORMAT);
   snapshot.release();
-  return { name: cutter.result.name, tree: cutter.result.root.sections[0], chunks };
+  return { name: root, tree: result.root.sections[0], chunks };
 }
 
 /**
@@ -39,7 +29,7 @@ function checkpoint(machine: KvMachine) {
  */
 function appendAll(source: KvMachine, snapshot: Snapshot, between = () => {}): void {
   const { tree, chunks } = checkpoint(source);
-  const walk = walkTree(tree as NonNullable<typeof tree>, HEADER.format, simHasher);
+  const walk = walkTree(tree as NonNullable<typeof tree>, FORMAT, simHasher);
   let answer: WalkAnswer;
   for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
     const { value } = step;
