@@ -100,8 +100,13 @@ it.each(['today', '0.7.0'])(
     await eventually(() => leader.call('transfer', member.id)).toBeUndefined();
     await other.restart(peers);
     await put();
+    // A strong read makes each member apply the last write first.
+    for (const each of all) expect(await each.call('count')).toBe(count);
     await Promise.all(all.map((each) => each.call('checkpoint')));
-    const statuses = await Promise.all(all.map((each) => each.call('status')));
-    expect(new Set(statuses.map(({ checkpoints }) => checkpoints?.kept.at(-1)?.root)).size).toBe(1);
+    const distinctRoots = async () => {
+      const statuses = await Promise.all(all.map((each) => each.call('status')));
+      return [...new Set(statuses.map(({ checkpoints }) => checkpoints?.kept.at(-1)?.root))];
+    };
+    await eventually(distinctRoots).toEqual([expect.any(String)]);
   },
 );
