@@ -173,7 +173,7 @@ export class TransportFixture {
 
   /** Waits for a method of the harness that calls a transport's `close`. */
   #awaitClose(closing: Promise<void>, deadlineMs: number): Promise<void> {
-    const message = `the transport's close() still waits after ${deadlineMs} ms, which would hang the stop of a node: destroy the open connections, including idle ones that are no peers, instead of waiting for them`;
+    const message = `the transport's close() still waits after ${deadlineMs} ms, which would hang the stop of a node: destroy the open connections, including idle ones that are no peers, instead of waiting for them. If the harness closes a server of its own, the same rule applies to that server`;
     return this.harness.drive(
       new Promise<void>((resolve, reject) => {
         const timer = this.harness.clock.setTimer(deadlineMs, () => reject(new ComplianceError(message)));

@@ -48,7 +48,7 @@ export interface CheckpointReaderDeps {
 
 /**
  * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to
- * the event loop regularly. It reads one batch of chunks ahead, so that the disk works while items are
+ * the event loop regularly. It reads a few batches of chunks ahead, so that the disk works while items are
  * processed. Damage is thrown as {@link DamagedChunk} or `DecodeError`, which {@link toCallerError} converts
  * into errors for callers.
  */

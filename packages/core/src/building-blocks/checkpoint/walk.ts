@@ -37,7 +37,8 @@ export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
 /**
- * The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk.
+ * The number of chunks requested at once. With the tree height and {@link AHEAD_NODES}, this bounds the
+ * memory of a walk.
  */
 const MAX_BATCH_CHUNKS = 64;
 /**
