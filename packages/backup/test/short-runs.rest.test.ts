@@ -4,8 +4,6 @@ import { type ArchiveWriterOptions, type ExpiryMemory, planForget } from '../src
 import { DAY, HOUR, KEEP_LITTLE, Leader, MINUTE } from './leader.ts';
 import { CLUSTER, signal } from './replica.ts';
 
-const PROBE_POLL_MS = 10_000;
-
 /** A program that leads only briefly after each start. */
 class Program {
   readonly memory: ExpiryMemory = { expiry: null };
@@ -106,25 +104,39 @@ describe('the epochs of many starts', { timeout: 60_000 }, () => {
     expect(program.count('epochs/')).toBe(402);
   });
 
-  it('let forget delete a copy that has branched before the oldest kept one', async () => {
+  it('make forget explain why it keeps a copy that has branched before the oldest kept one', async () => {
     const program = new Program();
     await program.start(8, HOUR, 10);
     const volume = program.leader;
     await program.start(40, HOUR, 10);
     const { leader } = program;
-    // The copy's packs stay with the generation that it shares.
-    const described = /epochs|manifests|segments/;
-    const before = leader.keys(described);
     const copy = volume.elect('staging', leader.now - volume.now);
     await copy.save();
-    expect(await leader.histories()).toHaveLength(2);
-    const client = leader.createClient((ms, wake) => {
-      if (ms === PROBE_POLL_MS) queueMicrotask(wake);
-      return { cancel() {} };
-    });
-    await (await planForget(client, CLUSTER, { history: copy.name }, signal)).run(signal);
-    expect(leader.keys(described)).toEqual(before);
-    expect((await leader.verifiedRanges()).at(-1)?.[1]).toBe(leader.commit);
+    await expect(planForget(leader.client, CLUSTER, { history: copy.name }, signal)).rejects.toThrow(
+      new RegExp(
+        `History ${leader.name} lacks the epoch before index \\d+.*--history.*new --archive location`,
+      ),
+    );
+  });
+
+  it.each([
+    ['a copy', true],
+    ['the earlier half', false],
+  ])('do not let forget delete the backups before a lost epoch as those of %s', async (_, hasCopy) => {
+    const program = new Program({});
+    await program.start(4);
+    if (hasCopy) await program.leader.elect('staging').save();
+    await program.start(1);
+    const lost = `epochs/${program.leader.epochs.at(-1)?.id}`;
+    await program.start(27, 10 * MINUTE, 10);
+    const { leader } = program;
+    leader.lose(lost);
+    const histories = await leader.histories();
+    expect([histories.length, program.count('epochs/') > 256]).toEqual([2, true]);
+    const history = histories[1]?.name as string;
+    await expect(planForget(leader.client, CLUSTER, { history }, signal)).rejects.toThrow(
+      'nothing can be deleted',
+    );
   });
 
   it('stay if the clock has shown their times again', async () => {

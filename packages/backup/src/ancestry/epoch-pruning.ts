@@ -12,14 +12,6 @@ const MIN_KEPT_EPOCHS = 256;
 const MAX_PRUNED_EPOCHS = 200;
 
 /**
- * Returns true if the line is long enough that its leader may have deleted its first epochs. That leader's
- * log no longer remembers such early epochs, so the line never regains the objects before them.
- */
-export function mayBePruned({ epochs }: Line): boolean {
-  return epochs.length >= MIN_KEPT_EPOCHS;
-}
-
-/**
  * Returns the first epochs of a line that end before `neededIndex`, oldest first. The caller must delete them
  * in that order, and only if the archive has no other history.
  * @param neededIndex the lowest index that an object names, or whose epoch the log still remembers.

@@ -16,7 +16,6 @@ import {
   probeKey,
   readLabels,
 } from '../ancestry/epoch-objects.ts';
-import { mayBePruned } from '../ancestry/epoch-pruning.ts';
 import { type Placed, startOf } from '../ancestry/lines.ts';
 import { type ArchiveClient, forEachConcurrently, sleep } from '../archive/archive-client.ts';
 import {
@@ -101,11 +100,10 @@ export async function planForget(
   const survey = await surveyCluster(client, cluster, signal);
   const planned = await select(client, cluster, survey, target, signal);
   const keys = new Set(planned.steps.flat());
-  if (keys.size === 0)
-    throw refusal(
-      client,
-      `nothing can be deleted, because other histories may need every object of ${describe(target)}`,
-    );
+  if (keys.size === 0) {
+    const reason = `nothing can be deleted, because other histories may need every object of ${describe(target)}`;
+    throw refusal(client, [reason, ...explainMissingEpochs(survey, planned)].join('. '));
+  }
   const listed = [
     ...(await listOldObjects(client, cluster, signal)),
     ...(await client.list(clusterFolder(cluster), signal)),
@@ -152,6 +150,19 @@ export async function planForget(
       await deleteSelected(selection, stop);
     },
   };
+}
+
+/**
+ * The archive cannot tell a lost epoch from one that a leader has pruned, so both protect all earlier
+ * objects. Returns the sentences that explain this, if it applies to the target.
+ */
+function explainMissingEpochs(survey: ClusterSurvey, { current }: Selection): string[] {
+  const cutOff = survey.current.find(({ line }) => current?.line.isCutOffFrom(line));
+  if (cutOff === undefined) return [];
+  return [
+    `History ${cutOff.name} lacks the epoch before index ${cutOff.line.firstIndex}, so any earlier object may be its past`,
+    'Keep both histories, and select one with --history when you restore; or give the cluster a new --archive location, and delete this one when you no longer need its backups',
+  ];
 }
 
 /**
@@ -288,10 +299,7 @@ function selectCurrent(
   answers: ClusterSurvey['answers'] = [],
 ): Selection {
   const { line, others, generations, checkpoints, segments, bridges, ends } = current;
-  // A pruned history would otherwise protect every copy that is older than its first epoch, for ever.
-  const unpruned = others.filter((other) => !mayBePruned(other));
-  const isExclusive = (object: Placed): boolean =>
-    line.hasExclusively(object, unpruned) && !others.some((other) => other.contains(object));
+  const isExclusive = (object: Placed): boolean => line.hasExclusively(object, others);
   const steps = [
     segments.filter(isExclusive).map(segmentKey),
     ...checkpointSteps(generations, checkpoints.filter(isExclusive), others.length > 0),
