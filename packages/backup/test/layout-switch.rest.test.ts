@@ -414,6 +414,7 @@ describe('the handover', () => {
     const start = leader.now;
     await leader.save();
     for (await leader.check(); !leader.writer.status.mayForgetOld; await leader.check()) {
+      expect(leader.now - start).toBeLessThan((days + 1) * DAY);
       leader.write(1, DAY);
       await leader.save();
     }

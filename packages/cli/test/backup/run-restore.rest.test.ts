@@ -36,6 +36,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runRestore } from '../../src/backup/run-restore.ts';
 import { type Actions, runProgram } from '../../src/program/program.ts';
 import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
+import { rewriting } from '../rewriting-stores.ts';
 
 const KEYS = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
 const platform = nodePlatform();
@@ -322,4 +323,16 @@ it('restores from standard input', async () => {
     0,
   );
   expect((await openRestored()).machine.length).toBeGreaterThanOrEqual(400);
+});
+
+it('prints the warning about a slow method of the new store', async () => {
+  const logStore: typeof rewriting.logStore = (context) => {
+    context.logger.warn('close has not finished', { method: 'close' });
+    context.logger.warn('a detail of the store');
+    return rewriting.logStore(context);
+  };
+  const errors: string[] = [];
+  const output = { out: () => {}, error: (text: string) => void errors.push(text) };
+  await runRestore({ ...settings, plugins: { ...rewriting, logStore } }, KEYS, output);
+  expect(errors).toEqual(['warning: close has not finished\n']);
 });
