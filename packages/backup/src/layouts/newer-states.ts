@@ -41,10 +41,13 @@ export function findNewerStates(survey: ClusterSurvey, history: JoinedHistory, i
   return [
     ...withCause('late', /* mark: late-objects */ late),
     ...withCause('lost-segment', hasLostSegment ? inLog : []),
-    ...withCause('lost-epoch', /* mark: behind-lost-epoch */ findContinuations(survey, history)),
+    ...withCause(
+      /* mark: lost-epoch-cause */ 'lost-epoch',
+      /* mark: behind-lost-epoch */ findContinuations(survey, history),
+    ),
     ...withCause('elsewhere', findInOtherHistories(survey, history, index)),
     ...withCause('unfinished', hasLostSegment ? [] : inLog),
-    ...withCause('unfinished', end.index > index ? [] : findAnnounced(history)),
+    ...withCause('unfinished', end.index > index ? [] : /* mark: announced-states */ findAnnounced(history)),
   ];
 }
 

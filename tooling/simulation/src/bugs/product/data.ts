@@ -149,6 +149,17 @@ export const DATA_BUGS: readonly Bug[] = [
       seed: 6,
       marks: { 'behind-lost-epoch': '[]' },
     },
+    'lost-epoch-counts-as-unfinished': {
+      what: 'A lost epoch is reported as an unfinished upload, which lets a verification pass',
+      seed: 6,
+      marks: { 'lost-epoch-cause': "'unfinished'" },
+      symptom: /reports no lost epoch/,
+    },
+    'upload-is-always-unfinished': {
+      what: 'A restore is refused for an unfinished upload, although the archive has the whole log',
+      marks: { 'announced-states': '[end]' },
+      symptom: /reports an unfinished upload, although the log ends/,
+    },
   }),
   ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {

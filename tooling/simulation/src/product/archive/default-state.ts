@@ -1,6 +1,6 @@
 /**
  * Checks that a restore without `--to` never gives an older state than the archive has, also after the loss
- * of an object, and that it reports no loss in an intact archive.
+ * of an object, and that each reason for a refusal is true.
  */
 import { type ArchiveClient, ArchivedHistory, type RestorePoint } from '@smalti/backup';
 import { newerStatesOf } from '@smalti/backup/internal';
@@ -8,10 +8,11 @@ import type { ClusterId } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import type { World } from '../world.ts';
-import type { TrueLog, TruePoint } from './true-log.ts';
+import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 
 const { signal } = new AbortController();
 const STATE_KEY_PATTERN = /\/segments(?:-1)?\/\d+-(\d+)-|\/manifests\/(\d+)-/;
+const EPOCH_KEY_PATTERN = /\/epochs\/\w+-\w+-(\d+)-/;
 const LOSABLE_KEY_PATTERN = /^v2\/.*\/(epochs|segments|manifests)\//;
 
 export class DefaultStateOracle {
@@ -20,6 +21,8 @@ export class DefaultStateOracle {
   readonly #createClient: (archive: MemoryArchive) => ArchiveClient;
   /** The last state of each segment and manifest, in both layouts, and the log that has sent it. */
   readonly #states = new Map<string, { readonly point: TruePoint; readonly log: TrueLog }>();
+  /** The first entry of each epoch, by the epoch's key. */
+  readonly #epochStarts = new Map<string, TruePoint>();
   readonly #logs = new Set<TrueLog>();
 
   constructor(world: World, createClient: (archive: MemoryArchive) => ArchiveClient) {
@@ -32,6 +35,8 @@ export class DefaultStateOracle {
     const [, last, index = last] = STATE_KEY_PATTERN.exec(key) ?? [];
     const point = log.points[Number(index) - 1];
     if (point !== undefined) this.#states.set(key, { point, log });
+    const start = log.points[Number(EPOCH_KEY_PATTERN.exec(key)?.[1]) - 1];
+    if (start !== undefined) this.#epochStarts.set(key, start);
     this.#logs.add(log);
   }
 
@@ -39,7 +44,7 @@ export class DefaultStateOracle {
   async check(cluster: ClusterId): Promise<void> {
     const { archive } = this.#world;
     await this.#checkArchive(archive, cluster, null);
-    // Each kind of object is lost equally often, and mostly one of its last.
+    // Each kind of object is lost equally often, and always one of the four that were stored last.
     const kind = this.#random.pick(['epochs', 'segments', 'manifests']);
     const keys = [...archive.objects.keys()].filter((key) => LOSABLE_KEY_PATTERN.exec(key)?.[1] === kind);
     if (keys.length === 0) return;
@@ -50,32 +55,63 @@ export class DefaultStateOracle {
 
   async #checkArchive(archive: MemoryArchive, cluster: ClusterId, lost: string | null): Promise<void> {
     const histories = await ArchivedHistory.list(this.#createClient(archive), cluster, signal);
-    const stored = [...this.#states].filter(([key]) => archive.objects.has(key));
+    const stored = [...this.#states].flatMap(([key, state]) =>
+      archive.objects.has(key) ? { key, ...state } : [],
+    );
     for (const history of histories) {
-      const { index, checkpoint } = (await history.find(null, signal)) as RestorePoint;
+      const point = (await history.find(null, signal)) as RestorePoint;
+      const { index, checkpoint } = point;
       const causes = newerStatesOf(history, index).map(({ cause }) => cause);
-      const isLoss = (cause: string): boolean => cause.startsWith('lost');
       for (const cause of causes) this.#world.count(`newer state that is ${cause}`);
-      if (lost === null && causes.some(isLoss))
-        throw new Error(`a restore of index ${index} reports a loss in an intact archive: ${causes}`);
       // The operator must name one of several histories, and a name silences the others.
       const isNamed = histories.length > 1 || causes.length > 0;
-      if (causes.some((cause) => isLoss(cause) || cause === 'unfinished')) continue;
-      // Until a bridge joins the two layouts, each counts as another history.
-      if (isNamed && (this.#logs.size > 1 || checkpoint.epoch === undefined)) continue;
-      const selected = [...this.#logs]
-        .filter(({ points }) => points[checkpoint.index - 1]?.root === checkpoint.root)
-        .flatMap(({ points }) => points[index - 1] ?? []);
-      const [key] =
-        stored.find(
-          ([key, { point, log }]) =>
-            (!isNamed || key.startsWith('v2/')) && selected.every((each) => isNewer(point, log, each)),
-        ) ?? [];
-      if (key !== undefined)
-        throw new Error(
-          `a restore${isNamed ? ` of history ${history.name}` : ''} silently gives index ${index}, although the archive has ${key}${lost === null ? '' : ` and has lost only ${lost}`}`,
+      const violation = (text: string): Error =>
+        new Error(
+          `a restore${isNamed ? ` of history ${history.name}` : ''} ${text}${lost === null ? '' : ` and has lost only ${lost}`}`,
         );
+      const logs = await this.findLogs(point);
+      const [own] = logs;
+      if (own === undefined) throw violation(`gives a state at index ${index} that no cluster has had`);
+
+      const hasLoss = causes.some((cause) => cause.startsWith('lost'));
+      if (hasLoss && lost === null) throw violation(`reports a loss in an intact archive: ${causes}`);
+      const isUnfinished = causes.includes('unfinished');
+      if (isUnfinished && logs.every(({ points }) => points.length === index))
+        throw violation(`reports an unfinished upload, although the log ends at index ${index}`);
+
+      // If several logs have the selected state, their later objects may belong to other histories. Layout 1
+      // can split one log into several histories, and is a separate one until a bridge joins the layouts.
+      const isComparable = !isNamed || (logs.length === 1 && checkpoint.epoch !== undefined);
+      if (isComparable && !hasLoss && !isUnfinished) {
+        const selected = own.points[index - 1] as TruePoint;
+        const rivals = stored.filter(({ key, log }) => !isNamed || (log === own && key.startsWith('v2/')));
+        if (isNamed && this.#logs.size > 1) this.#world.count('named history after a fork');
+        const newer = rivals.find(({ point, log }) => isNewer(point, log, selected));
+        if (newer !== undefined)
+          throw violation(`silently gives index ${index}, although the archive has ${newer.key}`);
+      }
+
+      const start = this.#epochStarts.get(lost ?? '');
+      if (start === undefined || start.entry.index <= index || !logs.every((log) => log.contains(start)))
+        continue;
+      const behind = stored.find(
+        ({ key, point, log }) =>
+          key.startsWith('v2/') && log.contains(start) && point.entry.index >= start.entry.index,
+      );
+      if (behind !== undefined && !causes.includes('lost-epoch'))
+        throw violation(`reports no lost epoch after index ${index}, although the archive has ${behind.key}`);
     }
+  }
+
+  /** Returns the logs that have the checkpoint and all entries of a restore. */
+  async findLogs(point: RestorePoint): Promise<TrueLog[]> {
+    const { index, root } = point.checkpoint;
+    let logs = [...this.#logs].filter(({ points }) => points[index - 1]?.root === root);
+    for await (const entries of point.entries(signal))
+      logs = logs.filter(({ points }) =>
+        entries.every((each) => isSameEntry(each, points[each.index - 1]?.entry)),
+      );
+    return logs;
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Compares the archive with the true logs of the clusters that write to it. It knows the writer of each
- * object, and reads no epoch.
+ * object, and derives no ancestry from the epochs.
  */
 import {
   ArchiveClient,
@@ -52,7 +52,7 @@ export class ArchiveOracle {
   mustKeepOldLayout = false;
   readonly #world: World;
   readonly #defaultState: DefaultStateOracle;
-  /** The logs whose nodes may not use the keys under `v2/`. */
+  /** The logs whose nodes may not list the keys under `v2/`. */
   readonly #withoutNewLayout = new Set<TrueLog>();
   readonly #random: SimRandom;
   /** The highest point that each log has archived in layout 2. */
@@ -143,6 +143,26 @@ export class ArchiveOracle {
   /** Makes only that check of an audit which holds for copies in layout 1 too. */
   checkDefaultState(): Promise<void> {
     return this.#hold(() => this.#defaultState.check(this.#cluster));
+  }
+
+  /** Restores the newest state of each history, and of its late objects in layout 1. */
+  checkNewestRestores(): Promise<void> {
+    return this.#hold(async () => {
+      const histories = await ArchivedHistory.list(this.createClient(), this.#cluster, NEVER_ABORTED);
+      if (histories.length === 0) throw new Error('the archive has no history');
+      for (const history of [...histories, ...histories.flatMap(({ lateOld }) => lateOld ?? [])]) {
+        const sizes = await history.wholeCheckpoints(NEVER_ABORTED);
+        const whole = history.checkpoints.filter((each) => sizes.has(each));
+        const newest = history.ranges().at(-1)?.to.index ?? 0;
+        const point = await history.find({ index: newest }, NEVER_ABORTED, whole);
+        // After a gap, a history in layout 1 can adopt a foreign checkpoint, so the logs are compared with
+        // this restore alone.
+        const [log] = point === null ? [] : await this.#defaultState.findLogs(point);
+        if (log === undefined)
+          throw new Error(`history ${history.name} restores no true state at index ${newest}`);
+        await checkRestore({ history, whole, points: log.points }, newest);
+      }
+    });
   }
 
   #hold<T>(check: () => Promise<T>): Promise<T> {
@@ -336,7 +356,10 @@ function refuseNewKeys(connection: FaultyArchive): void {
   };
 }
 
-async function checkRestore({ history, whole, points }: DatedHistory, index: number): Promise<void> {
+async function checkRestore(
+  { history, whole, points }: Pick<DatedHistory, 'history' | 'whole' | 'points'>,
+  index: number,
+): Promise<void> {
   const point = await history.find({ index }, NEVER_ABORTED, whole);
   if (point === null) throw new Error(`index ${index} is offered, but cannot be restored`);
   let reached = point.checkpoint.index;

@@ -42,6 +42,7 @@ export const ARCHIVE_SITUATIONS = {
   'a crash in the switch': 'crash in a switch',
   'a handover': 'handover',
   'a fork before an upgrade': 'fork before an upgrade',
+  'a named history after a fork': 'named history after a fork',
   'late objects': 'newer state that is late',
   'a lost epoch': 'newer state that is lost-epoch',
 };
@@ -136,6 +137,7 @@ export async function runArchivePlan(world: World, { hasHandover, fork }: Archiv
     // The last requests of the stopped nodes may still arrive.
     await world.sleep(MAX_BACKUP_MS);
     await world.archiveOracle.checkDefaultState();
+    await world.archiveOracle.checkNewestRestores();
   } else await forkAfterSwitch(cluster, hasHandover, fork);
   for (const [name, counted] of Object.entries(ARCHIVE_SITUATIONS))
     if (world.counts.has(counted)) world.count(`archive seed with ${name}`);

@@ -50,9 +50,12 @@ export const UPGRADE_FORKS = {
 
 async function expectLayout(site: Site, expected: 1 | 2): Promise<void> {
   await site.backUp();
-  const { layout = expected } = memberOf(site.cluster.leader)?.archive?.status ?? {};
+  const layout = memberOf(site.cluster.leader)?.archive?.status.layout;
   if (layout !== expected)
-    site.cluster.world.fail('backups-restore', `the ${site.log.name} writes layout ${layout}`);
+    site.cluster.world.fail(
+      'backups-restore',
+      `the ${site.log.name} reports layout ${layout} instead of ${expected}`,
+    );
 }
 
 async function requestSwitch(site: Site): Promise<void> {
@@ -63,7 +66,7 @@ async function requestSwitch(site: Site): Promise<void> {
   await expectLayout(site, 2);
 }
 
-/** A node that may not use the keys under `v2/` writes the objects that an older release would. */
+/** A node that may not list the keys under `v2/` writes the objects that an older release would. */
 async function rollBackRelease(site: Site): Promise<void> {
   site.stop();
   site.cluster.world.archiveOracle.refuseNewLayout(site.log);
