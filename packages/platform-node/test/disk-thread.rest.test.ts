@@ -303,6 +303,12 @@ describe('a hashed read', () => {
     return file;
   }
 
+  it('does not stand for a readAt that was replaced on the prototype', async () => {
+    using _spy = vi.spyOn(Object.getPrototypeOf(await createFilled()), 'readAt');
+    const file = await createFilled();
+    expect(file.readHashedFor).not.toBe(file.readAt);
+  });
+
   it('gives the bytes and the hash of each range, also from a parked file', async () => {
     const file = await createFilled();
     expect(file.readHashedFor).toBe(file.readAt);

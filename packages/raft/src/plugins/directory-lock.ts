@@ -126,6 +126,7 @@ export class DirectoryLock {
         const value: unknown = key === 'lock' ? lock : Reflect.get(disk, key);
         return typeof value === 'function' ? value.bind(disk) : value;
       },
+      set: (_, key, value) => Reflect.set(disk, key, value),
     });
   }
 

@@ -27,6 +27,8 @@ const STOP_CODES: Readonly<Record<LoadStop, SmaltiError['code']>> = {
 
 /** The time allowed for a node with a healthy disk to end its load and close, in milliseconds. */
 const STOP_TIMEOUT_MS = 5_000;
+/** The interval at which the disk and the process are checked for faults during that time. */
+const HEALTH_SAMPLE_MS = 500;
 
 /**
  * A member's process until its `join` settles. If the node defers the load of its checkpoint, this class
@@ -103,7 +105,12 @@ export class StartingProcess {
     this.#stop = { how, end };
     if (how === 'signal') this.#controller.abort();
     else this.#closeNode(end);
-    const wasHealthy = this.#isHealthy;
+    let wasHealthy = this.#isHealthy;
+    for (let ms = HEALTH_SAMPLE_MS; ms < STOP_TIMEOUT_MS; ms += HEALTH_SAMPLE_MS) {
+      world.sim.schedule(ms, `health of ${id}`, () => {
+        wasHealthy &&= this.#isHealthy;
+      });
+    }
     world.sim.schedule(STOP_TIMEOUT_MS, `patience with ${id}`, () => {
       const call = this.#isSettled ? 'close' : 'join';
       if (this.#isAlive() && wasHealthy && this.#isHealthy)
@@ -160,14 +167,12 @@ export class StartingProcess {
     );
   }
 
-  /** True if neither the disk nor a plugin has an injected fault. */
-  get #areStoresHealthy(): boolean {
-    const { health, plugins } = this.#world;
-    return health.isDiskHealthy(this.#member) && plugins?.faultsOf(this.#member.id).misbehavior == null;
+  get #isDiskHealthy(): boolean {
+    return this.#world.health.isDiskHealthy(this.#member);
   }
 
   get #isHealthy(): boolean {
-    return this.#areStoresHealthy && !this.#member.sim.process.paused;
+    return this.#isDiskHealthy && !this.#member.sim.process.paused;
   }
 
   #onProgress({ source }: LoadProgress): void {
@@ -187,7 +192,7 @@ export class StartingProcess {
       source,
       loadMs: this.#holdMs,
       hasSyncDataArrived: this.#hasSyncDataArrived,
-      isHealthy: this.#areStoresHealthy,
+      isHealthy: this.#isDiskHealthy && world.plugins?.faultsOf(id).misbehavior == null,
     });
     this.#hasSyncDataArrived = false;
   }
