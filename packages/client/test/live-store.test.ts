@@ -2,7 +2,7 @@ import { RejectCommand, SmaltiError } from '@smalti/core';
 import { valueCodec } from '@smalti/machine/internal';
 import { describe, expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
-import { type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
+import { encodeNodeFrame, type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
 import { ServiceClient } from '../src/service-client.ts';
 import { advance, ScriptedNodes } from './scripted-nodes.ts';
 
@@ -56,6 +56,21 @@ describe('a live store', () => {
     subscribe(listener);
     await advance(10);
     expect(getSnapshot()).toEqual(ROWS);
+  });
+
+  it('calls no listener before all stores have the results of a frame', async () => {
+    const { nodes, client } = await connect();
+    const stores = [client.stores.list({ a: 1 }), client.stores.list({ a: 2 })];
+    const views = new Set<string>();
+    for (const store of stores)
+      store.subscribe(() => views.add(stores.map((each) => each.getSnapshot().data).join()));
+    await advance(10);
+    views.clear();
+    const answer = { results: [valueCodec.encode(['b'])] };
+    const replies = nodes.requests.filter(({ observe }) => observe != null).map(({ id }) => ({ id, answer }));
+    nodes.sockets[0]?.received(encodeNodeFrame({ replies, online: true }).slice());
+    await advance(10);
+    expect([...views]).toEqual(['b,b']);
   });
 
   it('keeps its snapshot through a reconnect, and survives a listener that throws', async () => {

@@ -1,8 +1,14 @@
 // This file queues the queries of a service, and runs them in groups under the time limit. Waiting does not
 // change what an ordinary query reads: it gets the state from the moment when it was queued. A live query,
-// which runs again whenever its data changes, gets the newest state.
+// which runs again whenever its data changes, gets the newest state, or the one that its asker has pinned.
 import { type Cursor, onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { type Asker, abortedError, type QueryHooks, ServiceReason } from '@smalti/core/internal';
+import {
+  type Asker,
+  abortedError,
+  type PinnedState,
+  type QueryHooks,
+  ServiceReason,
+} from '@smalti/core/internal';
 import { requireCall } from '../calls/dispatch.ts';
 import { toError } from '../calls/failures.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
@@ -30,7 +36,7 @@ export function isDeferred(outcome: Outcome): boolean {
   );
 }
 
-/** The queries that were queued between two writes share this state. */
+/** The queries that were queued between two writes, and the pins of that time, share this state. */
 interface SharedState {
   /** Null while the replica still has this state. */
   snapshot: AnyStore | null;
@@ -42,7 +48,7 @@ interface QueuedQuery {
   readonly at: Cursor;
   readonly done: Done;
   readonly asker: Asker | undefined;
-  /** Null for a live query. */
+  /** Null for a live query without a pin. */
   readonly state: SharedState | null;
   /** Null once the query has an outcome. */
   waiter: Waiter<QueuedQuery> | null;
@@ -70,6 +76,8 @@ export class QueryQueue {
   readonly #source: QuerySource;
   readonly #flows: Flows<QueuedQuery>;
   #currentState: SharedState = { snapshot: null, readers: 0 };
+  /** Each pin counts as one reader of its state. */
+  readonly #pins = new Map<PinnedState, SharedState>();
   /**
    * The queries since the last time slice. Most run in the next one, so only the rest get timers and
    * listeners.
@@ -94,8 +102,10 @@ export class QueryQueue {
   ask(query: unknown, done: Done, asker?: Asker): void {
     try {
       const call = requireCall('query', query);
-      const state = KEEP_READS in call ? null : this.#currentState;
-      const at = this.#runs.host.applied();
+      const pin = asker?.state;
+      const state = pin ? this.#pins.get(pin) : KEEP_READS in call ? null : this.#currentState;
+      if (state === undefined) throw replacedError();
+      const at = pin?.at ?? this.#runs.host.applied();
       const queued: QueuedQuery = { call, at, done, asker, state, waiter: null, unwatch: null, runningMs: 0 };
       if (state !== null) state.readers += 1;
       queued.waiter = this.#flows.add(queued, call, asker?.source);
@@ -106,7 +116,18 @@ export class QueryQueue {
     this.#drainSoon();
   }
 
-  /** Preserves the current state for the queued queries. */
+  pin(): PinnedState {
+    const state = this.#currentState;
+    const release = (): void => {
+      if (this.#pins.delete(pin)) removeReader(state);
+    };
+    const pin = { at: this.#runs.host.applied(), release };
+    state.readers += 1;
+    this.#pins.set(pin, state);
+    return pin;
+  }
+
+  /** Preserves the current state for the queued queries and the pins. */
   beforeWrite(): void {
     if (this.#currentState.readers === 0) return;
     this.#currentState.snapshot = this.#source.capture();
@@ -114,15 +135,12 @@ export class QueryQueue {
   }
 
   /**
-   * Fails the queued queries, because the repair of a paged state releases the chunks that their snapshots
-   * read.
+   * Fails the queued queries and releases the pins, because the repair of a paged state releases the chunks
+   * that their snapshots read.
    */
   beforeInstall(): void {
-    this.#failAll(
-      new SmaltiError('OFFLINE', 'this node replaced its state before the query ran: try again', {
-        retryable: true,
-      }),
-    );
+    this.#releasePins();
+    this.#failAll(replacedError());
     if (this.#deliveries.length > 0) this.#drainSoon();
   }
 
@@ -130,8 +148,13 @@ export class QueryQueue {
     this.#timer?.cancel();
     this.#wakeDeferred();
     this.#isScheduled = false;
+    this.#releasePins();
     this.#failAll(new SmaltiError('GROUP_CLOSED', 'the group was closed before the query ran'));
     this.#deliver();
+  }
+
+  #releasePins(): void {
+    for (const pin of this.#pins.keys()) pin.release();
   }
 
   #drainSoon(): void {
@@ -203,7 +226,7 @@ export class QueryQueue {
         const { state } = query;
         const at = state === null ? applied : query.at;
         const scope = new HandlerScope(state?.snapshot ?? source.current(), this.#runs.warn, beforeRead);
-        if (state === null) scope.reads = readSets[index] = new ReadSet();
+        if (KEEP_READS in call) scope.reads = readSets[index] = new ReadSet();
         lastScope = scope;
         return { result: source.run(call, scope), at };
       },
@@ -222,8 +245,11 @@ export class QueryQueue {
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {
       const query = queries[index] as QueuedQuery;
-      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED')
+      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED') {
         query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet());
+        // The writes since a pinned state could not mark the query.
+        if (query.state?.snapshot != null) query.call[MARK_STALE]?.();
+      }
       if (isDeferred(outcome)) this.#deferred.add(query.call);
       this.#settle(query, outcome);
     }
@@ -248,13 +274,23 @@ export class QueryQueue {
     query.waiter = null;
     waiter.leave();
     query.unwatch?.();
-    if (state !== null && --state.readers === 0) state.snapshot?.release();
+    if (state !== null) removeReader(state);
     this.#deliveries.push(() => done(outcome, runningMs));
   }
 
   #deliver(): void {
     for (const deliver of this.#deliveries.splice(0)) deliver();
   }
+}
+
+function removeReader(state: SharedState): void {
+  if (--state.readers === 0) state.snapshot?.release();
+}
+
+function replacedError(): SmaltiError {
+  return new SmaltiError('OFFLINE', 'this node replaced its state before the query ran: try again', {
+    retryable: true,
+  });
 }
 
 function takeFirst<T>(items: Iterable<T>, count: number): T[] {

@@ -122,6 +122,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return this.#liveReads.track(requireCall('query', query), onStale, share);
   }
 
+  pin(): ReturnType<ServiceHooks['pin']> {
+    return this.#attached.queries.pin();
+  }
+
   limitMemory(freeBytes: ServiceHost['freeBytes'], readSetBytes?: number): void {
     this.#freeBytes = freeBytes;
     if (readSetBytes !== undefined) this.#liveReads.budgetBytes = readSetBytes;

@@ -670,6 +670,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Live queries of this node and of its clients.',
       ofService(({ liveQueries }) => liveQueries),
     ),
+    counter(
+      'service.store.timeouts',
+      '{reply}',
+      "Replies to commands that were sent before the client's stores showed the command, because the stores took more than one second.",
+      (from) => ofService(() => from.told.total('service.store.timeouts'))(from),
+    ),
   ],
   'Catch-up': [
     statusGauge('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>

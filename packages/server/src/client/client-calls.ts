@@ -4,6 +4,7 @@ import type { ClientSessionId, CommandId } from '@smalti/core/client-session';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, Executed, GroupHandle } from '@smalti/raft';
+import { readBriefStatus } from '@smalti/raft/internal';
 import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
 import { deriveSessionId, SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -36,7 +37,7 @@ const MAX_READS_IN_FLIGHT = 256;
  * charged only after they have run.
  */
 const MAX_LIMITED_SERVICE_READS = 16;
-/** No write starts while this many replies wait for the queries of a service. */
+/** No write starts while this many replies wait for the queries or the stores of a service. */
 const MAX_HELD_REPLIES = 1_024;
 /** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
@@ -52,6 +53,8 @@ const SESSION_ERRORS: ReadonlySet<string> = new Set([
   'SESSION_UNKNOWN',
   'ENCODING',
 ]);
+
+type WriteEnd = Pick<Executed<unknown>, 'result' | 'at'> | SmaltiError;
 
 interface WaitingCall {
   readonly bytes: number;
@@ -344,14 +347,27 @@ export class ClientCalls {
         const end = executed ?? (error as SmaltiError);
         if (error !== null && !isLoggedFailure(error)) this.#failWrite(id, as, error);
         else if (this.#serviceQueries === null) this.#answerWrite(id, end);
-        else this.#serviceQueries.afterQueries(() => this.#answerWrite(id, end));
+        else this.#answerInOrder(this.#serviceQueries, id, end);
       },
       { as, through: write.through, first: /* mark: write-is-first */ write.first },
     );
     return true;
   }
 
-  #answerWrite(id: number, end: Executed<unknown> | SmaltiError): void {
+  /** Replies to a command of a service after the earlier calls, and after the client's stores show it. */
+  #answerInOrder(queries: ServiceQueries, id: number, end: WriteEnd): void {
+    const { stores } = this.#views;
+    const send = (): void => this.#answerWrite(id, end);
+    if (stores === null) queries.afterQueries(send);
+    else {
+      const reply = queries.reserve();
+      // A rejection has no position, but the page should show its cause too.
+      const { index } = 'at' in end ? end.at : readBriefStatus(this.#context.group).applied;
+      stores.holdReply(index, () => reply(send));
+    }
+  }
+
+  #answerWrite(id: number, end: WriteEnd): void {
     // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends
     // the write and notices that the write overtook those reads.
     if (this.#isStopped) return;
@@ -370,27 +386,34 @@ export class ClientCalls {
    * Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied.
    */
   #consumeSequence(id: number, as: CommandId, refusal: SmaltiError): true {
-    const outbox = this.#outbox;
     this.#countInFlight('fills', 1);
     this.#context.group.outcome(as).then(
       (outcome) => {
         this.#countInFlight('fills', -1);
         const { code, message, retryable, details, cause } = refusal;
         if (/* mark: applied-elsewhere */ outcome.applied)
-          this.#answer(id, outcome.results[0], outcome.at, 'unknown');
+          this.#answerFill(id, { result: outcome.results[0], at: outcome.at });
         else
-          outbox.fail(
+          this.#answerFill(
             id,
             new SmaltiError(code, message, { outcome: 'not-applied', retryable, details, cause }),
           );
       },
       (error: SmaltiError) => {
         this.#countInFlight('fills', -1);
-        if (SESSION_ERRORS.has(error.code)) outbox.fail(id, error);
-        else outbox.end(error);
+        if (SESSION_ERRORS.has(error.code)) this.#answerFill(id, error);
+        else this.#outbox.end(error);
       },
     );
     return true;
+  }
+
+  #answerFill(id: number, end: WriteEnd): void {
+    const queries = this.#views.stores && this.#serviceQueries;
+    // A connection that is ending still sends a refusal: see `isFilling`.
+    if (queries !== null && ('at' in end || !this.#isStopped)) this.#answerInOrder(queries, id, end);
+    else if ('at' in end) this.#answer(id, end.result, end.at, 'unknown');
+    else this.#outbox.fail(id, end);
   }
 
   #renewLease(id: number, bytes: Uint8Array): void {

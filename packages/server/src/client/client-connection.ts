@@ -91,6 +91,8 @@ export class ClientConnection implements Outbox {
   #endReason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
+  /** The size of the last step of the stores, which does not count against {@link MAX_UNSENT_BYTES}. */
+  #stepBytes = 0;
   #isFlushDue = false;
   #isRenewingTicket = false;
   /** The last frame, without the parts that a keep-alive frame must not repeat. */
@@ -122,7 +124,10 @@ export class ClientConnection implements Outbox {
 
   /** The memory of the calls that wait, and of the replies that are unsent. */
   get heldBytes(): number {
-    return this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes + this.#unsentBytes;
+    const resultBytes = this.#views.stores?.heldBytes ?? 0;
+    return (
+      this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes + resultBytes + this.#unsentBytes
+    );
   }
 
   /** The ticket's subject if the client has a limited ticket, and null otherwise. */
@@ -199,7 +204,7 @@ export class ClientConnection implements Outbox {
   }
 
   send(reply: OutgoingReply, bytes = 0): void {
-    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES) {
+    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES + this.#stepBytes) {
       this.end(new SmaltiError('OVERLOADED', `more than ${MAX_UNSENT_BYTES} bytes of replies are unread`));
       return;
     }
@@ -214,6 +219,13 @@ export class ClientConnection implements Outbox {
       this.#rights.hasTicket && this.#context.serviceHooks !== null ? hideException(error) : error;
     const failure = { ...toWireFailure(shown), isOpen: isOpen ?? null };
     this.send({ id, failure }, shown.message.length + (failure.details?.length ?? 0));
+  }
+
+  sendTogether(send: () => void): void {
+    const bytesBefore = this.#replyBytes;
+    this.#stepBytes = Number.POSITIVE_INFINITY;
+    send();
+    this.#stepBytes = this.#replyBytes - bytesBefore;
   }
 
   wake(): void {
@@ -293,6 +305,7 @@ export class ClientConnection implements Outbox {
     if (request.follow != null) request.follow.subject = new Uint8Array(request.follow.subject);
     this.#deferredRequests.add({ request, applied: this.#appliedIndex });
     this.#inputBytes += requestBytes(request);
+    if (isForStore(request)) this.#views.countDeferredStore(1);
     if (this.#deferredRequests.size > MAX_DEFERRED)
       throw overloaded(`more than ${MAX_DEFERRED} requests are waiting`);
   }
@@ -301,6 +314,7 @@ export class ClientConnection implements Outbox {
   #serveDeferred(request: Request, applied: number): void {
     const { follow } = request;
     this.#inputBytes -= requestBytes(request);
+    if (isForStore(request)) this.#views.countDeferredStore(-1);
     // A feed that starts "now" must include the client's later writes, which have not waited.
     if (follow != null && follow.index == null && applied < this.#appliedIndex)
       Object.assign(follow, { index: applied, ordinal: END_OF_ENTRY });
@@ -466,6 +480,10 @@ export class ClientConnection implements Outbox {
 
 function hasHealthyPeer({ id, members }: GroupStatus): boolean {
   return members.some((member) => member.id !== id && member.heard && member.stalled !== true);
+}
+
+function isForStore({ observe, keepOpen }: Request): boolean {
+  return observe != null && keepOpen;
 }
 
 function requestBytes({ holds, observe, subscribe, follow }: Request): number {

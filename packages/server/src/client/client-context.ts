@@ -104,6 +104,8 @@ export interface Outbox {
   send(reply: OutgoingReply, bytes?: number): void;
   /** @param isOpen true if the subscription continues after this error. */
   fail(id: number, error: SmaltiError, isOpen?: true): void;
+  /** Calls `send`, whose replies all leave in the next frame, whatever their size. */
+  sendTogether(send: () => void): void;
   /** Schedules a frame, even without replies. */
   wake(): void;
   /**

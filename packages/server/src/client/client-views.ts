@@ -45,6 +45,8 @@ import {
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import { LiveQueries } from './live-queries.ts';
+import type { LiveDeps } from './live-runs.ts';
+import { StoreSteps } from './store-steps.ts';
 
 /**
  * The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone
@@ -118,6 +120,8 @@ class PagedResult {
 export class ClientViews {
   /** True if the last {@link poll} has sent only a part of a collection. */
   hasMore = false;
+  /** Null until the client of a service asks for a store. */
+  stores: StoreSteps | null = null;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
@@ -126,6 +130,7 @@ export class ClientViews {
   /** The subscriptions that wait for time or for a snapshot, in the order in which they are polled. */
   readonly #dueIds = new Set<number>();
   /** Null unless the machine is a service. */
+  readonly #liveDeps: LiveDeps | null;
   readonly #liveQueries: LiveQueries | null;
 
   constructor(context: ClientContext, outbox: Outbox, rights: ClientRights) {
@@ -135,13 +140,20 @@ export class ClientViews {
     this.#tenant = rights.tenant;
     const { serviceHooks: service, group } = context;
     const { tenant } = rights;
-    this.#liveQueries =
-      service && new LiveQueries({ service, group, outbox, tenant, rights, cancel: (id) => this.cancel(id) });
+    this.#liveDeps = service && {
+      service,
+      group,
+      outbox,
+      tenant,
+      source: {},
+      cancel: (id) => this.cancel(id),
+    };
+    this.#liveQueries = this.#liveDeps && new LiveQueries(this.#liveDeps);
   }
 
   /** True if the last {@link poll} has left work for which the ticket holder's share has no capacity now. */
   get isWaiting(): boolean {
-    return this.#dueIds.size > 0 || this.#liveQueries?.isWaiting === true;
+    return this.#dueIds.size > 0 || this.#liveQueries?.isWaiting === true || this.stores?.isWaiting === true;
   }
 
   /**
@@ -216,10 +228,8 @@ export class ClientViews {
     this.#runOrFail(id, () => {
       if (this.#liveQueries !== null) {
         const call = acceptQuery(this.#context, this.#rights, bytes) as DefinedCall;
-        this.#addSubscription(id, bytes.length, {
-          reads: [call],
-          ...this.#liveQueries.open(id, call, keepOpen),
-        });
+        const server = (keepOpen ? this.#ensureStores() : null) ?? this.#liveQueries;
+        this.#addSubscription(id, bytes.length, { reads: [call], ...server.open(id, call) });
         return;
       }
       const machine = this.#machine;
@@ -254,6 +264,14 @@ export class ClientViews {
     });
   }
 
+  /**
+   * Counts a request for a store that must wait for the ticket holder's time, or with -1 one that is served.
+   */
+  countDeferredStore(change: 1 | -1): void {
+    const stores = this.#ensureStores();
+    if (stores !== null) stores.deferredCount += change;
+  }
+
   follow(id: number, follow: Follow): void {
     this.#runOrFail(id, () => this.#addSubscription(id, follow.subject.length, this.#openFeed(id, follow)));
   }
@@ -283,6 +301,7 @@ export class ClientViews {
     const tenant = this.#tenant;
     this.hasMore = false;
     this.#liveQueries?.poll();
+    this.stores?.poll();
     // The subscriptions that were left over stay first, so that none starves.
     if (!isContinued)
       for (const [id, { poll }] of this.#subscriptions) if (poll !== undefined) this.#dueIds.add(id);
@@ -305,6 +324,21 @@ export class ClientViews {
 
   close(): void {
     for (const id of this.#subscriptions.keys()) this.cancel(id);
+    this.stores?.close();
+  }
+
+  /** Returns null unless the machine is a service. */
+  #ensureStores(): StoreSteps | null {
+    const { clock, service } = this.#context;
+    this.stores ??=
+      this.#liveDeps &&
+      new StoreSteps({
+        ...this.#liveDeps,
+        clock,
+        rights: this.#rights,
+        onHoldTimeout: () => service.metrics?.meter.count('service.store.timeouts'),
+      });
+    return this.stores;
   }
 
   get #machine(): KvMachine {

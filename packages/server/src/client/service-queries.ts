@@ -11,12 +11,13 @@ export type ServiceOutcome = Parameters<Parameters<QueryHooks['ask']>[1]>[0];
  *
  * A query reads the state at its barrier, but may run after a later write was applied. The reply to that
  * write then waits for the query's. Otherwise a client that lost its connection between the two would repeat
- * the query, and not notice that it saw the write.
+ * the query, and not notice that it saw the write. Likewise, later replies wait for one that waits for the
+ * client's stores.
  */
 export class ServiceQueries {
   readonly #service: Pick<QueryHooks, 'ask'>;
   readonly #tenant: Pick<Tenant, 'spend'>;
-  /** The unsent replies, in order. `send` is null until a query has run. */
+  /** The unsent replies, in order. `send` is null while a reply is not ready. */
   readonly #replies = new Fifo<{ send: (() => void) | null }>();
   readonly #asker = Object.assign(new AbortController(), { source: {} });
 
@@ -25,7 +26,7 @@ export class ServiceQueries {
     this.#tenant = tenant;
   }
 
-  /** The number of replies that wait for a query to run. */
+  /** The number of replies that wait for a query to run, or for the stores. */
   get heldReplies(): number {
     return this.#replies.size;
   }
@@ -34,18 +35,26 @@ export class ServiceQueries {
    * Queues a query of the current state. `done` is called later, once. A weak query delays no other reply.
    */
   ask(query: unknown, isWeak: boolean, done: (outcome: ServiceOutcome) => void): void {
-    const reply: { send: (() => void) | null } = { send: null };
-    if (!isWeak) this.#replies.add(reply);
+    const reply = isWeak ? null : this.reserve();
     this.#service.ask(
       query,
       (outcome, ms) => {
         this.#tenant.spend(ms);
-        if (isWeak) done(outcome);
-        else reply.send = () => done(outcome);
-        while (this.#replies.at(0)?.send != null) this.#replies.shift()?.send?.();
+        if (reply === null) done(outcome);
+        else reply(() => done(outcome));
       },
       this.#asker,
     );
+  }
+
+  /** Reserves the next place among the replies. Returns a function that takes the reply when it is ready. */
+  reserve(): (send: () => void) => void {
+    const reply: { send: (() => void) | null } = { send: null };
+    this.#replies.add(reply);
+    return (send) => {
+      reply.send = send;
+      while (this.#replies.at(0)?.send != null) this.#replies.shift()?.send?.();
+    };
   }
 
   /**

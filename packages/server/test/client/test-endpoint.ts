@@ -87,6 +87,7 @@ export class RawClient {
   /** The number of frames that the node has sent. */
   frames = 0;
   sequence = 0;
+  onFrame: ((replies: readonly Reply[]) => void) | null = null;
   #lastId = 100;
   readonly #waiters: (() => void)[] = [];
 
@@ -103,6 +104,7 @@ export class RawClient {
         );
         this.replies.push(...replies);
         this.frames++;
+        this.onFrame?.(replies);
         this.applied = applied;
         this.diverged = diverged;
         this.health = { online, stalled };

@@ -120,9 +120,26 @@ export interface Asker {
   /** A time on the monotonic clock. */
   readonly deadline?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /**
+   * The query reads this state. If a write has followed the pin, a live query is stale again after its run.
+   */
+  readonly state?: PinnedState | undefined;
 }
 
-/** `ask` runs this `query` on the newest state, and each successful run replaces its recorded reads. */
+/**
+ * Lets several queries read one state, however late they are asked. If the node installs a checkpoint, they
+ * fail with `OFFLINE`.
+ */
+export interface PinnedState {
+  readonly at: Cursor;
+  /** Frees the state, once the queries that were asked have run. */
+  release(): void;
+}
+
+/**
+ * `ask` runs this `query` on the newest state or on a pinned one, and each successful run replaces its
+ * recorded reads.
+ */
 export interface TrackedQuery {
   readonly query: DefinedCall;
   readonly close: () => void;
@@ -319,6 +336,8 @@ export interface QueryHooks {
    * deferred, and `onStale` follows.
    */
   track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery;
+  /** Pins the current state. It must not be called while the state is changing. */
+  pin(): PinnedState;
   /**
    * Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of
    * the result and the running time.

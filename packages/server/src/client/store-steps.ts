@@ -1,0 +1,315 @@
+// This file serves the stores of one connection, so that a page never shows a combination of results that did
+// not exist. The stores move in *steps*: the stale ones run on one pinned state, and their results leave in
+// one frame. The others need no run, because no write has changed what they have read.
+import { type Clock, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
+import {
+  type DefinedCall,
+  type PinnedState,
+  type ReadSetShare,
+  ServiceReason,
+  type TrackedQuery,
+} from '@smalti/core/internal';
+import { Fifo } from '@smalti/keyspace';
+import { valueCodec } from '@smalti/machine/internal';
+import { readBriefStatus } from '@smalti/raft/internal';
+import { hideException } from '../shares/holder-privacy.ts';
+import { isNodeFault, toCallError } from './call-codec.ts';
+import {
+  hashOf,
+  type LiveDeps,
+  type LiveSubscription,
+  MAX_RUNS_IN_FLIGHT,
+  passBarrier,
+  readSetShareOf,
+  repairError,
+} from './live-runs.ts';
+import type { ServiceOutcome } from './service-queries.ts';
+
+/** The reply to a command waits at most this long for the stores, so that a slow query blocks no caller. */
+const MAX_HOLD_MS = 1_000;
+
+export interface StoreStepsDeps extends LiveDeps {
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly rights: { readonly hasTicket: boolean };
+  /** Is called for each reply that is released before the stores show its command. */
+  onHoldTimeout(): void;
+}
+
+interface Store {
+  readonly id: number;
+  readonly tracked: TrackedQuery;
+  /** Aborts when the store closes, which withdraws its run. */
+  readonly closing: AbortController;
+  /** The hash of the last result or error. */
+  digest: string;
+  /** The number of results for which the client has not returned the credit yet. */
+  owedCredits: number;
+}
+
+interface Step {
+  readonly state: PinnedState;
+  /** False if a new store was left out. Such a step releases no reply. */
+  readonly isComplete: boolean;
+  /** These stores have yet to start their runs. */
+  readonly waiting: Set<Store>;
+  runsInFlight: number;
+  /** The results and errors that have changed. Their stores stay open. */
+  readonly changes: Map<Store, Change>;
+  /** The errors that have ended a subscription, by its id. */
+  readonly endings: Map<number, SmaltiError>;
+  /** The size of the changes. */
+  bytes: number;
+}
+
+type Change = Uint8Array | SmaltiError;
+
+interface HeldReply {
+  readonly index: number;
+  readonly deadline: number;
+  readonly release: () => void;
+}
+
+/** Runs the steps of one connection's stores, and holds the replies to its commands until they are shown. */
+export class StoreSteps {
+  /** The number of requests for stores that wait for the ticket holder's time. They count as new stores. */
+  deferredCount = 0;
+  readonly #deps: StoreStepsDeps;
+  readonly #share: ReadSetShare;
+  /** These stores have not passed a read barrier. After a reconnect, they still show their old results. */
+  readonly #new = new Set<Store>();
+  /** These stores run in the next step. */
+  readonly #stale = new Set<Store>();
+  readonly #heldReplies = new Fifo<HeldReply>();
+  #holdTimer: Timer | null = null;
+  #step: Step | null = null;
+  /** The sum over all stores. */
+  #owedCredits = 0;
+  #isAtBarrier = false;
+  #hasPassedBarrier = false;
+  #isClosed = false;
+  /** No step may read a state before this log index. */
+  #minIndex = 0;
+
+  constructor(deps: StoreStepsDeps) {
+    this.#deps = deps;
+    this.#share = readSetShareOf(deps.tenant);
+  }
+
+  /** The size of the results that wait for the end of their step. */
+  get heldBytes(): number {
+    return this.#step?.bytes ?? 0;
+  }
+
+  /** True if a run waits for nothing but the ticket holder's time. */
+  get isWaiting(): boolean {
+    const step = this.#step;
+    // Congestion delays only the start. Otherwise a client that stops reading could keep an old state for
+    // ever.
+    if (step !== null) return step.waiting.size > 0 && step.runsInFlight < MAX_RUNS_IN_FLIGHT;
+    const isWanted = this.#owedCredits === 0 || (this.#heldReplies.size > 0 && !this.#hasNewStores);
+    return isWanted && this.#stale.size > 0 && !this.#deps.outbox.isCongested;
+  }
+
+  get #hasNewStores(): boolean {
+    return this.#new.size + this.deferredCount > 0;
+  }
+
+  get #appliedIndex(): number {
+    return readBriefStatus(this.#deps.group).applied.index;
+  }
+
+  open(id: number, query: DefinedCall): LiveSubscription {
+    const { service, outbox } = this.#deps;
+    const onStale = (): void => {
+      this.#stale.add(store);
+      if (this.isWaiting) outbox.wake();
+    };
+    const tracked = service.track(query, onStale, this.#share);
+    const store: Store = { id, tracked, closing: new AbortController(), digest: '', owedCredits: 0 };
+    this.#new.add(store);
+    return {
+      grant: () => this.#addOwedCredits(store, -Math.min(1, store.owedCredits)),
+      close: () => this.#closeStore(store),
+    };
+  }
+
+  /**
+   * Calls `release` once: when the stores have been sent the state at this log index or a later one, after
+   * {@link MAX_HOLD_MS}, or when the connection ends. Replies are released in the order of these calls.
+   */
+  holdReply(index: number, release: () => void): void {
+    const { clock, outbox } = this.#deps;
+    this.#heldReplies.add({ index, deadline: clock.now() + MAX_HOLD_MS, release });
+    if (this.#isClosed) this.#releaseThrough(Number.POSITIVE_INFINITY);
+    else outbox.wake();
+  }
+
+  /** Must be called while a frame is being assembled, and the state is not changing. */
+  poll(): void {
+    const { tenant, outbox } = this.#deps;
+    // A client sends all its stores at once when it reconnects. They must pass one barrier, to share a step.
+    const mayPass = !this.#isAtBarrier && (this.#hasPassedBarrier || this.deferredCount === 0);
+    if (this.#new.size > 0 && mayPass)
+      this.#passBarrier().catch((error: unknown) => outbox.end(toCallError(error)));
+    if (this.#step?.runsInFlight === 0 && this.#step.waiting.size === 0) this.#sendStep(this.#step);
+    if (this.#step === null && this.#stale.size === 0 && !this.#hasNewStores && this.#heldReplies.size > 0)
+      this.#releaseThrough(this.#appliedIndex);
+    while (this.isWaiting && tenant.hasTime) {
+      if (this.#step === null) this.#startStep();
+      else this.#startRun(this.#step);
+    }
+    this.#watchHeldReplies();
+  }
+
+  /** Must be called when the connection has ended, after its stores were closed. */
+  close(): void {
+    this.#isClosed = true;
+    this.#step?.state.release();
+    this.#step = null;
+    this.#releaseThrough(Number.POSITIVE_INFINITY);
+  }
+
+  #closeStore(store: Store): void {
+    const step = this.#step;
+    store.closing.abort();
+    store.tracked.close();
+    this.#new.delete(store);
+    this.#stale.delete(store);
+    this.#addOwedCredits(store, -store.owedCredits);
+    if (step !== null) {
+      step.waiting.delete(store);
+      step.bytes -= sizeOf(step.changes.get(store));
+      step.changes.delete(store);
+    }
+    // The step, the next one or a reply may have waited only for this store.
+    if (step !== null || this.isWaiting || this.#heldReplies.size > 0) this.#deps.outbox.wake();
+  }
+
+  #addOwedCredits(store: Store, count: number): void {
+    store.owedCredits += count;
+    this.#owedCredits += count;
+  }
+
+  async #passBarrier(): Promise<void> {
+    const stores = [...this.#new];
+    this.#isAtBarrier = true;
+    const index = await passBarrier(this.#deps.group);
+    this.#minIndex = Math.max(this.#minIndex, index);
+    this.#isAtBarrier = false;
+    this.#hasPassedBarrier = true;
+    for (const store of stores) if (this.#new.delete(store)) this.#stale.add(store);
+    this.#deps.outbox.wake();
+  }
+
+  #startStep(): void {
+    const state = this.#deps.service.pin();
+    this.#step = {
+      state,
+      isComplete: !this.#hasNewStores,
+      waiting: new Set(this.#stale),
+      runsInFlight: 0,
+      changes: new Map(),
+      endings: new Map(),
+      bytes: 0,
+    };
+    this.#stale.clear();
+    if (state.at.index < this.#minIndex) this.#deps.outbox.end(repairError());
+    else this.#minIndex = state.at.index;
+  }
+
+  #startRun(step: Step): void {
+    const { service, tenant, outbox, source } = this.#deps;
+    const store = step.waiting.values().next().value as Store;
+    const { signal } = store.closing;
+    step.waiting.delete(store);
+    step.runsInFlight++;
+    service.ask(
+      store.tracked.query,
+      (outcome, ms) => {
+        step.runsInFlight--;
+        tenant.spend(ms);
+        if (!signal.aborted) tenant.timed(() => this.#finishRun(step, store, outcome));
+        outbox.wake();
+      },
+      { source, signal, state: step.state },
+    );
+  }
+
+  #finishRun(step: Step, store: Store, outcome: ServiceOutcome): void {
+    const change = 'result' in outcome ? valueCodec.encode(outcome.result) : toCallError(outcome.error);
+    const ending = endingOf(store, change);
+    if (ending !== null) {
+      this.#deps.cancel(store.id);
+      if (ending === change && isNodeFault(ending)) this.#deps.outbox.end(ending);
+      else step.endings.set(store.id, ending);
+      return;
+    }
+    const digest = this.#digestOf(change);
+    if (digest === store.digest) return;
+    store.digest = digest;
+    step.changes.set(store, change);
+    step.bytes += sizeOf(change);
+  }
+
+  /** The text of an exception is left out for a ticket holder, who must not learn that it has changed. */
+  #digestOf(change: Change): string {
+    if (change instanceof Uint8Array) return hashOf(change);
+    const { code, cause, message } = this.#deps.rights.hasTicket ? hideException(change) : change;
+    return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
+  }
+
+  #sendStep({ state, isComplete, changes, endings }: Step): void {
+    const { outbox } = this.#deps;
+    this.#step = null;
+    state.release();
+    if (this.#appliedIndex < state.at.index) {
+      outbox.end(repairError());
+      return;
+    }
+    outbox.sendTogether(() => {
+      for (const [store, change] of changes) {
+        const { id } = store;
+        this.#addOwedCredits(store, 1);
+        if (change instanceof Uint8Array)
+          outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
+        else outbox.fail(id, change, true);
+      }
+      for (const [id, error] of endings) outbox.fail(id, error);
+    });
+    if (isComplete) this.#releaseThrough(state.at.index);
+  }
+
+  #releaseThrough(index: number): void {
+    const held = this.#heldReplies;
+    while (held.size > 0 && (held.at(0) as HeldReply).index <= index) held.shift()?.release();
+    if (held.size > 0) return;
+    this.#holdTimer?.cancel();
+    this.#holdTimer = null;
+  }
+
+  #watchHeldReplies(): void {
+    const { clock, onHoldTimeout } = this.#deps;
+    const held = this.#heldReplies;
+    const oldest = held.at(0);
+    if (oldest === undefined) return;
+    this.#holdTimer ??= clock.setTimer(Math.max(0, Math.ceil(oldest.deadline - clock.now())), () => {
+      this.#holdTimer = null;
+      while (held.size > 0 && (held.at(0) as HeldReply).deadline <= clock.now()) {
+        onHoldTimeout();
+        held.shift()?.release();
+      }
+      this.#watchHeldReplies();
+    });
+  }
+}
+
+/** Returns the error that ends a store's subscription after a run, or null if the store stays open. */
+function endingOf({ tracked }: Store, change: Change): SmaltiError | null {
+  if (change instanceof Uint8Array || change.cause instanceof RejectCommand) return tracked.checkBudget();
+  // The query is barred. The service will mark it as stale.
+  return change.details?.reason === ServiceReason.notRun ? null : change;
+}
+
+function sizeOf(change: Change | undefined): number {
+  return change instanceof Uint8Array ? change.length : (change?.message.length ?? 0);
+}
