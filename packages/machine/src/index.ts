@@ -1,4 +1,14 @@
 export type {
+  IndexableMap,
+  IndexBounds,
+  IndexListOptions,
+  IndexPageOptions,
+  IndexRange,
+  MapIndex,
+  UniqueIndex,
+} from './declaration/index-types.ts';
+export { mapOf } from './declaration/map-declarations.ts';
+export type {
   ActionContext,
   QueryContext,
   Repetition,
@@ -26,7 +36,7 @@ export type {
   StateDeclaration,
   WritableState,
 } from './declaration/types.ts';
-export { callsOf, defineMachine, isMachineDefinition, mapOf } from './defined-machine/define-machine.ts';
+export { callsOf, defineMachine, isMachineDefinition } from './defined-machine/define-machine.ts';
 export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap, ScanRange } from './maps/machine-map.ts';
 export { defineService } from './service/define-service.ts';
 export { PagedStore } from './store/paged-store.ts';

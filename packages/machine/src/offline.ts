@@ -14,6 +14,9 @@ import { decodeText, encodeText } from './values/binary-string.ts';
 import { fromTagged, toTagged } from './values/json.ts';
 import { decodeStored, encodeStored, valueCodec } from './values/value-codec.ts';
 
+export { CATALOG_KEY, STAMP_KEY } from './indexes/catalog.ts';
+export { checkCatalogRow, isRebuiltKey, stampCommand } from './indexes/stored-indexes.ts';
+export { IndexTrust } from './indexes/trust.ts';
 export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './tasks/stored-tasks.ts';
 export { HIDDEN_PREFIX, SWITCH_KEY };
 

@@ -18,12 +18,15 @@ export class ServiceReplica {
   readonly hooks: ServiceHooks;
   readonly disk = new Disk();
   readonly log: Uint8Array[] = [];
+  /** The term of each command in {@link log}. */
+  readonly terms: number[] = [];
   readonly taskWarnings: (LogFields & { message: string })[] = [];
   readonly errors: (LogFields & { message: string })[] = [];
   /** The results of the queries, or the reasons or codes of their errors. */
   readonly answers: unknown[] = [];
   now = 0;
   version = 1;
+  term = 1;
   readonly #pending: (() => void)[] = [];
 
   constructor(create: () => DefinedMachine, host: Partial<ServiceHost> = {}) {
@@ -54,7 +57,7 @@ export class ServiceReplica {
       maxMs: 250,
       maxCommandBytes: 1000,
       version: () => this.version,
-      applied: () => cursor(1, this.log.length),
+      applied: () => cursor(this.term, this.log.length),
       freeBytes: () => Number.POSITIVE_INFINITY,
       checkReads() {},
       ...host,
@@ -62,7 +65,7 @@ export class ServiceReplica {
   }
 
   get context(): ApplyContext {
-    return { at: cursor(1, this.log.length + 1), time: 7, version: this.version } as ApplyContext;
+    return { at: cursor(this.term, this.log.length + 1), time: 7, version: this.version } as ApplyContext;
   }
 
   roundCall(call: unknown, mayRun = true): RoundCall {
@@ -94,6 +97,7 @@ export class ServiceReplica {
         throw error;
       } finally {
         this.log.push(bytes);
+        this.terms.push(this.term);
       }
     });
   }

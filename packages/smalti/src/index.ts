@@ -34,8 +34,14 @@ export {
   defineMachine,
   defineService,
   type Immutable,
+  type IndexableMap,
+  type IndexBounds,
+  type IndexListOptions,
+  type IndexPageOptions,
+  type IndexRange,
   type MachineDefinition,
   type MachineMap,
+  type MapIndex,
   mapOf,
   PagedStore,
   type QueryContext,
@@ -47,6 +53,7 @@ export {
   type ServiceActionContext,
   type ServiceContext,
   type ServiceDefinition,
+  type UniqueIndex,
   type WritableState,
 } from '@smalti/machine';
 export type {

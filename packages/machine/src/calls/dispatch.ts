@@ -126,11 +126,9 @@ export function checkedInput(
   }
   const parsed = parseInput({ kind, name, schema }, input, (flags & CallFlag.schemaOutput) !== 0);
   if ('value' in parsed) return parsed.value;
-  throw new OwnRejection(
-    ServiceReason.invalidInput,
-    parsed.message,
-    parsed.details.issues as Failure['issues'],
-  );
+  throw new OwnRejection(ServiceReason.invalidInput, parsed.message, {
+    issues: parsed.details.issues as Failure['issues'],
+  });
 }
 
 /**

@@ -4,6 +4,7 @@
 import { type LogFields, RejectCommand, SmaltiError } from '@smalti/core';
 import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core/internal';
 import { type CallKind, outcomeOf, SchemaPromiseError } from '../declaration/call-input.ts';
+import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { ScheduledTask } from '../declaration/service-types.ts';
 
 /** Describes a failed call in plain strings, so that using it runs none of the user's code. */
@@ -19,6 +20,8 @@ export interface Failure {
   readonly frames?: string;
   /** True if the call was not run, because a similar call has timed out. */
   readonly isBarred?: boolean;
+  /** True if the call has read an index that is not ready. A handler may use the same reason by itself. */
+  readonly awaitsIndex?: boolean;
   /** The promise that a schema returned. Its rejection comes too late for the caller, and is only logged. */
   readonly schemaPromise?: Promise<unknown>;
 }
@@ -36,13 +39,16 @@ const MAX_REMEMBERED_FAULTS = 256;
 const MAX_TASK_WARNINGS = 10;
 const TASK_WARNING_WINDOW_MS = 60_000;
 
+/** The entry of a firing has this reason if its command must wait for an index. */
+export const AWAITS_INDEX = `${HIDDEN_PREFIX}index-not-ready`;
+
 /** Smalti throws this class for its own rejections. */
 export class OwnRejection extends RejectCommand {
-  readonly issues: Failure['issues'];
+  readonly facts: Pick<Failure, 'issues' | 'awaitsIndex'>;
 
-  constructor(reason: string, message: string, issues?: Failure['issues']) {
+  constructor(reason: string, message: string, facts: OwnRejection['facts'] = {}) {
     super(reason, message);
-    this.issues = issues;
+    this.facts = facts;
   }
 }
 
@@ -70,7 +76,7 @@ export function toFailure(subject: string, thrown: unknown): Failure {
   try {
     if (thrown instanceof RejectCommand) {
       const given = { reason: cut(thrown.reason), message: cut(thrown.message) };
-      if (thrown instanceof OwnRejection) return { ...given, issues: thrown.issues };
+      if (thrown instanceof OwnRejection) return { ...given, ...thrown.facts };
       if (!RESERVED_REASONS.includes(given.reason)) return given;
       const message = `${subject} rejected with the reason ${given.reason}, which is reserved for Smalti: choose another reason`;
       return { reason, message, frames: '' };

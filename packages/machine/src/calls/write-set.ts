@@ -10,19 +10,30 @@ import { OwnRejection } from './failures.ts';
 
 const MAX_SHOWN_KEY_LENGTH = 100;
 
+/** A write takes memory in the state and in the log. */
+export const COPIES_IN_MEMORY = 2;
+
+export interface WriteSetDeps {
+  readonly fork: AnyStore;
+  readonly warn: HandlerScope['warn'];
+  readonly beforeRead: () => void;
+  /** The size of the largest command. */
+  readonly maxBytes: number;
+}
+
 /** Gives one run of a command access to the leader's fork, which is a temporary copy of the state. */
 export class WriteSet extends HandlerScope {
   /** The first rejection decides the outcome, even if the handler catches it. */
   rejection: RejectCommand | null = null;
-  readonly #maxBytes: number;
+  protected readonly maxBytes: number;
   readonly #ranges: [from: string, to: string][] = [];
   readonly #values = new Map<string, string | undefined>();
   #bytes = 0;
   #unfinishedWrites = 0;
 
-  constructor(fork: AnyStore, warn: HandlerScope['warn'], beforeRead: () => void, maxBytes: number) {
+  constructor({ fork, warn, beforeRead, maxBytes }: WriteSetDeps) {
     super(fork, warn, beforeRead);
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
   }
 
   get writes(): Writes {
@@ -42,7 +53,7 @@ export class WriteSet extends HandlerScope {
   }
 
   readonly reject = (reason: string, message: string = reason): never =>
-    this.#rejectWith(new RejectCommand(String(reason), String(message)));
+    this.rejectWith(new RejectCommand(String(reason), String(message)));
 
   protected override get mayRefuse(): boolean {
     return true;
@@ -83,12 +94,12 @@ export class WriteSet extends HandlerScope {
 
   /** Rejects the call if an entry of this size cannot be logged. */
   checkSize(bytes: number): void {
-    if (bytes <= this.#maxBytes) return;
-    const text = `the writes and the result of the command are too large: they have at least ${bytes} bytes, but maxCommandBytes is ${this.#maxBytes}. Split the work into several calls`;
-    this.#rejectWith(new OwnRejection(ServiceReason.tooLarge, text));
+    if (bytes <= this.maxBytes) return;
+    const text = `the writes and the result of the command are too large: they have at least ${bytes} bytes, but maxCommandBytes is ${this.maxBytes}. Split the work into several calls`;
+    this.rejectWith(new OwnRejection(ServiceReason.tooLarge, text));
   }
 
-  #rejectWith(rejection: RejectCommand): never {
+  rejectWith(rejection: RejectCommand): never {
     this.rejection ??= rejection;
     throw this.rejection;
   }

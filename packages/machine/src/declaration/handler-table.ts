@@ -3,6 +3,7 @@
 // replica exists.
 import { SmaltiError } from '@smalti/core';
 import { isOptionsObject, versionsOf } from '@smalti/core/internal';
+import { type IndexDeclaration, parseIndexes } from './map-declarations.ts';
 import type { InputSchema, MachineDeclaration } from './types.ts';
 
 export type Handler = (state: object, input: unknown, context?: object) => unknown;
@@ -43,6 +44,7 @@ export interface HandlerTable {
   readonly maps: readonly string[];
   /** The maps whose call of `mapOf` had an argument, which has no effect. */
   readonly mapsWithArguments: readonly string[];
+  readonly indexes: readonly IndexDeclaration[];
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
   readonly actions: ReadonlyMap<string, Action>;
@@ -97,10 +99,16 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
       `logWritesSince is ${logWritesSince}, but must be an integer from 1 to version, which is ${version}`,
     );
   const mapsWithArguments: string[] = [];
+  const indexes: IndexDeclaration[] = [];
   const maps = parseMembers('state', state).map(([map, declared]) => {
     if (!isOptionsObject(declared) || declared.kind !== 'map')
       throw invalid(`state.${map} must be declared with mapOf(); a map always starts empty`);
     if (declared.hasArgument) mapsWithArguments.push(map);
+    indexes.push(...parseIndexes(map, declared, MEMBER_NAME_PATTERN));
+    if (indexes.length > 0 && known !== SERVICE_OPTIONS)
+      throw invalid(
+        `state.${map} has an index, which only defineService keeps: use that, or remove the index`,
+      );
     return map;
   });
   const operations = (kind: 'commands' | 'queries', declared: unknown) =>
@@ -118,6 +126,7 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     logWritesSince,
     maps,
     mapsWithArguments,
+    indexes,
     commands: operations('commands', commands),
     queries: operations('queries', queries),
     actions: new Map(

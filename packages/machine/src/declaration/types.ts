@@ -14,12 +14,21 @@ export interface MapDeclaration<V> {
 /** The maps of a machine, by name. */
 export type StateDeclaration = Readonly<Record<string, MapDeclaration<unknown>>>;
 
+/** Adds the property `by` to a map whose declaration has indexes. */
+type WithIndexes<View, Declared> = Declared extends { readonly by?: infer Indexes }
+  ? unknown extends Indexes
+    ? View
+    : View & { readonly by: Indexes }
+  : View;
+
 /**
  * The state that a command receives. A helper function declares it as `WritableState<typeof state>`, where
  * `state` holds the results of `mapOf`.
  */
 export type WritableState<State> = {
-  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? MachineMap<V> : never;
+  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V>
+    ? WithIndexes<MachineMap<V>, State[Name]>
+    : never;
 };
 
 /**
@@ -27,7 +36,9 @@ export type WritableState<State> = {
  * queries and commands.
  */
 export type ReadableState<State> = {
-  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? ReadonlyMachineMap<V> : never;
+  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V>
+    ? WithIndexes<ReadonlyMachineMap<V>, State[Name]>
+    : never;
 };
 
 /** The context of a command. It is the same on every replica, and on every replay. */

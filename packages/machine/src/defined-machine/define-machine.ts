@@ -8,21 +8,10 @@ import type {
   MachineDeclaration,
   MachineDefinition,
   MachineQuery,
-  MapDeclaration,
   StateDeclaration,
 } from '../declaration/types.ts';
 import { createCodecs, requireOperation } from '../formats/machine-codecs.ts';
 import { HandlerMachine } from './handler-machine.ts';
-
-/**
- * Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine} or
- * `defineService`.
- */
-export function mapOf<V>(): MapDeclaration<V>;
-export function mapOf(extra?: unknown): MapDeclaration<unknown> & { readonly hasArgument?: true } {
-  // An exception would keep a released machine from starting, so its replicas only warn.
-  return extra === undefined ? { kind: 'map' } : { kind: 'map', hasArgument: true };
-}
 
 /**
  * Defines a replicated state machine from handlers over sorted maps. Smalti provides the codecs and the

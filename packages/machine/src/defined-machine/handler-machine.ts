@@ -88,7 +88,7 @@ export class HandlerMachine implements DefinedMachine {
     };
     try {
       const context = this.extendContext({ time, at: { ...at }, version, reject });
-      const result = run(createState(this.#table.maps, MapWriter, scope), inputCodec.decode(input), context);
+      const result = run(this.createCommandState(scope), inputCodec.decode(input), context);
       if (/* mark: caught-rejection */ rejection !== null) throw rejection;
       // The runtime refuses a promise.
       const isPromise = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === 'function';
@@ -146,6 +146,10 @@ export class HandlerMachine implements DefinedMachine {
 
   protected createCommandScope(): HandlerScope {
     return new HandlerScope(this.store, this.diagnostics.warn);
+  }
+
+  protected createCommandState(scope: HandlerScope): object {
+    return createState(this.#table.maps, MapWriter, scope);
   }
 
   /** Returns the context that a handler receives when this replica applies its call. */

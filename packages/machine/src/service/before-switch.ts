@@ -58,6 +58,19 @@ export function replicatedContext(context: CommandContext): ServiceContext {
   };
 }
 
+/** Makes the property `by` of each indexed map throw, and returns the state. */
+export function withoutIndexes(state: object, { indexes }: HandlerTable): object {
+  for (const map of new Set(indexes.map((each) => each.map)))
+    Object.defineProperty(Reflect.get(state, map), 'by', { get: refuseIndexBeforeSwitch });
+  return state;
+}
+
+function refuseIndexBeforeSwitch(): never {
+  throw new TypeError(
+    'every replica runs this command, because it was logged before logWritesSince, so it cannot read an index: keep the handlers unchanged until oldestVersion has reached logWritesSince',
+  );
+}
+
 function refuseBeforeSwitch(): never {
   throw new TypeError(
     'every replica runs this command, because it was logged before logWritesSince, so its context has only the functions of defineMachine: keep the handlers unchanged until oldestVersion has reached logWritesSince',

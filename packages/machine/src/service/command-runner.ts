@@ -12,8 +12,8 @@ import {
   ServiceReason,
 } from '@smalti/core/internal';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from '../calls/dispatch.ts';
-import { type Failure, OwnRejection } from '../calls/failures.ts';
-import { WriteSet } from '../calls/write-set.ts';
+import { AWAITS_INDEX, type Failure, OwnRejection } from '../calls/failures.ts';
+import { COPIES_IN_MEMORY, WriteSet } from '../calls/write-set.ts';
 import type { ServiceContext } from '../declaration/service-types.ts';
 import { CallFlag } from '../formats/raw-call.ts';
 import {
@@ -26,6 +26,10 @@ import {
   serviceCall,
   viewCommand,
 } from '../formats/service-codecs.ts';
+import { INDEX_CALL, type IndexCall, runIndexCall } from '../indexes/index-calls.ts';
+import { addIndexes } from '../indexes/index-reader.ts';
+import { IndexingWriteSet } from '../indexes/indexing-write-set.ts';
+import type { ReplicaIndexes } from '../indexes/replica-indexes.ts';
 import { createState, MapWriter } from '../maps/machine-map.ts';
 import { type AnyStore, applyWrites, netGrowth, type Writes } from '../store/writes.ts';
 import { Repetitions } from '../tasks/repetitions.ts';
@@ -56,8 +60,6 @@ const SHED: Failure = {
 };
 /** Takes the place of a command for which no handler may run. */
 const NO_CALL = serviceCall('', NO_INPUT, 0, '');
-/** A write takes memory in the state and in the log. */
-const COPIES_IN_MEMORY = 2;
 /**
  * The commands of a round share buffers of this size, because allocating a buffer costs more than filling it.
  */
@@ -70,13 +72,14 @@ const COMMAND_BUFFER_BYTES = 4 * 1024;
 const FIRING_CALLER = '@scheduler';
 
 /** A firing has the name of its command, under which its failure is reported. */
-type Call = ServiceCall & { readonly builtIn?: TaskCall };
+type Call = ServiceCall & { readonly builtIn?: TaskCall | IndexCall };
 
 interface CommandRunnerDeps extends ControlDeps {
   readonly runs: LimitedRuns;
   /** The runner writes to this copy of the state, and releases it. */
   readonly fork: AnyStore;
   readonly freeBytes: ServiceHost['freeBytes'];
+  readonly indexes: ReplicaIndexes;
 }
 
 /**
@@ -94,6 +97,8 @@ export class CommandRunner implements Batch<Uint8Array> {
   #usedMemoryBytes = 0;
   #remainingLogBytes: number;
   #lastScope: WriteSet | null = null;
+  /** The stamp of this round's term, or null if the service has no indexes. The first run sets it. */
+  #stamp: string | null | undefined;
 
   constructor(deps: CommandRunnerDeps, calls: readonly RoundCall[], maxBytes: number) {
     this.#deps = deps;
@@ -128,11 +133,10 @@ export class CommandRunner implements Batch<Uint8Array> {
 
   run(call: Call, index: number, beforeRead: () => void): Uint8Array {
     if (call === NO_CALL) return this.#failUnrun(index);
-    const { fork, runs } = this.#deps;
-    const scope = new WriteSet(fork, runs.warn, beforeRead, this.#host.maxCommandBytes);
+    const { context } = this.#calls[index] as RoundCall;
+    const scope = this.#openScope(context.at.term, beforeRead);
     this.#lastScope = scope;
     try {
-      const { context } = this.#calls[index] as RoundCall;
       const command =
         call.builtIn === undefined
           ? this.#encodeRun(call, scope, this.#runHandler(call, scope, context))
@@ -148,9 +152,8 @@ export class CommandRunner implements Batch<Uint8Array> {
   }
 
   fail({ name, builtIn }: Call, failure: Failure): Uint8Array {
-    const { message, isBarred } = failure;
-    // The task runner defers a task that was not run.
-    const reason = isBarred && builtIn !== undefined ? ServiceReason.notRun : failure.reason;
+    const { message } = failure;
+    const reason = builtIn === undefined ? failure.reason : builtInReasonOf(failure);
     let command = encodeRejection(name, reason, joinIssues(message, failure.issues));
     for (
       let length = command.length >> 1;
@@ -160,6 +163,13 @@ export class CommandRunner implements Batch<Uint8Array> {
       command = encodeRejection(name.slice(0, length), reason.slice(0, length), message.slice(0, length));
     this.#remainingLogBytes -= command.length;
     return command;
+  }
+
+  #openScope(term: number, beforeRead: () => void): WriteSet {
+    const { fork, runs, indexes } = this.#deps;
+    const deps = { fork, warn: runs.warn, beforeRead, maxBytes: this.#host.maxCommandBytes };
+    if (this.#stamp === undefined) this.#stamp = indexes.isInUse(fork) ? indexes.stampFor(term) : null;
+    return this.#stamp === null ? new WriteSet(deps) : new IndexingWriteSet(deps, indexes, this.#stamp);
   }
 
   #failUnrun(index: number): Uint8Array {
@@ -175,7 +185,8 @@ export class CommandRunner implements Batch<Uint8Array> {
   }
 
   /** Only a fired command needs free memory, so that tasks can finish on a full node. */
-  #runBuiltIn(builtIn: TaskCall, scope: WriteSet, context: ApplyContext): Uint8Array {
+  #runBuiltIn(builtIn: TaskCall | IndexCall, scope: WriteSet, context: ApplyContext): Uint8Array {
+    if (builtIn[0] === INDEX_CALL) return this.#runIndexCall(builtIn, scope);
     const tasks = new Tasks(scope);
     if (builtIn[0] === '@plan' || builtIn[0] === '@control') {
       const repetitions = new Repetitions(this.#deps.table, scope, this.#host);
@@ -200,6 +211,18 @@ export class CommandRunner implements Batch<Uint8Array> {
     return encodeWrites(builtIn[0], 0, encodeResult(false), scope.writes);
   }
 
+  /** A backfill leaves the memory that is reserved for members. A stamp and a deletion need none. */
+  #runIndexCall(call: IndexCall, scope: WriteSet): Uint8Array {
+    const { maxCommandBytes, clock } = this.#host;
+    const limits = { freeBytes: this.#freeBytes.limited - this.#usedMemoryBytes, maxCommandBytes };
+    const indexing = scope instanceof IndexingWriteSet ? scope : null;
+    const result = runIndexCall(indexing, call, limits, () => clock.now());
+    const command = encodeWrites(INDEX_CALL, 0, encodeResult(result), scope.writes);
+    scope.checkSize(command.length);
+    this.#usedMemoryBytes += COPIES_IN_MEMORY * scope.maxGrowth;
+    return command;
+  }
+
   /** Runs the schema and the handler, and returns the encoded result, which the next run overwrites. */
   #runHandler(call: ServiceCall, scope: WriteSet, context: ApplyContext): Uint8Array {
     const { table } = this.#deps;
@@ -207,12 +230,14 @@ export class CommandRunner implements Batch<Uint8Array> {
     const handler = findHandler(operation, context.version);
     const input = checkedInput('command', call, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
+    if (scope instanceof IndexingWriteSet) addIndexes(state, scope.replica.declared, scope);
     const result = encodeResult(
       handler(state, input, this.#createContext(call, scope, context)),
       this.#resultWriter,
     );
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
+    if (scope instanceof IndexingWriteSet) scope.checkUnique();
     // A getter or an iterator in the result can break its encoding, and such an entry would stop every
     // replica for good.
     validateValue(result);
@@ -273,6 +298,12 @@ export function createCommandTurns(runs: LimitedRuns): CommandTurns {
     due: () => flows.due(),
     nextMs: () => flows.nextMs(),
   };
+}
+
+/** The task runner defers a task that was not run, or that must wait for an index. */
+function builtInReasonOf({ reason, isBarred, awaitsIndex }: Failure): string {
+  if (awaitsIndex) return AWAITS_INDEX;
+  return isBarred ? ServiceReason.notRun : reason;
 }
 
 function decodeCall(command: Uint8Array): Call {

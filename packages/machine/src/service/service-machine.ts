@@ -50,6 +50,11 @@ import {
   type ServiceCommand,
   serviceCall,
 } from '../formats/service-codecs.ts';
+import { listIndexes, readIndexRows, readOnlyAccess } from '../indexes/index-admin.ts';
+import { IndexBuilder } from '../indexes/index-builder.ts';
+import { dropIndex, INDEX_CALL } from '../indexes/index-calls.ts';
+import { addIndexes } from '../indexes/index-reader.ts';
+import { ReplicaIndexes } from '../indexes/replica-indexes.ts';
 import { createState, HandlerScope, MapReader } from '../maps/machine-map.ts';
 import { LiveReads, MarkingScope } from '../queries/live-reads.ts';
 import { isDeferred, QueryQueue } from '../queries/query-queue.ts';
@@ -61,7 +66,7 @@ import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
 import { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
 import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts';
-import { loggableCommand, replicatedContext, toMachineCommand } from './before-switch.ts';
+import { loggableCommand, replicatedContext, toMachineCommand, withoutIndexes } from './before-switch.ts';
 import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
 /**
@@ -70,6 +75,8 @@ import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts'
  */
 export const SWITCH_KEY = `${HIDDEN_PREFIX}service\0`;
 const MAX_PAGE_BYTES = 1024 * 1024;
+const UNENFORCED_UNIQUE =
+  'unique indexes refuse no duplicates until the group has reached logWritesSince: upgrade all members';
 
 interface Attachment {
   readonly host: ServiceHost;
@@ -82,7 +89,9 @@ interface Attachment {
 export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   readonly #table: ServiceTable;
   readonly #liveReads = new LiveReads();
+  readonly #indexes: ReplicaIndexes;
   #attachment: Attachment | null = null;
+  #indexBuilder: IndexBuilder | null = null;
   #taskRunner: TaskRunner | null = null;
   #freeBytes: ServiceHost['freeBytes'] = (isLimited) => this.#attached.host.freeBytes(isLimited);
   /** Caches whether the state has {@link SWITCH_KEY}. */
@@ -91,6 +100,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   constructor(table: ServiceTable, codecs: MachineDefinition['codecs']) {
     super(table, codecs);
     this.#table = table;
+    this.#indexes = new ReplicaIndexes(table, () => this.#attachment?.host.cluster?.() ?? '');
     Object.assign(this.descriptor, { contractVersion: SERVICE_CONTRACT_VERSION, [SERVICE]: true });
     Object.defineProperty(this, SERVICE, { value: this });
   }
@@ -106,7 +116,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const runs = new LimitedRuns(host, this.diagnostics.warn);
     const queries = new QueryQueue(runs, {
       current: () => this.store,
-      capture: () => this.createSnapshot(),
+      capture: () => this.#indexes.captured(this.createSnapshot()),
       run: (call, scope) => this.#runQuery(call, scope),
     });
     this.#attachment = {
@@ -116,6 +126,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       queries,
       counts: new CallCounts(this.#table, host.clock.wallNow()),
     };
+  }
+
+  onInstalled(term: number): void {
+    this.#indexes.onInstall(term);
   }
 
   track(query: DefinedCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
@@ -162,12 +176,21 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       openScope: () => new HandlerScope(this.store, this.diagnostics.warn),
       logsWrites: () => this.logsWrites,
     });
+    this.#indexBuilder = new IndexBuilder({
+      indexes: this.#indexes,
+      runs: this.#attached.runs,
+      leadership,
+      currentState: () => this.store,
+      logsWrites: () => this.logsWrites,
+      freeBytes: () => this.#freeBytes(true),
+    });
   }
 
   readonly scheduled = scheduledTasks;
+  readonly dropIndex = dropIndex;
 
   nextTaskAt(): number {
-    return this.#taskRunner?.nextAt ?? 0;
+    return this.#indexBuilder?.isBusy ? 0 : (this.#taskRunner?.nextAt ?? 0);
   }
 
   hasRepetitions(): boolean {
@@ -188,14 +211,17 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[] {
     const table = this.#table;
-    if (!this.#logsWritesAt(calls[0]?.context.version ?? 1))
+    if (!this.#logsWritesAt(calls[0]?.context.version ?? 1)) {
+      if (table.indexes.some(({ isUnique }) => isUnique)) this.diagnostics.warn('unique', UNENFORCED_UNIQUE);
       return calls.map(({ command }) => loggableCommand(table, command));
+    }
     const { runs } = this.#attached;
     const deps = {
       table,
       runs,
       fork: /* mark: round-fork */ this.createSnapshot(),
       freeBytes: this.#freeBytes,
+      indexes: this.#indexes,
       runningActions: () => this.runningActions(),
     };
     return new CommandRunner(deps, calls, maxBytes).prepare();
@@ -228,6 +254,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
         failedTasks: failed.map(({ key, name, attempts, error }) => ({ key, name, attempts, error })),
         heldSince: tasks.heldSince,
         liveQueries: this.#liveReads.size,
+        indexes: listIndexes(this.#indexes, this.store),
       };
     });
   }
@@ -272,6 +299,11 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     });
   }
 
+  indexRows(page: Parameters<ServiceHooks['indexRows']>[0]): ReturnType<ServiceHooks['indexRows']> {
+    const scope = new HandlerScope(this.store, this.diagnostics.warn);
+    return this.#readChecked(() => readIndexRows(this.#indexes, scope, page, MAX_PAGE_BYTES));
+  }
+
   #readChecked<T>(read: () => T): T {
     const { host } = this.#attached;
     host.checkReads();
@@ -309,7 +341,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
    */
   #applyEntry(command: ServiceCommand, context: ApplyContext): unknown {
     if (command.form === undefined) return /* mark: logged-call */ this.#applyCall(command, context);
-    if (command.form === Form.writes) return this.#applyWrites(command);
+    if (command.form === Form.writes) return this.#applyWrites(command, context.at.term);
     const { reason, message } = command.form === Form.rejection ? command : NOT_RUN;
     throw new RejectCommand(reason, message);
   }
@@ -331,7 +363,9 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     this.#attachment?.queries.beforeInstall();
     /* mark: install-marks-all */ this.#liveReads.markAll();
     this.#hasSwitchKey = undefined;
+    this.#indexes.onInstall(null);
     super.installSnapshot(snapshot);
+    this.#indexBuilder?.wake();
     this.#taskRunner?.tasksChanged();
   }
 
@@ -341,6 +375,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   protected override createCommandScope(): HandlerScope {
     return new MarkingScope(this.store, this.diagnostics.warn, this.#liveReads);
+  }
+
+  protected override createCommandState(scope: HandlerScope): object {
+    return withoutIndexes(super.createCommandState(scope), this.#table);
   }
 
   protected override extendContext(context: CommandContext): CommandContext {
@@ -355,13 +393,21 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     );
   }
 
-  #applyWrites(writes: LoggedWrites): unknown {
+  /** @param writes is null for a command that this replica runs itself. */
+  #beforeWrite(writes: LoggedWrites | null, term: number): void {
     this.#attachment?.queries.beforeWrite();
+    // A live query that has read entries would miss a write that changes only their rows.
+    if (this.#indexes.beforeApply(writes, term)) /* mark: distrust-marks-all */ this.#liveReads.markAll();
+  }
+
+  #applyWrites(writes: LoggedWrites, term: number): unknown {
+    this.#beforeWrite(writes, term);
     this.#liveReads.markWrites(writes);
     if (!this.#readSwitchKey()) this.store.put(SWITCH_KEY, encodeStored(true));
     this.#hasSwitchKey = true;
     applyWrites(this.store, writes);
     if (changesTasks(writes)) this.#taskRunner?.tasksChanged();
+    if (writes.name === INDEX_CALL) this.#indexBuilder?.wake();
     return writes.result;
   }
 
@@ -372,7 +418,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       const message = `${name} has a command that defineMachine logged at version ${context.version}, but logWritesSince is ${logWritesSince}. Members that still run defineMachine will stop at the first write. To switch an existing group, deploy unchanged handlers with both version and logWritesSince set to the group's next version`;
       this.#attachment?.runs.faults.report(command.name, { reason: 'version', message, frames: '' });
     }
-    this.#attachment?.queries.beforeWrite();
+    this.#beforeWrite(null, context.at.term);
     return super.apply(command, context);
   }
 
@@ -383,6 +429,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);
+    const { declared } = this.#indexes;
+    if (declared.length > 0) addIndexes(state, declared, readOnlyAccess(this.#indexes, scope));
     let rejection: RejectCommand | undefined;
     const context: QueryContext = {
       caller: call.caller || null,

@@ -6,7 +6,7 @@ import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-s
 // This encoding is stored in logs, checkpoints and backups, and replicas compare its bytes. It must never
 // change.
 
-const Tag = {
+export const Tag = {
   undefined: 0,
   null: 1,
   false: 2,

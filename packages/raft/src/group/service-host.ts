@@ -32,6 +32,7 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
     maxCommandBytes: group.limits.maxCommandBytes,
     version: () => group.replica?.applier.version.current ?? 1,
     applied: () => group.applied(),
+    cluster: () => group.replica?.genesisEntry.genesis.cluster ?? null,
     // The calendar offset is unknown only while the state is unreadable, and `checkReads` then discards the
     // work.
     leadMs: () => group.replica?.ancestry.leadMs ?? 0,

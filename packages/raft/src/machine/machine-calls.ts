@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
 import type { SessionTable } from '@smalti/core/client-session';
-import { diagnosticsOf, machineError } from '@smalti/core/internal';
+import { diagnosticsOf, machineError, serviceOf } from '@smalti/core/internal';
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.
@@ -66,6 +66,7 @@ export function installChecked(
   const { name } = machine.descriptor;
   const install = (): void => {
     machine.installSnapshot(snapshot);
+    if (root !== null) serviceOf(machine.inner)?.onInstalled(/* mark: installed-term */ root.anchor.term);
     // Only now, because a machine with a database records the view's root in `stored`.
     if (paged?.isOpened === false) snapshot.stored?.(paged.view);
     machine.checkReads();

@@ -24,9 +24,9 @@ export const SERVICE = Symbol.for('smalti.machine.service');
 /**
  * A service declares this contract version, and a node runs no service with another one, because the two can
  * come from different releases. Raise it in each release that changes the interfaces in this file. It is
- * neither stored nor sent. Release 0.6.0 has version 2.
+ * neither stored nor sent. Release 0.6.0 has version 2, and 0.7.0 has version 3.
  */
-export const SERVICE_CONTRACT_VERSION = 3;
+export const SERVICE_CONTRACT_VERSION = 4;
 /** A client that knows only the type of a service sends this text in place of a signature. */
 export const ANY_SERVICE = 'a service from defineService';
 
@@ -220,6 +220,8 @@ export interface ServiceHost {
   /** Returns the active machine version. */
   version(): number;
   applied(): Cursor;
+  /** Returns the id of the cluster, which a restore changes. Default: an empty id. */
+  cluster?(): string | null;
   /** Returns how far group time is ahead of calendar time, in milliseconds. Default: 0. */
   leadMs?(): number;
   /** Returns the free memory of the tightest voter, or infinity if no voter has reported. */
@@ -255,6 +257,38 @@ export interface ServiceStats {
   /** The group time since which the tasks are on hold, or null. */
   readonly heldSince: number | null;
   readonly liveQueries: number;
+  readonly indexes: readonly IndexStatus[];
+}
+
+/** Describes an index that the state has, or that this node's code declares. */
+export interface IndexStatus {
+  readonly map: string;
+  readonly fields: readonly string[];
+  /** The names under which this node's code declares the index. An undeclared index has none. */
+  readonly names: readonly string[];
+  /** True if leaders refuse duplicates. */
+  readonly isUnique: boolean;
+  readonly isDeclaredUnique: boolean;
+  /**
+   * Only the last two states are usable.
+   *
+   * - `pending`: no leader has added the index yet.
+   * - `stale`: rows may have changed without their entries, and no leader has begun the rebuild yet.
+   * - `building`: the leader adds the entries of older rows.
+   * - `checking`: the leader looks for duplicates from before the index became unique.
+   * - `ready`: no work is left.
+   */
+  readonly state: 'pending' | 'stale' | 'building' | 'checking' | 'ready';
+  /** The number of rows in the map. */
+  readonly rows: number;
+  /** The number of rows that have an entry or, while `checking`, that have been checked. */
+  readonly rowsDone: number;
+  /** Set while a build waits at the row `key`, whose entry fits neither in the memory nor in a command. */
+  readonly obstacle: { readonly kind: 'memory' | 'size'; readonly key: string } | null;
+  /** The number of rows that had the values of another row at the last check. */
+  readonly duplicates: number;
+  /** The keys of the first two rows with the same values, or none. Long keys are cut. */
+  readonly duplicateKeys: readonly string[];
 }
 
 type TaskFacts = ServiceStats['failedTasks'][number] & {
@@ -270,6 +304,8 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
 export interface HostHooks {
   /** Must be called before any other method. A later call replaces the host. */
   attach(host: ServiceHost): void;
+  /** Must follow the `installSnapshot` of a checkpoint, with the term of that checkpoint's last entry. */
+  onInstalled(term: number): void;
   /**
    * Replaces the host's `freeBytes` with a more recent measure, and sets the budget for the read sets of live
    * queries.
@@ -405,8 +441,41 @@ export interface AdminHooks {
   ): { rows: [key: string, value: unknown][]; hasMore: boolean };
 }
 
+/** The admin API reads and drops indexes through these hooks. */
+export interface IndexHooks {
+  /**
+   * Returns a page of a map in the order of an index, with the limits of {@link AdminHooks.rows}. `index` is
+   * a declared name, or the fields joined by commas. `values` select the rows by their first fields.
+   * @throws SmaltiError `BAD_OPTION` for an unknown index or an invalid value; `REJECTED` for an invalid
+   * cursor, or an index that is not ready.
+   */
+  indexRows(page: {
+    map: string;
+    index: string;
+    values?: readonly unknown[] | undefined;
+    reverse?: boolean | undefined;
+    after?: string | undefined;
+    limit: number;
+  }): { rows: [key: string, value: unknown][]; next: string | null };
+  /**
+   * Drops an index, or only its uniqueness. Resolves with false if there is nothing to drop.
+   * @throws SmaltiError `REJECTED` if the leader declares it; `VERSION_MISMATCH` if the leader knows no
+   * indexes.
+   */
+  dropIndex(
+    group: { execute(command: unknown): Promise<{ readonly result: unknown }> },
+    index: { map: string; fields: readonly string[]; isUniqueOnly: boolean },
+  ): Promise<boolean>;
+}
+
 /** A replica of a service has all hooks. Each user depends only on its own part. */
-export type ServiceHooks = HostHooks & SenderHooks & RoundHooks & QueryHooks & TaskHooks & AdminHooks;
+export type ServiceHooks = HostHooks &
+  SenderHooks &
+  RoundHooks &
+  QueryHooks &
+  TaskHooks &
+  AdminHooks &
+  IndexHooks;
 
 /** Returns undefined unless the machine is a replica of a service. */
 export function serviceOf(machine: object): ServiceHooks | undefined {

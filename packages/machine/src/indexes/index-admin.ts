@@ -1,0 +1,94 @@
+// This file lets operators see the indexes of one replica, and read rows through them.
+import { RejectCommand, SmaltiError } from '@smalti/core';
+import type { IndexHooks, IndexStatus } from '@smalti/core/internal';
+import { toError } from '../calls/failures.ts';
+import type { HandlerScope } from '../maps/machine-map.ts';
+import type { AnyStore } from '../store/writes.ts';
+import { decodeText } from '../values/binary-string.ts';
+import { countKeys, type Index, type Layout, readProgress } from './catalog.ts';
+import type { IndexAccess } from './entry-reads.ts';
+import { IndexReader } from './index-reader.ts';
+import { firstRow } from './index-work.ts';
+import type { ReplicaIndexes } from './replica-indexes.ts';
+
+const MAX_SHOWN_KEY_LENGTH = 200;
+
+/** Returns the access of a query, which may catch a rejection. */
+export function readOnlyAccess(replica: ReplicaIndexes, scope: HandlerScope): IndexAccess {
+  return {
+    scope,
+    findUsable: (layout) => replica.findUsable(scope, layout),
+    rejectWith(rejection) {
+      throw rejection;
+    },
+  };
+}
+
+/** Lists the indexes of the catalog, and then those that only this node's code declares. */
+export function listIndexes(replica: ReplicaIndexes, store: AnyStore): IndexStatus[] {
+  if (!replica.isInUse(store)) return [];
+  const catalog = replica.readCatalog(store);
+  const isTrusted = replica.isTrusted(store);
+  return layoutsOf(replica, store).map((layout) => {
+    const declared = replica.declared.filter(({ identity }) => identity === layout.identity);
+    const index = catalog.find(layout);
+    const common = {
+      map: layout.map,
+      fields: layout.fields,
+      names: declared.map(({ name }) => name),
+      isUnique: index?.isUnique ?? false,
+      isDeclaredUnique: declared.some(({ isUnique }) => isUnique),
+      rows: countKeys(store, layout.mapPrefix),
+    };
+    if (index !== undefined && isTrusted) return { ...common, ...describeProgress(store, index) };
+    const state = index === undefined ? 'pending' : 'stale';
+    return { ...common, state, rowsDone: 0, obstacle: null, duplicates: 0, duplicateKeys: [] };
+  });
+}
+
+function describeProgress(store: AnyStore, index: Index) {
+  const { prefix, phase } = index;
+  const { from, obstacle, duplicates, duplicateKeys } = readProgress(store, index.id);
+  const shorten = (key: string): string => key.slice(0, MAX_SHOWN_KEY_LENGTH);
+  const row = obstacle === null ? undefined : firstRow(store, index, from);
+  return {
+    state: phase,
+    rowsDone: phase === 'checking' ? store.count(prefix, prefix + from) : countKeys(store, prefix),
+    obstacle:
+      obstacle === null || row === undefined ? null : { kind: obstacle, key: shorten(decodeText(row[0])) },
+    duplicates,
+    duplicateKeys: duplicateKeys.map(shorten),
+  };
+}
+
+/** Implements `IndexHooks.indexRows`. */
+export function readIndexRows(
+  replica: ReplicaIndexes,
+  scope: HandlerScope,
+  { map, index: name, values = [], ...page }: Parameters<IndexHooks['indexRows']>[0],
+  maxBytes: number,
+): ReturnType<IndexHooks['indexRows']> {
+  const ofMap = layoutsOf(replica, scope.store).filter((each) => each.map === map);
+  const declared = replica.declared.filter((each) => each.map === map);
+  const layout =
+    declared.find((each) => each.name === name) ?? ofMap.find(({ fields }) => fields.join() === name);
+  if (layout === undefined) {
+    const names = ofMap.map(
+      ({ identity, fields }) => declared.find((each) => each.identity === identity)?.name ?? fields.join(),
+    );
+    const choice = names.length === 0 ? 'the map has no index' : `its indexes are ${names.join('; ')}`;
+    throw new SmaltiError('BAD_OPTION', `the index ${name} of the map ${map} was not found: ${choice}`);
+  }
+  const reader = new IndexReader(readOnlyAccess(replica, scope), { ...layout, name, isUnique: false });
+  try {
+    return reader.where(...values).page(page, maxBytes);
+  } catch (error) {
+    if (error instanceof TypeError) throw new SmaltiError('BAD_OPTION', error.message);
+    throw error instanceof RejectCommand ? toError('query', error) : error;
+  }
+}
+
+function layoutsOf(replica: ReplicaIndexes, store: AnyStore): Layout[] {
+  const all = [...replica.readCatalog(store).indexes, ...replica.declared];
+  return [...new Map<string, Layout>(all.map((each) => [each.identity, each])).values()];
+}

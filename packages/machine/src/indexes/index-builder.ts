@@ -1,0 +1,95 @@
+// The leader uses this file to stamp the state, and to send the steps of its background work one at a time.
+// It is independent of the task runner, so a hold of the tasks does not stop it.
+import { onAbort, RejectCommand, type Timer } from '@smalti/core';
+import type { TaskRunnerHost } from '@smalti/core/internal';
+import type { AnyStore } from '../store/writes.ts';
+import type { LimitedRuns } from '../time-limits/limited-runs.ts';
+import { STAMP_KEY } from './catalog.ts';
+import { encodeIndexCall } from './index-calls.ts';
+import { findStep } from './index-work.ts';
+import type { ReplicaIndexes } from './replica-indexes.ts';
+
+/** A builder that waits for memory, for a change of rows or for a version looks again after this time. */
+const WAIT_MS = 1000;
+/** A rejected step is a log entry, so it is repeated less often. */
+const REJECTED_STEP_WAIT_MS = 10_000;
+/** The task runner uses the sessions from 0 on. */
+const BUILDER_SESSION = -1;
+
+interface IndexBuilderDeps {
+  readonly indexes: ReplicaIndexes;
+  readonly runs: LimitedRuns;
+  readonly leadership: TaskRunnerHost;
+  currentState(): AnyStore;
+  logsWrites(): boolean;
+  /** Returns the memory that the holders of tickets may still use, in bytes. */
+  freeBytes(): number;
+}
+
+/** Builds the indexes during one term of this node's leadership. */
+export class IndexBuilder {
+  readonly #deps: IndexBuilderDeps;
+  /** True while a poll is queued or a step is in flight. */
+  #isBusy = false;
+  #timer: Timer | undefined;
+
+  constructor(deps: IndexBuilderDeps) {
+    this.#deps = deps;
+    onAbort([deps.leadership.signal], () => this.#timer?.cancel());
+    this.wake();
+  }
+
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /** Looks for work soon. It may be called while the state is changing. */
+  wake(): void {
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    this.#timer?.cancel();
+    void Promise.resolve().then(() => this.#work());
+  }
+
+  async #work(): Promise<void> {
+    const { leadership, runs } = this.#deps;
+    let waitMs: number | null = WAIT_MS;
+    try {
+      let next = this.#findWork();
+      while (next === 'now') {
+        const { result } = await leadership.execute(encodeIndexCall('step'), BUILDER_SESSION);
+        next = result === 'done' ? this.#findWork() : 'later';
+      }
+      if (next === null) waitMs = null;
+    } catch (error) {
+      // Any other error means that the leadership has ended, or that the state awaits its repair.
+      const { cause } = error as Error;
+      if (cause instanceof RejectCommand) {
+        const text = `a step of building the indexes has failed, and will be retried: ${cause.message}`;
+        runs.faults.warnOfTasks('@indexes', text);
+        waitMs = REJECTED_STEP_WAIT_MS;
+      }
+    }
+    this.#isBusy = false;
+    if (waitMs !== null && !leadership.signal.aborted)
+      this.#timer = runs.host.clock.setTimer(waitMs, () => this.wake());
+  }
+
+  #findWork(): 'now' | 'later' | null {
+    const { indexes, runs, leadership, currentState, logsWrites, freeBytes } = this.#deps;
+    if (leadership.signal.aborted) return null;
+    const { host } = runs;
+    const store = currentState();
+    try {
+      if (!indexes.isInUse(store)) return null;
+      if (!logsWrites()) return 'later';
+      if (/* mark: stamps-at-once */ store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term))
+        return 'now';
+      const limits = { freeBytes: freeBytes(), maxCommandBytes: host.maxCommandBytes };
+      const step = findStep(store, indexes.readCatalog(store), limits);
+      return step === null || step === 'later' ? step : 'now';
+    } finally {
+      host.checkReads();
+    }
+  }
+}

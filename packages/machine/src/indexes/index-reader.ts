@@ -1,0 +1,229 @@
+// This file implements the property `by` of a map. It turns the values, bounds and cursors of a read into a
+// range of positions, and returns the rows in that range.
+import { isOptionsObject, ServiceReason } from '@smalti/core/internal';
+import { OwnRejection } from '../calls/failures.ts';
+import type { IndexBounds, IndexListOptions, IndexPageOptions } from '../declaration/index-types.ts';
+import { PREFIX_END } from '../maps/machine-map.ts';
+import { decodeText } from '../values/binary-string.ts';
+import { decodeStored, setOwn } from '../values/value-codec.ts';
+import { type DeclaredIndex, describeIndex, type Layout } from './catalog.ts';
+import { encodeValue } from './entry-keys.ts';
+import {
+  countEntries,
+  type Entry,
+  type IndexAccess,
+  type PositionRange,
+  readEntries,
+} from './entry-reads.ts';
+
+// Node.js and browsers both have these functions.
+declare function btoa(binary: string): string;
+declare function atob(base64: string): string;
+
+type Row = [key: string, value: unknown];
+type NamedIndex = Layout & Pick<DeclaredIndex, 'name' | 'isUnique'>;
+
+const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const;
+const LIST_OPTIONS = [...BOUNDS, 'reverse', 'limit'];
+const PAGE_OPTIONS = [...LIST_OPTIONS, 'after', 'until'];
+/** A page with a fixed end has at most this many times its limit, because a client chooses that end. */
+const MAX_PAGE_GROWTH = 10;
+
+/** Gives each map with indexes its property `by`. */
+export function addIndexes(state: object, declared: readonly DeclaredIndex[], access: IndexAccess): void {
+  for (const index of declared) {
+    const map = Reflect.get(state, index.map) as { by?: Record<string, unknown> };
+    map.by ??= {};
+    setOwn(map.by, index.name, new IndexReader(access, index));
+  }
+}
+
+/** Implements `MapIndex` and `UniqueIndex`. */
+export class IndexReader {
+  readonly #access: IndexAccess;
+  readonly #index: NamedIndex;
+
+  constructor(access: IndexAccess, index: NamedIndex) {
+    this.#access = access;
+    this.#index = index;
+  }
+
+  where(...values: unknown[]): RangeReader {
+    return new RangeReader(this.#access, this.#index, values);
+  }
+
+  get(...values: unknown[]): Row | undefined {
+    const index = this.#index;
+    if (!index.isUnique) throw misuse(index, 'get needs a unique index: use where');
+    if (values.length !== index.fields.length)
+      throw misuse(
+        index,
+        `get needs a value for each of ${index.fields.join(', ')}, but has ${values.length}`,
+      );
+    const range = this.where(...values);
+    if (values.some((value) => value == null)) return undefined;
+    const [row, other] = range.list({ limit: 2 });
+    if (other === undefined) return row;
+    // The caller may not be allowed to know the keys.
+    throw new RangeError(
+      `several rows of ${index.map} have the given values of the unique index ${index.name}: change all but one. smalti status lists such rows`,
+    );
+  }
+}
+
+/** Implements `IndexRange`. */
+class RangeReader {
+  readonly #access: IndexAccess;
+  readonly #index: NamedIndex;
+  readonly #valueCount: number;
+  /** The parts of the given values. */
+  readonly #prefix: string;
+
+  constructor(access: IndexAccess, index: NamedIndex, values: readonly unknown[]) {
+    this.#access = access;
+    this.#index = index;
+    this.#valueCount = values.length;
+    this.#prefix = values.map((value, at) => this.#encode('where', value, at)).join('');
+  }
+
+  list(options: IndexListOptions<unknown> = {}): Row[] {
+    const range = this.#select('list', options, LIST_OPTIONS);
+    const { reverse = false, limit = Number.POSITIVE_INFINITY } = options;
+    this.#checkLimit(limit, 0);
+    return readEntries(this.#access, this.#index, range, reverse, limit).map((each) => this.#readRow(each));
+  }
+
+  count(bounds: IndexBounds<unknown> = {}): number {
+    return countEntries(this.#access, this.#index, this.#select('count', bounds, BOUNDS));
+  }
+
+  /** @param maxBytes ends the page with the row that brings its stored size to this number. */
+  page(
+    options: IndexPageOptions<unknown>,
+    maxBytes = Number.POSITIVE_INFINITY,
+  ): { rows: Row[]; next: string | null } {
+    let { low, high } = this.#select('page', options, PAGE_OPTIONS);
+    const { reverse = false, limit, after = null, until = null } = options;
+    this.#checkLimit(limit, 1);
+    // A cursor lies just after its position, in the direction of the read.
+    const edgeOf = (cursor: string): string => decodeCursor(this.#index, cursor) + (reverse ? '' : '\0');
+    const [lower, upper] = reverse ? [until, after] : [after, until];
+    if (lower !== null) low = /* mark: cursor-narrows */ max(low, edgeOf(lower));
+    if (upper !== null) high = min(high, edgeOf(upper));
+    const maxRows = until === null ? limit : MAX_PAGE_GROWTH * limit;
+    const entries = readEntries(this.#access, this.#index, { low, high }, reverse, maxRows + 1);
+    const rows: Row[] = [];
+    let bytes = 0;
+    for (const entry of entries) {
+      if (rows.length === maxRows || bytes >= maxBytes)
+        return { rows, next: encodeCursor(this.#index, (entries[rows.length - 1] as Entry).position) };
+      const stored = this.#readStored(entry);
+      rows.push([decodeText(entry.rowKey), decodeStored(stored)]);
+      bytes += entry.rowKey.length + stored.length;
+    }
+    return { rows, next: until };
+  }
+
+  /** Checks the options of a method, and returns the positions within their bounds. */
+  #select(method: string, options: unknown, known: readonly string[]): PositionRange {
+    const index = this.#index;
+    if (!isOptionsObject(options)) throw misuse(index, `${method} needs an object with ${known.join(', ')}`);
+    const unknown = Object.keys(options).find((key) => !known.includes(key));
+    if (unknown !== undefined)
+      throw misuse(index, `${method} has no option ${unknown}; its options are ${known.join(', ')}`);
+    if (typeof (options.reverse ?? false) !== 'boolean' || options.reverse === null)
+      throw misuse(index, 'reverse must be true or false');
+    const prefix = this.#prefix;
+    let [low, high] = [prefix, prefix + PREFIX_END];
+    for (const name of BOUNDS) {
+      const value = options[name];
+      if (value === undefined) continue;
+      if (value === null) throw misuse(index, `${name} is null: pass undefined for no bound`);
+      const part = this.#encode(name, value, this.#valueCount);
+      const isLower = name.startsWith('g') !== index.parsedFields[this.#valueCount]?.isDescending;
+      const isInclusive = name.endsWith('e');
+      const edge = prefix + part + (isLower === isInclusive ? '' : PREFIX_END);
+      // The first byte of a part is its type.
+      const type = prefix + part.charAt(0);
+      low = max(low, isLower ? edge : type);
+      high = min(high, isLower ? type + PREFIX_END : edge);
+    }
+    return { low, high };
+  }
+
+  #encode(subject: string, value: unknown, at: number): string {
+    const index = this.#index;
+    const field = index.parsedFields[at];
+    if (field === undefined)
+      throw misuse(
+        index,
+        `no field is left for a value of ${subject}: the fields are ${index.fields.join(', ')}`,
+      );
+    const part = encodeValue(value, field);
+    if (part !== null) return part;
+    const found = typeof value === 'number' ? 'NaN' : Object.prototype.toString.call(value).slice(8, -1);
+    throw misuse(
+      index,
+      `${subject} has an invalid ${found === 'NaN' ? 'number (NaN)' : `value (${found})`} for ${index.fields[at]}: pass a string, number, bigint, boolean or valid date`,
+    );
+  }
+
+  #checkLimit(limit: unknown, least: number): void {
+    if (typeof limit !== 'number' || limit < least || Math.floor(limit) !== limit)
+      throw misuse(this.#index, `limit is ${String(limit)}, but must be an integer from ${least}`);
+  }
+
+  #readRow(entry: Entry): Row {
+    return [decodeText(entry.rowKey), decodeStored(this.#readStored(entry))];
+  }
+
+  #readStored({ rowKey }: Entry): string {
+    const { store, reads } = this.#access.scope;
+    const key = this.#index.mapPrefix + rowKey;
+    /* mark: records-indexed-row */ reads?.addKey(key);
+    const stored = store.get(key);
+    if (stored !== undefined) return stored;
+    throw new RangeError(
+      `${describeIndex(this.#index)} has an entry without a row: drop the index, and declare it again`,
+    );
+  }
+}
+
+/** A cursor is safe in a URL. It has no id, so it outlives a rebuild. */
+function encodeCursor(layout: Layout, position: string): string {
+  return (
+    cursorPrefixOf(layout) + btoa(position).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+  );
+}
+
+/** A forged cursor is harmless, because every position only narrows a range. */
+function decodeCursor(index: NamedIndex, cursor: unknown): string {
+  const prefix = cursorPrefixOf(index);
+  try {
+    if (typeof cursor === 'string' && cursor.startsWith(prefix))
+      return atob(cursor.slice(prefix.length).replaceAll('-', '+').replaceAll('_', '/'));
+  } catch {
+    // The rejection below covers invalid Base64 too.
+  }
+  const text = `the cursor is invalid, or belongs to another index than ${index.name}: pass the next of an earlier page, or start again without a cursor`;
+  throw new OwnRejection(ServiceReason.invalidInput, text);
+}
+
+/** Returns the FNV-1a hash of the definition, and a separator. */
+function cursorPrefixOf({ identity }: Layout): string {
+  let hash = 0x811c_9dc5;
+  for (let i = 0; i < identity.length; i++) hash = Math.imul(hash ^ identity.charCodeAt(i), 0x0100_0193);
+  return `${(hash >>> 0).toString(36)}.`;
+}
+
+function misuse({ map, name }: NamedIndex, text: string): TypeError {
+  return new TypeError(`invalid read of ${map}.by.${name}: ${text}`);
+}
+
+function max(a: string, b: string): string {
+  return a > b ? a : b;
+}
+
+function min(a: string, b: string): string {
+  return a < b ? a : b;
+}

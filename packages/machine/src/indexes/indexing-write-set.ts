@@ -1,0 +1,137 @@
+// This file adds the entries of all indexes to the writes of a command. So they are logged with their rows,
+// and count against the same limits.
+import { OwnRejection } from '../calls/failures.ts';
+import { WriteSet, type WriteSetDeps } from '../calls/write-set.ts';
+import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import { pathOf } from '../declaration/map-declarations.ts';
+import { PREFIX_END } from '../maps/machine-map.ts';
+import { encodeStored } from '../values/value-codec.ts';
+import { CATALOG_KEY, type Catalog, countKeys, type Index, type Layout, STAMP_KEY } from './catalog.ts';
+import { encodeParts, hasAllValues } from './entry-keys.ts';
+import { computeEntries, type IndexAccess, partsOf } from './entry-reads.ts';
+import type { ReplicaIndexes } from './replica-indexes.ts';
+
+/** Gives one run of a command access to the leader's fork, and keeps the indexes of that fork. */
+export class IndexingWriteSet extends WriteSet implements IndexAccess {
+  readonly replica: ReplicaIndexes;
+  readonly #stamp: string;
+  /** Null until the run first needs the catalog. */
+  #catalog: Catalog | null = null;
+  /** The parts that the run has given to rows in each unique index, by the keys of those rows. */
+  readonly #claims = new Map<Index, Map<string, string>>();
+  #unfinishedUpdates = 0;
+
+  /** @param stamp the stamp of this leader's term. */
+  constructor(deps: WriteSetDeps, replica: ReplicaIndexes, stamp: string) {
+    super(deps);
+    this.replica = replica;
+    this.#stamp = stamp;
+  }
+
+  get scope(): this {
+    return this;
+  }
+
+  /** A rejection rolls all writes back, so an update that it has interrupted is harmless. */
+  override get isTorn(): boolean {
+    return super.isTorn || (this.#unfinishedUpdates > 0 && this.rejection === null);
+  }
+
+  /**
+   * Returns the catalog. The first call in a term stamps the state, rebuilds the indexes if this replica
+   * distrusts them, and adds the declared ones.
+   */
+  openCatalog(): Catalog {
+    if (this.#catalog !== null) return this.#catalog;
+    const { store, replica } = this;
+    const stored = replica.readCatalog(store);
+    const isStamped = store.get(STAMP_KEY) === this.#stamp;
+    const isIntact = isStamped || /* mark: leader-trusts */ replica.isTrusted(store);
+    const catalog = (isIntact ? stored : stored.rebuilt(store)).withDeclared(replica.declared, store);
+    this.#unfinishedUpdates += 1;
+    if (!isStamped) super.write(STAMP_KEY, this.#stamp);
+    if (catalog !== stored) this.setCatalog(catalog);
+    this.#unfinishedUpdates -= 1;
+    this.#catalog = catalog;
+    return catalog;
+  }
+
+  setCatalog(catalog: Catalog): void {
+    super.write(CATALOG_KEY, catalog.encode());
+    this.#catalog = catalog;
+  }
+
+  findUsable(layout: Layout): Index | undefined {
+    const index = this.openCatalog().find(layout);
+    return index?.phase === 'building' ? undefined : index;
+  }
+
+  override write(key: string, value: string | undefined): boolean {
+    if (key.startsWith(HIDDEN_PREFIX)) return super.write(key, value);
+    const catalog = this.openCatalog();
+    // A row must never become too large to delete.
+    if (value !== undefined) this.checkSize(catalog.deletionBytes(key, value, this.maxBytes));
+    let previous: string | undefined | null = null;
+    this.#unfinishedUpdates += 1;
+    for (const index of /* mark: maintains-catalog */ catalog.indexes) {
+      if (!key.startsWith(index.mapPrefix)) continue;
+      if (previous === null) previous = this.store.get(key);
+      this.#updateEntry(index, key.slice(index.mapPrefix.length), previous, value);
+    }
+    const existed = super.write(key, value);
+    this.#unfinishedUpdates -= 1;
+    return existed;
+  }
+
+  /** A handler can clear only a whole map. */
+  override clear(from: string, to: string): void {
+    const { indexes } = this.openCatalog();
+    this.#unfinishedUpdates += 1;
+    for (const index of indexes) {
+      if (/* mark: clears-entries */ index.mapPrefix !== from) continue;
+      super.clear(index.prefix, index.prefix + PREFIX_END);
+      this.#claims.delete(index);
+    }
+    super.clear(from, to);
+    this.#unfinishedUpdates -= 1;
+  }
+
+  /**
+   * Rejects the call if it has given a row the values of another. It runs after the handler, so that a
+   * command may swap two values.
+   */
+  checkUnique(): void {
+    for (const [index, claims] of this.#claims) {
+      if (claims.size === 0) continue;
+      const count = this.#counterOf(index);
+      if (![...claims.values()].some((parts) => /* mark: unique-count */ count(parts) > 1)) continue;
+      // The caller may not be allowed to know the other row.
+      const text = `another row of ${index.map} has the same ${index.fields.map(pathOf).join(' and ')}`;
+      this.rejectWith(new OwnRejection('duplicate', text));
+    }
+  }
+
+  #updateEntry(index: Index, rowKey: string, previous: string | undefined, value: string | undefined): void {
+    const { prefix, parsedFields } = index;
+    const before = previous === undefined ? undefined : encodeParts(previous, parsedFields);
+    const after = value === undefined ? undefined : encodeParts(value, parsedFields);
+    if (before === after) return;
+    if (before !== undefined) super.write(prefix + before + rowKey, undefined);
+    if (after !== undefined) super.write(prefix + after + rowKey, encodeStored(after.length));
+    if (!(/* mark: enforces-flag */ index.isUnique)) return;
+    const claims = this.#claims.get(index) ?? new Map<string, string>();
+    this.#claims.set(index, claims);
+    if (after !== undefined && hasAllValues(value as string, parsedFields)) claims.set(rowKey, after);
+    else claims.delete(rowKey);
+  }
+
+  /** Returns a function that counts the rows with given parts. */
+  #counterOf(index: Index): (parts: string) => number {
+    if (/* mark: unique-while-building */ index.phase !== 'building')
+      return (parts) => countKeys(this.store, index.prefix + parts);
+    const counts = new Map<string, number>();
+    for (const parts of computeEntries(this, index).map(partsOf))
+      counts.set(parts, (counts.get(parts) ?? 0) + 1);
+    return (parts) => counts.get(parts) ?? 0;
+  }
+}
