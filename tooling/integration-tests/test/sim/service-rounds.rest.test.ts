@@ -396,6 +396,8 @@ describe('a group with a service', () => {
   });
 
   it('fails the descriptor check that older Raft packages call', () => {
-    expect(() => checkDescriptor(new WordService().descriptor, 'state-machine')).toThrow('state-machine 3');
+    expect(() => checkDescriptor(new WordService().descriptor, 'state-machine')).toThrow(
+      `state-machine ${SERVICE_CONTRACT_VERSION}`,
+    );
   });
 });
