@@ -2,6 +2,7 @@ import type { Bug } from '../bug.ts';
 import { BATCH_BUGS } from './batches.ts';
 import { CLIENT_BUGS } from './clients.ts';
 import { DATA_BUGS } from './data.ts';
+import { INDEX_BUGS } from './indexes.ts';
 import { JOB_BUGS } from './jobs.ts';
 import { LEAK_BUGS } from './leaks.ts';
 import { LOCK_BUGS } from './locks.ts';
@@ -16,4 +17,5 @@ export const BUGS: readonly Bug[] = [
   ...CLIENT_BUGS,
   ...LEAK_BUGS,
   ...SERVICE_BUGS,
+  ...INDEX_BUGS,
 ];
