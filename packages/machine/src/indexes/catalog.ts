@@ -105,8 +105,6 @@ export function describeIndex({ map, fields }: Definition): string {
 
 /** An immutable catalog. A method that changes nothing returns the same object. */
 export class Catalog {
-  static readonly EMPTY = new Catalog({ lastId: 0, indexes: [], garbage: [] });
-
   readonly lastId: number;
   readonly indexes: readonly Index[];
   readonly garbage: readonly number[];
@@ -192,3 +190,5 @@ export class Catalog {
     return new Catalog({ lastId: id, indexes, garbage });
   }
 }
+
+export const EMPTY_CATALOG = new Catalog({ lastId: 0, indexes: [], garbage: [] });

@@ -8,6 +8,7 @@ import {
   CATALOG_KEY,
   Catalog,
   type DeclaredIndex,
+  EMPTY_CATALOG,
   type Index,
   type Layout,
   layoutOf,
@@ -22,7 +23,7 @@ export class ReplicaIndexes {
   #trust = IndexTrust.NONE;
   /** A queued query may read an earlier state, which keeps the trust that it had. */
   readonly #trustBySnapshot = new WeakMap<AnyStore, IndexTrust>();
-  #lastRead: readonly [stored: string | undefined, catalog: Catalog] = [undefined, Catalog.EMPTY];
+  #lastRead: readonly [stored: string | undefined, catalog: Catalog] = [undefined, EMPTY_CATALOG];
 
   constructor({ indexes }: HandlerTable, cluster: () => string) {
     this.declared = indexes.map((each) => ({ ...each, ...layoutOf(each) }));
@@ -66,7 +67,7 @@ export class ReplicaIndexes {
 
   readCatalog(store: AnyStore): Catalog {
     const stored = store.get(CATALOG_KEY);
-    if (stored === undefined) return Catalog.EMPTY;
+    if (stored === undefined) return EMPTY_CATALOG;
     if (stored !== this.#lastRead[0])
       this.#lastRead = [stored, new Catalog(decodeStored(stored) as StoredCatalog)];
     return this.#lastRead[1];
