@@ -26,11 +26,18 @@ const PINNED_SEEDS = [
 const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 /** Together, these seeds reach every situation of the service's workload, and of slow loads. */
-const SERVICE_SEEDS = ['service-333', 'paged-service-29', 'paged-service-3', 'service-29'];
+const SERVICE_SEEDS = [
+  'service-333',
+  'paged-service-29',
+  'paged-service-3',
+  'service-29',
+  'paged-service-7004',
+];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
   'service-11': 'service outcome out-of-memory',
   'paged-service-35': 'fault missed-wake',
+  'paged-service-7002': 'service page that shows its resent command',
   'service-104': 'greedy small command with a large write',
   // All of its clients still have the old definition after the upgrade.
   'paged-service-211639225': 'fault greedy-caller',

@@ -248,7 +248,7 @@ export class QueryQueue {
       if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED') {
         query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet());
         // The writes since a pinned state could not mark the query.
-        if (query.state?.snapshot != null) query.call[MARK_STALE]?.();
+        if (/* mark: moved-pin */ query.state?.snapshot != null) query.call[MARK_STALE]?.();
       }
       if (isDeferred(outcome)) this.#deferred.add(query.call);
       this.#settle(query, outcome);

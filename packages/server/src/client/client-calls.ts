@@ -363,7 +363,7 @@ export class ClientCalls {
       const reply = queries.reserve();
       // A rejection has no position, but the page should show its cause too.
       const { index } = 'at' in end ? end.at : readBriefStatus(this.#context.group).applied;
-      stores.holdReply(index, () => reply(send));
+      /* mark: holds-reply */ stores.holdReply(index, () => reply(send));
     }
   }
 

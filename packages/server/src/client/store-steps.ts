@@ -111,7 +111,7 @@ export class StoreSteps {
   }
 
   get #hasNewStores(): boolean {
-    return this.#new.size + this.deferredCount > 0;
+    return /* mark: new-stores */ this.#new.size + this.deferredCount > 0;
   }
 
   get #appliedIndex(): number {
@@ -206,7 +206,7 @@ export class StoreSteps {
     this.#step = {
       state,
       isComplete: !this.#hasNewStores,
-      waiting: new Set(this.#stale),
+      waiting: /* mark: step-stores */ new Set(this.#stale),
       runsInFlight: 0,
       changes: new Map(),
       endings: new Map(),
@@ -231,7 +231,7 @@ export class StoreSteps {
         if (!signal.aborted) tenant.timed(() => this.#finishRun(step, store, outcome));
         outbox.wake();
       },
-      { source, signal, state: step.state },
+      { source, signal, state: /* mark: step-pin */ step.state },
     );
   }
 

@@ -58,6 +58,8 @@ export interface ServiceShape {
    * `upgrade`. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once.
    */
   readonly origin: 'new' | 'rolling switch' | 'unversioned switch';
+  /** True if the clients also have stores. */
+  readonly hasPages?: boolean;
 }
 
 /** What an application does. Each file in `workloads/` exports one as `workload`. */
@@ -242,7 +244,7 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     // The greedy holder comes before the faults, and so before a rolling switch.
     hasGreedyHolder: drawn.hasGreedyHolder && origin !== 'rolling switch',
     hasQueueControls: false,
-    service: { isPaged, origin },
+    service: { isPaged, origin, hasPages: number % 2 === 0 },
   };
   const fits = ({ suits }: Fault) => suits?.(shape) !== false;
   const draw = (isSolo: boolean, count: number) =>

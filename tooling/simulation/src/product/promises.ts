@@ -414,6 +414,18 @@ export const PROMISES = {
     conditions:
       'It may skip results in between. After two abrupt losses of a connection in a row, a client waits up to 2 s before it resends the query. Further losses raise that wait to 4 s, 30 s and 2 minutes.',
   },
+  'pages-agree': {
+    subject: 'Services',
+    text: "Together, the results of a client's stores are those of one committed state, also after a failover.",
+    conditions:
+      'A store that the client withholds after repeated losses of its connection keeps its old result. [Live stores](services.md#how-stores-move-together) lists all limits.',
+  },
+  'pages-show-own-writes': {
+    subject: 'Services',
+    text: "When a client's command resolves, the client's stores show its writes, or a later state.",
+    conditions:
+      'A reply waits at most one second for the stores, and not for one that is withheld or awaits a retry.',
+  },
 } satisfies Record<string, ProductPromise>;
 
 export type PromiseName = keyof typeof PROMISES;

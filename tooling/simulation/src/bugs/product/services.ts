@@ -3,6 +3,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { CLIENTS, forced } from './forced-plan.ts';
 
 const LINK_FILE = 'packages/client/src/link.ts';
+const STEPS_FILE = 'packages/server/src/client/store-steps.ts';
 
 function withService(faults: string[], service: Partial<ServiceShape>, shape: Partial<Shape> = {}) {
   return forced([], faults, { ...shape, service: { isPaged: false, origin: 'new', ...service } });
@@ -18,6 +19,7 @@ const withTickets = withService(
   {},
   { clients: 3, credential: 'ticket', maxDelayMs: 40 },
 );
+const withPages = withService(['lost-replies', 'lagging-nodes'], { hasPages: true }, CLIENTS);
 const withDamage = withService(['unreadable-chunk'], { isPaged: true });
 
 /** Bugs in the rounds, callers, scheduler and live queries of a service. */
@@ -179,6 +181,42 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'Live queries do not run again when a snapshot replaces the state',
       seed: 33,
       marks: { 'install-marks-all': 'undefined' },
+    },
+  }),
+  ...bugsFor(withPages, /^pages-agree.*never one state/, {
+    'step-reads-newest-state': {
+      what: 'The runs of a step read the newest state, so a write between them tears the page',
+      seed: 30,
+      maxSeeds: 200,
+      marks: { 'step-pin': 'undefined' },
+    },
+    'moved-pin-marks-no-store': {
+      what: 'A store misses the writes between the pin of its step and its run',
+      seed: 30,
+      maxSeeds: 200,
+      marks: { 'moved-pin': 'null' },
+    },
+    'step-leaves-in-parts': {
+      what: 'A step takes only as many stale stores as may run at once',
+      marks: { 'step-stores': 'new Set([...this.#stale].slice(0, 16))' },
+      also: [
+        {
+          file: STEPS_FILE,
+          find: 'this.#stale.clear();',
+          replace: 'for (const each of this.#step.waiting) this.#stale.delete(each);',
+        },
+      ],
+    },
+  }),
+  ...bugsFor(withPages, /^pages-show-own-writes/, {
+    'reply-is-not-held': {
+      what: "The reply to a command does not wait for the client's stores",
+      marks: { 'holds-reply': 'reply(send)' },
+    },
+    'new-store-holds-no-reply': {
+      what: 'The reply to a resent command overtakes the stores, which still show the results of the last connection',
+      seed: 4,
+      marks: { 'new-stores': '0' },
     },
   }),
   ...bugsFor(

@@ -6,6 +6,7 @@ import { MAX_RECOVERY_MS } from '../world.ts';
 import { apiOf, hasServiceApi, type ServiceApi } from './api.ts';
 import { Callers } from './callers.ts';
 import type { Deployment } from './deployment.ts';
+import { Pages } from './pages.ts';
 import { Readers } from './readers.ts';
 
 const LIVE_QUERIES_PER_PROCESS = 3;
@@ -24,6 +25,7 @@ export const SERVICE_WORKLOAD: Workload = {
     ...['the watchdog', 'a read'].map((each) => `handler that ${each} ends`),
     ...['write set', 'internal command', 'action', 'command without a grant'].map((each) => `denied ${each}`),
     ...['member', 'client'].map((each) => `live result on a ${each}`),
+    ...['with a new view', 'that shows its own command'].map((each) => `page ${each}`),
     'handler that runs again',
     'restart with edited code',
     'scheduled command',
@@ -44,6 +46,7 @@ export const SERVICE_WORKLOAD: Workload = {
   create(cluster) {
     const deployment = cluster.deployment as Deployment;
     const [callers, readers] = [new Callers(cluster, deployment), new Readers(cluster, deployment.ledger)];
+    const pages = new Pages(cluster);
     return {
       async run(app) {
         while (!deployment.isReady) await app.sleep(100);
@@ -65,12 +68,14 @@ export const SERVICE_WORKLOAD: Workload = {
           ...Array.from({ length: hasServiceApi(app) ? LIVE_QUERIES_PER_PROCESS : 0 }, () =>
             app.runThroughOutages('live-queries-follow', readers.follow(app)),
           ),
+          pages.run(app),
         ]);
       },
       async check(app) {
         await finishTasks(cluster, deployment, app);
         await deployment.ledger.occurrences.waitForNext(apiOf(app), () => deployment.leaderRepeats);
         await readers.waitForFinalResults();
+        await pages.waitForFinalViews();
         for (const { host, process } of cluster.nodes) {
           const reader = new App(cluster, host, process?.api as never, true);
           for (const map of ['records', 'recent'] as const)
