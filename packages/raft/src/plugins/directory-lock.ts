@@ -108,8 +108,11 @@ export class DirectoryLock {
 
   /** Returns the disk for the store, through which this class learns whether the store holds the lock. */
   #observedDisk(): Disk {
+    const disk = this.#disk;
+    // A store may replace the method with a wrapper of the observed one.
+    const ownLock = disk.lock.bind(disk);
     const lock: Disk['lock'] = (path, done) =>
-      this.#disk.lock(path, (error, held) => {
+      ownLock(path, (error, held) => {
         if (error !== null || path !== STORE_PATHS.lock) return done(error, held);
         this.#isHeldByStore = true;
         done(null, {
@@ -119,7 +122,6 @@ export class DirectoryLock {
           },
         });
       });
-    const disk = this.#disk;
     // The target is a copy, because a proxy may not replace the read-only properties of its target.
     return new Proxy<Disk>(Object.setPrototypeOf({ ...disk }, Object.getPrototypeOf(disk)), {
       get(_, key) {

@@ -178,6 +178,22 @@ describe('composeNode', () => {
     expect(node.address).toBe('n1');
   });
 
+  it('lets a store wrap the methods of its disk in place', async () => {
+    let opened = 0;
+    const logStore = (context: LogStoreContext) => {
+      const { disk } = context;
+      const { open, lock } = disk;
+      disk.lock = (...args) => lock(...args);
+      disk.open = (...args) => {
+        opened += 1;
+        open(...args);
+      };
+      return openWal({ ...context, options });
+    };
+    await using _node = await compose({ logStore });
+    expect(opened).toBeGreaterThan(0);
+  });
+
   it('accepts a store that has locked the directory beforehand', async () => {
     const store = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n1'), options });
     await using node = await compose({ logStore: () => store });
