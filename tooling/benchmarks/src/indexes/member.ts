@@ -1,0 +1,70 @@
+/**
+ * `node member.ts TASK` runs one of three paged members. It stores the cards without an index, or it declares
+ * the index and writes until that is built. It prints its result, and runs until its input ends.
+ */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { openSmalti, RejectCommand } from 'smalti';
+import { cardRow, declared, unindexed } from './card-services.ts';
+
+export interface MemberTask {
+  readonly phase: 'fill' | 'backfill';
+  readonly rows: number;
+  readonly index: number;
+  readonly addresses: readonly string[];
+  readonly data: string;
+}
+
+export interface BackfillResult {
+  readonly ms: number;
+  /** The durations of this member's writes, in milliseconds, in ascending order. */
+  readonly writesMs: readonly number[];
+  readonly elections: number;
+}
+
+const FILL_BATCH_ROWS = 500;
+const WRITE_GAP_MS = 20;
+
+const { phase, rows, index, addresses, data } = JSON.parse(process.argv[2] ?? '{}') as MemberTask;
+const options = {
+  data,
+  listen: addresses[index] as string,
+  peers: addresses.toSpliced(index, 1),
+  key: 'k'.repeat(64),
+  paging: { cacheBytes: 4 * 2 ** 20, overlayBytes: 16 * 2 ** 20 },
+};
+
+async function report(result: unknown): Promise<void> {
+  process.stdout.write(`${JSON.stringify(result)}\n`);
+  await once(process.stdin.resume(), 'end');
+}
+
+if (phase === 'fill') {
+  await using member = await openSmalti({ ...options, machine: unindexed });
+  for (let from = 0; index === 0 && from < rows; from += FILL_BATCH_ROWS) {
+    const length = Math.min(FILL_BATCH_ROWS, rows - from);
+    await member.commands.put(Array.from({ length }, (_, number) => cardRow(from + number, rows)));
+  }
+  if (index === 0) await member.group.checkpoints.take();
+  await report(null);
+} else {
+  await using member = await openSmalti({ ...options, machine: declared });
+  const [startedAt, { term }] = [performance.now(), member.group.status()];
+  const isBuilt = () =>
+    member.queries.count('').then(
+      () => true,
+      (error: Error) => (error.cause instanceof RejectCommand ? false : Promise.reject(error)),
+    );
+  const writesMs: number[] = [];
+  for (let number = index; !(await isBuilt()); number += addresses.length) {
+    const sentAt = performance.now();
+    await member.commands.put([cardRow((number * 104_729) % rows, rows, { rank: -number })]);
+    writesMs.push(performance.now() - sentAt);
+    await sleep(WRITE_GAP_MS);
+  }
+  await report({
+    ms: performance.now() - startedAt,
+    writesMs: writesMs.sort((a, b) => a - b),
+    elections: member.group.status().term - term,
+  } satisfies BackfillResult);
+}
