@@ -286,6 +286,8 @@ describe('the declaration of an index', () => {
     };
     // @ts-expect-error An array has no order.
     mapOf<Card>().index('x', ['tags']);
+    // @ts-expect-error A dot separates the properties of a path.
+    mapOf<{ 'a.b': 1; c: 1 }>().index('x', ['a.b']);
     expect(defineService({ name: 'x', state, commands: { mistakes } }).commandNames).toEqual(['mistakes']);
   });
 });

@@ -110,7 +110,7 @@ describe('the entries of a command', () => {
     const long = 'x'.repeat(510);
     expect(replica.write(['k', { a: long }])).toBeUndefined();
     expect(replica.write(['k', { a: long, b: long }])).toBeUndefined();
-    expect(replica.write(['k', { a: long, b: long, c: 'x'.repeat(470) }])).toBe('too-large');
+    expect(replica.write(['k', { a: long, b: long, c: 'x'.repeat(454) }])).toBe('too-large');
     expect(replica.write(['k'])).toBeUndefined();
   });
 
@@ -253,36 +253,42 @@ describe('a backfill', () => {
     expect([count(replica), replica.hooks.nextTaskAt()]).toEqual([LARGE, Infinity]);
   });
 
-  it('lets scheduled commands wait without an attempt, and tries only one of them each second', async () => {
-    let freeBytes = 1e9;
+  it('leaves the pace of a paged node to other writes, but stamps at once', async () => {
+    let isPaced = true;
+    const replica = new IndexedReplica(plain).fill(LARGE).successor(byRank, { isPaced: () => isPaced });
+    replica.page();
+    lead(replica);
+    await flush();
+    expect(replica.indexes).toMatchObject([{ state: 'building', rowsDone: 0 }]);
+    isPaced = false;
+    replica.settle();
+    await flush();
+    expect([count(replica), replica.keys('byRank', [7])]).toEqual([LARGE, ['r7']]);
+  });
+
+  it('lets scheduled commands wait without an attempt, and spreads their retries', async () => {
+    let freeBytes = 0;
     const host = { freeBytes: (isLimited: boolean) => (isLimited ? freeBytes : 1e9) };
     const replica = new IndexedReplica(plain).fill(LARGE).successor(byRank, host);
-    freeBytes = 0;
+    const tasks = () =>
+      byRank
+        .scheduled({ query: async (call: never) => ({ result: replica.machine.query(call) }) } as never)
+        .list();
     replica.round(byRank.command('readLater', ['byRank', [], 'count']));
-    Object.defineProperty(replica, 'context', {
-      get: () => ({ at: { term: 2, index: replica.log.length + 1 }, time: replica.now + 7, version: 1 }),
-    });
-    const pass = async (turns: number) => {
-      for (let i = 0; i < turns; i++) {
-        await flush();
-        replica.settle();
-      }
-    };
     lead(replica);
-    await pass(1);
-    const [entries, startedAt] = [replica.log.length, replica.now];
-    await pass(4);
-    expect(replica.log.length - entries).toBeLessThanOrEqual((3 * (replica.now - startedAt)) / 1000);
-    expect(replica.hooks.stats().scheduled.find(({ name }) => name === 'read')).toMatchObject({
-      pending: 20,
-      failed: 0,
-    });
+    await flush();
+    const waiting = await tasks();
+    expect(waiting.map(({ attempts, error }) => [attempts, error])).toEqual(Array(20).fill([0, null]));
+    expect(new Set(waiting.map(({ nextAt }) => nextAt))).toEqual(
+      new Set(waiting.map((_, at) => 1_007 + 10 * at)),
+    );
     freeBytes = 1e9;
-    await pass(8);
-    expect(replica.hooks.stats().scheduled.find(({ name }) => name === 'read')).toMatchObject({
-      pending: 0,
-      failed: 0,
-    });
+    Object.defineProperty(replica, 'context', { value: { ...replica.context, time: 5_000 } });
+    replica.now = 5_000;
+    replica.build();
+    replica.settle();
+    await flush();
+    expect(await tasks()).toEqual([]);
   });
 });
 
@@ -382,7 +388,8 @@ describe('a unique index', () => {
       undefined,
     ]);
     replica.write(['r2000']);
-    replica.build();
+    // The scan starts again at the repaired duplicate.
+    expect(replica.build()).toBe(2);
     expect(replica.indexes).toMatchObject([{ duplicates: 1, duplicateKeys: ['r2099', 'r2100'] }]);
   });
 

@@ -12,7 +12,11 @@ type PathOf<V, Depth extends unknown[] = []> = 0 extends 1 & V
     : V extends Scalar | Uint8Array | readonly unknown[]
       ? never
       : {
-          [K in keyof V & string]-?: V[K] extends Scalar ? K : `${K}.${PathOf<V[K], [...Depth, 0]>}`;
+          [K in keyof V & string]-?: K extends `-${string}` | `${string}.${string}`
+            ? never
+            : V[K] extends Scalar
+              ? K
+              : `${K}.${PathOf<V[K], [...Depth, 0]>}`;
         }[keyof V & string];
 
 type FieldOf<V> = PathOf<V> | `-${PathOf<V>}`;

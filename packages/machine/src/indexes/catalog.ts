@@ -21,6 +21,9 @@ export const STAMP_KEY = `${INDEX_ROWS_PREFIX}stamp`;
  */
 export const PHASES = ['building', 'checking', 'ready'] as const;
 
+/** An upper bound on the bytes of a command that deletes one row, besides its keys. */
+const DELETION_FRAMING_BYTES = 160;
+
 /** The map and the fields identify an index. */
 export interface Definition {
   readonly map: string;
@@ -64,11 +67,14 @@ export interface Progress {
   readonly obstacle: 'memory' | 'size' | null;
   /** The number of rows that have the values of the row before them. */
   readonly duplicates: number;
-  /** The keys of the first two rows with the same values, or none. */
-  readonly duplicateKeys: readonly string[];
+  /** The parts of the first of those rows, as a binary string, or nothing. */
+  readonly duplicateParts: string;
 }
 
-export const NO_PROGRESS: Progress = { from: '', obstacle: null, duplicates: 0, duplicateKeys: [] };
+/** These fields are stored as bytes, because they need not be valid text. */
+type BinaryField = 'from' | 'duplicateParts';
+
+export const NO_PROGRESS: Progress = { from: '', obstacle: null, duplicates: 0, duplicateParts: '' };
 
 export function layoutOf({ map, fields }: Definition): Layout {
   const identity = JSON.stringify([map, ...fields]);
@@ -86,12 +92,17 @@ export function progressKeyOf(id: number): string {
 export function readProgress(store: AnyStore, id: number): Progress {
   const stored = store.get(progressKeyOf(id));
   if (stored === undefined) return NO_PROGRESS;
-  const row = decodeStored(stored) as Omit<Progress, 'from'> & { readonly from: Uint8Array };
-  return { ...row, from: fromCharCodes(row.from) };
+  const row = decodeStored(stored) as Omit<Progress, BinaryField> & Record<BinaryField, Uint8Array>;
+  return { ...row, from: fromCharCodes(row.from), duplicateParts: fromCharCodes(row.duplicateParts) };
 }
 
 export function encodeProgress(progress: Progress): string {
-  return encodeStored({ ...progress, from: binaryToBytes(progress.from) });
+  const { from, duplicateParts } = progress;
+  return encodeStored({
+    ...progress,
+    from: binaryToBytes(from),
+    duplicateParts: binaryToBytes(duplicateParts),
+  });
 }
 
 export function countKeys(store: AnyStore, prefix: string): number {
@@ -120,7 +131,7 @@ export class Catalog {
   }
 
   /**
-   * Returns the bytes of the keys that the deletion of a row logs, or 0 for a row that is far too small to
+   * Returns an upper bound on the command that deletes a row, or 0 for a row that is far too small to
    * reach `maxBytes`. Several entries can together be larger than their row.
    */
   deletionBytes(key: string, value: string, maxBytes: number): number {
@@ -130,7 +141,7 @@ export class Catalog {
       .reduce(
         (sum, { prefix, parsedFields }) =>
           sum + prefix.length + encodeParts(value, parsedFields).length + key.length,
-        key.length,
+        key.length + DELETION_FRAMING_BYTES,
       );
   }
 

@@ -8,7 +8,7 @@ import { decodeText } from '../values/binary-string.ts';
 import { countKeys, type Index, type Layout, readProgress } from './catalog.ts';
 import type { IndexAccess } from './entry-reads.ts';
 import { IndexReader } from './index-reader.ts';
-import { firstRow } from './index-work.ts';
+import { firstRow, rowsOf } from './index-work.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
 const MAX_SHOWN_KEY_LENGTH = 200;
@@ -48,16 +48,16 @@ export function listIndexes(replica: ReplicaIndexes, store: AnyStore): IndexStat
 
 function describeProgress(store: AnyStore, index: Index) {
   const { prefix, phase } = index;
-  const { from, obstacle, duplicates, duplicateKeys } = readProgress(store, index.id);
-  const shorten = (key: string): string => key.slice(0, MAX_SHOWN_KEY_LENGTH);
+  const { from, obstacle, duplicates, duplicateParts } = readProgress(store, index.id);
+  const [first, second] = duplicates === 0 ? [] : rowsOf(store, prefix + duplicateParts, '');
+  const shorten = (key: string): string => decodeText(key).slice(0, MAX_SHOWN_KEY_LENGTH);
   const row = obstacle === null ? undefined : firstRow(store, index, from);
   return {
     state: phase,
     rowsDone: phase === 'checking' ? store.count(prefix, prefix + from) : countKeys(store, prefix),
-    obstacle:
-      obstacle === null || row === undefined ? null : { kind: obstacle, key: shorten(decodeText(row[0])) },
+    obstacle: obstacle === null || row === undefined ? null : { kind: obstacle, key: shorten(row[0]) },
     duplicates,
-    duplicateKeys: duplicateKeys.map(shorten),
+    duplicateKeys: first && second ? [shorten(first[0]), shorten(second[0])] : [],
   };
 }
 

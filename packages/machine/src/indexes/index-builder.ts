@@ -13,6 +13,8 @@ import type { ReplicaIndexes } from './replica-indexes.ts';
 const WAIT_MS = 1000;
 /** A rejected step is a log entry, so it is repeated less often. */
 const REJECTED_STEP_WAIT_MS = 10_000;
+/** A builder that waits for a checkpoint looks again after this time. */
+const PACED_WAIT_MS = 100;
 /** The task runner uses the sessions from 0 on. */
 const BUILDER_SESSION = -1;
 
@@ -56,11 +58,11 @@ export class IndexBuilder {
     let waitMs: number | null = WAIT_MS;
     try {
       let next = this.#findWork();
-      while (next === 'now') {
+      while (next === 0) {
         const { result } = await leadership.execute(encodeIndexCall('step'), BUILDER_SESSION);
-        next = result === 'done' ? this.#findWork() : 'later';
+        next = result === 'done' ? this.#findWork() : WAIT_MS;
       }
-      if (next === null) waitMs = null;
+      waitMs = next;
     } catch (error) {
       // Any other error means that the leadership has ended, or that the state awaits its repair.
       const { cause } = error as Error;
@@ -75,19 +77,22 @@ export class IndexBuilder {
       this.#timer = runs.host.clock.setTimer(waitMs, () => this.wake());
   }
 
-  #findWork(): 'now' | 'later' | null {
+  /** Returns the milliseconds until a step may be possible, or null if no work is left. */
+  #findWork(): number | null {
     const { indexes, runs, leadership, currentState, logsWrites, freeBytes } = this.#deps;
     if (leadership.signal.aborted) return null;
     const { host } = runs;
     const store = currentState();
     try {
       if (!indexes.isInUse(store)) return null;
-      if (!logsWrites()) return 'later';
-      if (/* mark: stamps-at-once */ store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term))
-        return 'now';
+      if (!logsWrites()) return WAIT_MS;
+      if (/* mark: stamps-at-once */ store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term)) return 0;
       const limits = { freeBytes: freeBytes(), maxCommandBytes: host.maxCommandBytes };
       const step = findStep(store, indexes.readCatalog(store), limits);
-      return step === null || step === 'later' ? step : 'now';
+      if (step === null) return null;
+      // A step would use up the changes that a paged node may apply meanwhile, and so delay all other writes.
+      if (host.isPaced?.()) return PACED_WAIT_MS;
+      return step === 'later' ? WAIT_MS : 0;
     } finally {
       host.checkReads();
     }

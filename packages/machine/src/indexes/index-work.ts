@@ -5,10 +5,10 @@ import { COPIES_IN_MEMORY } from '../calls/write-set.ts';
 import { PREFIX_END } from '../maps/machine-map.ts';
 import { memoryOf } from '../store/store.ts';
 import type { AnyStore } from '../store/writes.ts';
-import { decodeText, encodeText } from '../values/binary-string.ts';
 import { encodeStored } from '../values/value-codec.ts';
 import {
   type Catalog,
+  countKeys,
   encodeProgress,
   entryPrefixOf,
   type Index,
@@ -60,9 +60,9 @@ export function findStep(store: AnyStore, catalog: Catalog, limits: WorkLimits):
   for (const index of catalog.indexes) {
     if (index.phase === 'checking') return { kind: 'scan', index };
     if (index.phase === 'building' || !index.isUnique) continue;
-    const { duplicateKeys } = readProgress(store, index.id);
-    if (duplicateKeys.length === 0) continue;
-    if (!haveSameValues(store, index, duplicateKeys)) return { kind: 'rescan', index };
+    const { duplicates, duplicateParts } = readProgress(store, index.id);
+    if (duplicates === 0) continue;
+    if (countKeys(store, index.prefix + duplicateParts) < 2) return { kind: 'rescan', index };
     isWaiting = true;
   }
   return isWaiting ? 'later' : null;
@@ -83,7 +83,7 @@ export function runStep(scope: IndexingWriteSet, limits: WorkLimits, now: () => 
   if (step.kind === 'delete') deleteEntries(scope, step.id, isLate);
   else if (step.kind === 'backfill') backfill(scope, step.index, limits, isLate);
   else if (step.kind === 'scan') scanForDuplicates(scope, step.index, isLate);
-  else enterPhase(scope, step.index, 'checking');
+  else restartScan(scope, step.index);
   return true;
 }
 
@@ -145,9 +145,12 @@ function findObstacle(
 /** Finds the rows that had the same values before the index became unique. They are neighbours in it. */
 function scanForDuplicates(scope: IndexingWriteSet, index: Index, isLate: () => boolean): void {
   const { store } = scope;
-  let { from, duplicates, duplicateKeys } = readProgress(store, index.id);
+  let { from, duplicates, duplicateParts } = readProgress(store, index.id);
   const save = () =>
-    scope.write(progressKeyOf(index.id), encodeProgress({ from, obstacle: null, duplicates, duplicateKeys }));
+    scope.write(
+      progressKeyOf(index.id),
+      encodeProgress({ from, obstacle: null, duplicates, duplicateParts }),
+    );
   let previous = lastEntryBefore(store, index, from);
   /** Many rows can lack a value, and reading one of them is enough. */
   let exemptParts: string | null = null;
@@ -158,7 +161,7 @@ function scanForDuplicates(scope: IndexingWriteSet, index: Index, isLate: () => 
     const parts = partsOf(entry);
     if (previous !== undefined && parts === partsOf(previous) && parts !== exemptParts) {
       if (hasAllValues(store.get(index.mapPrefix + entry.rowKey) ?? '', index.parsedFields)) {
-        if (duplicates++ === 0) duplicateKeys = [previous.rowKey, entry.rowKey].map(decodeText);
+        if (duplicates++ === 0) duplicateParts = parts;
       } else exemptParts = parts;
     }
     [previous, from] = [entry, `${position}\0`];
@@ -177,14 +180,11 @@ function lastEntryBefore(store: AnyStore, { prefix }: Index, position: string): 
   return undefined;
 }
 
-function haveSameValues(
-  store: AnyStore,
-  { mapPrefix, parsedFields }: Index,
-  keys: readonly string[],
-): boolean {
-  const [a, b] = keys.map((key) => store.get(mapPrefix + encodeText(key)));
-  if (a === undefined || b === undefined || !hasAllValues(a, parsedFields)) return false;
-  return encodeParts(a, parsedFields) === encodeParts(b, parsedFields);
+/** The first duplicate has been repaired, and no new one can have appeared before it. */
+function restartScan(scope: IndexingWriteSet, index: Index): void {
+  const { duplicateParts } = readProgress(scope.store, index.id);
+  enterPhase(scope, index, 'checking');
+  scope.write(progressKeyOf(index.id), encodeProgress({ ...NO_PROGRESS, from: duplicateParts }));
 }
 
 function deleteEntries(scope: IndexingWriteSet, id: number, isLate: () => boolean): void {
@@ -209,7 +209,11 @@ function enterPhase(scope: IndexingWriteSet, index: Index, phase: Index['phase']
 }
 
 /** Iterates over the keys with a prefix, from this key on, and yields them without the prefix. */
-function* rowsOf(store: AnyStore, prefix: string, from: string): Generator<[string, string], undefined> {
+export function* rowsOf(
+  store: AnyStore,
+  prefix: string,
+  from: string,
+): Generator<[string, string], undefined> {
   for (const [key, value] of store.entries(prefix + from, false)) {
     if (!key.startsWith(prefix)) return;
     yield [key.slice(prefix.length), value];

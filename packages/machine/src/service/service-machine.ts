@@ -50,9 +50,10 @@ import {
   type ServiceCommand,
   serviceCall,
 } from '../formats/service-codecs.ts';
+import { CATALOG_KEY } from '../indexes/catalog.ts';
 import { listIndexes, readIndexRows, readOnlyAccess } from '../indexes/index-admin.ts';
 import { IndexBuilder } from '../indexes/index-builder.ts';
-import { dropIndex, INDEX_CALL } from '../indexes/index-calls.ts';
+import { dropIndex } from '../indexes/index-calls.ts';
 import { addIndexes } from '../indexes/index-reader.ts';
 import { ReplicaIndexes } from '../indexes/replica-indexes.ts';
 import { createState, HandlerScope, MapReader } from '../maps/machine-map.ts';
@@ -407,7 +408,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     this.#hasSwitchKey = true;
     applyWrites(this.store, writes);
     if (changesTasks(writes)) this.#taskRunner?.tasksChanged();
-    if (writes.name === INDEX_CALL) this.#indexBuilder?.wake();
+    if (writes.keys.some(([key]) => key === CATALOG_KEY)) this.#indexBuilder?.wake();
     return writes.result;
   }
 

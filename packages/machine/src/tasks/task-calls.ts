@@ -24,7 +24,7 @@ import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tas
 export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 const MAX_KEY_BYTES = 1024;
 const MAX_LISTED_TASKS = 1000;
-const DEFERRAL_MS = 1000;
+export const DEFERRAL_MS = 1000;
 
 /** The caller of `runNow` or `cancel` gets these reasons and messages. */
 const CONTROL_REFUSALS = {
@@ -54,7 +54,7 @@ export interface TaskInputs {
   /** Ends an attempt. A failure without a backoff is final. */
   '@done': [task: TaskRef, failure: Failure | null, backoffMs: number | null];
   /** Postpones a task that could not run, and refunds its claim. */
-  '@defer': [task: TaskRef];
+  '@defer': [task: TaskRef, delayMs?: number];
   '@retry': [key: string];
   /** Plans a repetition, and returns warnings. */
   '@plan': [name: string];
@@ -105,7 +105,7 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
       return true;
     case '@defer':
       tasks.set(
-        { ...task, attempts: Math.max(0, attempts - 1), nextAt: after(DEFERRAL_MS) },
+        { ...task, attempts: Math.max(0, attempts - 1), nextAt: after(call[2] ?? DEFERRAL_MS) },
         Math.max(0, tasks.openClaims(task) - 1),
       );
       return true;

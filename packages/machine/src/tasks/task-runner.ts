@@ -12,7 +12,7 @@ import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import { ActionCalls } from './action-calls.ts';
 import { Repetitions, type ServiceTable } from './repetitions.ts';
-import { COMMAND_LIMITS, encodeTaskCall, type TaskCall } from './task-calls.ts';
+import { COMMAND_LIMITS, DEFERRAL_MS, encodeTaskCall, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
@@ -45,8 +45,8 @@ const RETRY_MS = 100;
 /** Group time can jump, and a version can become active, without a write to a task. */
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
-/** While the tasks of a command wait for an index, only one of them is tried in this time. */
-const INDEX_PROBE_MS = 1000;
+/** Each retry of a task that waits for an index logs two entries, so the retries are this far apart. */
+const INDEX_RETRY_GAP_MS = 10;
 /** A plan that was rejected, for example for its size, is tried again after this time. */
 const PLAN_RETRY_MS = 10_000;
 
@@ -78,8 +78,8 @@ export class TaskRunner {
   readonly #planning = new Set<string>();
   /** The group times before which rejected plans are not sent again. */
   readonly #planRetries = new Map<string, number>();
-  /** The commands that wait for an index, with the group times of their next firings. */
-  readonly #indexProbes = new Map<string, number>();
+  /** The group time of the last retry that was planned for a task that waits for an index. */
+  #lastIndexRetryAt = 0;
   #wasHeld = false;
   /** The tasks of the actions in flight, by their ids. */
   readonly #running = new Map<string, TaskRef>();
@@ -211,8 +211,7 @@ export class TaskRunner {
     const readDue = (name: string, limit: number, since = 1): PendingTask[] =>
       this.#read((tasks) => {
         const due: PendingTask[] = [];
-        const earliest =
-          since > this.#runs.host.version() ? now + MAX_SLEEP_MS : (this.#indexProbes.get(name) ?? 0);
+        const earliest = since > this.#runs.host.version() ? now + MAX_SLEEP_MS : 0;
         for (const task of tasks.pending(name)) {
           const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest);
           if (at > now) nextAt = Math.min(nextAt, at);
@@ -227,7 +226,7 @@ export class TaskRunner {
     if (!this.#isFiring) {
       const due = [...this.#table.commands]
         .filter(([name]) => !this.#slowNames.has(name))
-        .flatMap(([name, { since }]) => readDue(name, this.#indexProbes.has(name) ? 1 : MAX_FIRINGS, since));
+        .flatMap(([name, { since }]) => readDue(name, MAX_FIRINGS, since));
       if (due.length === 0) this.#isFirstBatch = false;
       else this.#track(() => this.#fireBatch(due.sort((a, b) => a.nextAt - b.nextAt).slice(0, MAX_FIRINGS)));
     }
@@ -348,17 +347,22 @@ export class TaskRunner {
   async #fire(task: TaskRef): Promise<void> {
     try {
       const isFired = await this.#send('@fire', task);
-      if (isFired) this.#indexProbes.delete(task.name);
       if (!isFired && task.attempts > 0 && this.#checkHold()) await this.#send('@defer', task);
     } catch (error) {
       const { cause } = error as Error;
       if (!(cause instanceof RejectCommand)) throw error;
       const { reason, message } = cause;
       const failure = { reason, message: message.slice(0, MAX_ERROR_LENGTH - reason.length) };
-      if (reason === AWAITS_INDEX) this.#indexProbes.set(task.name, this.#leadership.time() + INDEX_PROBE_MS);
-      const isTemporary = [ServiceReason.outOfMemory, ServiceReason.notRun, AWAITS_INDEX].includes(reason);
+      if (reason === AWAITS_INDEX) return void (await this.#send('@defer', task, this.#nextIndexRetryMs()));
+      const isTemporary = reason === ServiceReason.outOfMemory || reason === ServiceReason.notRun;
       await (isTemporary ? this.#send('@defer', task) : this.#giveUp(task, failure));
     }
+  }
+
+  #nextIndexRetryMs(): number {
+    const now = this.#leadership.time();
+    this.#lastIndexRetryAt = Math.max(now + DEFERRAL_MS, this.#lastIndexRetryAt + INDEX_RETRY_GAP_MS);
+    return this.#lastIndexRetryAt - now;
   }
 
   /** Records the final failure of a task, unless the task was cancelled or replaced meanwhile. */

@@ -103,6 +103,11 @@ export class Pager {
     return this.#isApplyPaused;
   }
 
+  /** True while the overlay is above its limit, and a running checkpoint will shrink it. */
+  get isPacing(): boolean {
+    return !this.#getWriter().isIdle && this.#isOverLimit();
+  }
+
   /** True from the failure of a private checkpoint until a checkpoint is stored. */
   get isFailing(): boolean {
     return this.#isFailing;

@@ -40,6 +40,7 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
       const { full, tightest } = group.memory;
       return full.length > 0 ? 0 : Math.max(0, tightest?.bytes ?? Number.POSITIVE_INFINITY);
     },
+    isPaced: () => group.replica?.checkpoints?.pager?.isPacing === true,
     memoryAdvice() {
       const { full, tightest } = group.memory;
       // If the full voters are known only through peers, the tightest voter is another one.

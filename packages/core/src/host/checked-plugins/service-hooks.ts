@@ -226,6 +226,8 @@ export interface ServiceHost {
   leadMs?(): number;
   /** Returns the free memory of the tightest voter, or infinity if no voter has reported. */
   freeBytes(isLimited: boolean): number;
+  /** Returns true while a paged node applies entries only as fast as its running checkpoint advances. */
+  isPaced?(): boolean;
   /** Returns what takes the memory of the tightest voter and what to do, or null if that is unknown. */
   memoryAdvice?(): string | null;
   /** @throws SmaltiError if the state may not be used, for example after a failed read of a chunk. */
