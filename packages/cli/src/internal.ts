@@ -1,6 +1,6 @@
 /**
- * Used by the tests that run commands against the servers of `@smalti/server`. These exports are not a public
- * API.
+ * Used by the tests that run commands against the servers of `@smalti/server`, and by the simulation. These
+ * exports are not a public API.
  */
 
 export { runAdmin } from './admin/run-admin.ts';
@@ -10,7 +10,9 @@ export { runRestore } from './backup/run-restore.ts';
 export { Latencies } from './bench/latencies.ts';
 export { runBench } from './bench/run-bench.ts';
 export { runCopy } from './copy/run-copy.ts';
+export { type CopiedCluster, indexStampFor } from './dump/index-stamp.ts';
 export { type Actions, runProgram } from './program/program.ts';
+export { runRecover } from './recover/run-recover.ts';
 export type { AdminCommand, AdminSettings } from './settings/admin-settings.ts';
 export type { BackupSettings } from './settings/backup-settings.ts';
 export type { BenchSettings } from './settings/bench-settings.ts';

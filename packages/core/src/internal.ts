@@ -18,7 +18,7 @@ export {
 } from './building-blocks/checkpoint/format.ts';
 export { readItemBatches } from './building-blocks/checkpoint/item-source.ts';
 export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
-export { observeWalk, type WalkedLeaf } from './building-blocks/checkpoint/walk.ts';
+export { observeWalk, type WalkedLeaf, walkRange } from './building-blocks/checkpoint/walk.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';
 export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';

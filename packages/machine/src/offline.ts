@@ -15,7 +15,7 @@ import { fromTagged, toTagged } from './values/json.ts';
 import { decodeStored, encodeStored, valueCodec } from './values/value-codec.ts';
 
 export { CATALOG_KEY, STAMP_KEY } from './indexes/catalog.ts';
-export { checkCatalogRow, isRebuiltKey, stampCommand } from './indexes/stored-indexes.ts';
+export { checkCatalogRow, ENTRY_KEY_RANGE, isRebuiltKey, stampCommand } from './indexes/stored-indexes.ts';
 export { IndexTrust } from './indexes/trust.ts';
 export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './tasks/stored-tasks.ts';
 export { HIDDEN_PREFIX, SWITCH_KEY };
@@ -76,11 +76,12 @@ export function reconcileDerived(derived: string, given: string): string {
 /**
  * Returns a machine of any version that reports logged writes instead of storing them. Its results equal
  * those of a replica, because client sessions store them.
+ * @param onWrites also receives the term of their entry.
  * @param onCall receives each command in the form of `defineMachine`, whose writes only its handler knows.
  */
 export function recordingMachine(
   signature: string,
-  onWrites: (writes: Writes) => void,
+  onWrites: (writes: Writes, term: number) => void,
   onCall: (name: string) => void,
 ): AnyStateMachine {
   let hasSwitched = false;
@@ -92,15 +93,15 @@ export function recordingMachine(
     queries: valueCodec,
     results: valueCodec,
     query: () => undefined,
-    apply(command) {
+    apply(command, { at: { term } }) {
       if (command.form === undefined) return void onCall(command.name);
       if (command.form !== Form.writes) {
         const { reason, message } = command.form === Form.rejection ? command : NOT_RUN;
         throw new RejectCommand(reason, message);
       }
-      if (!hasSwitched) onWrites({ ranges: [], keys: [[SWITCH_KEY, encodeStored(true)]] });
+      if (!hasSwitched) onWrites({ ranges: [], keys: [[SWITCH_KEY, encodeStored(true)]] }, term);
       hasSwitched = true;
-      onWrites(command);
+      onWrites(command, term);
       return command.result;
     },
   };

@@ -1,6 +1,6 @@
 /** Reports the tasks that a restored service will run, and decides whether `--hold-tasks` can hold them. */
-import { chunkSourceOf, type Target } from '@smalti/backup';
-import { type Entry, type GroupLog, toIndex } from '@smalti/core';
+import type { Target } from '@smalti/backup';
+import type { GroupLog } from '@smalti/core';
 import { type CheckpointRoot, decodeRoot } from '@smalti/core/checkpoint';
 import { isMachineDefinition } from '@smalti/machine';
 import {
@@ -13,12 +13,10 @@ import {
   type TaskSummary,
 } from '@smalti/machine/offline';
 import { declaredMachine, UsageError } from '@smalti/node/internal';
-import { awaitStore } from '../data-directory/await-store.ts';
-import { replayWrites } from '../dump/stored-state.ts';
+import { openStoredState, replayWrites } from '../dump/stored-state.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { printable, timeCell } from '../terminal/format.ts';
 
-const READ_BYTES = 1024 * 1024;
 const HOLD_ADVICE =
   'To look at the data before any task runs, empty the data directory, and restore again with --hold-tasks';
 const RELEASE_ADVICE =
@@ -100,9 +98,9 @@ async function mayBeService({ machine }: RestoreSettings): Promise<boolean> {
 }
 
 /** Commands in the form of `defineMachine` cannot schedule, so neither they nor their skips matter here. */
-function scanTasks(root: CheckpointRoot, { store }: Target, log: GroupLog) {
-  const state = { root, chunks: chunkSourceOf(store), skips: [], entries: () => readLog(log) };
-  return replayWrites(state, HIDDEN_PREFIX, async ({ rows, time, version }) => {
+async function scanTasks(root: CheckpointRoot, { store }: Target, log: GroupLog) {
+  const state = await openStoredState({ log, checkpoints: store }, root.cluster, root.machine.signature);
+  return await replayWrites(state, HIDDEN_PREFIX, async ({ rows, time, version }) => {
     let hasSwitchKey = false;
     async function* watchedRows(): AsyncGenerator<StoredRow> {
       for await (const row of rows) {
@@ -113,15 +111,4 @@ function scanTasks(root: CheckpointRoot, { store }: Target, log: GroupLog) {
     const summary = await summarizeTasks(watchedRows(), time, Date.now());
     return { summary, time, version, hasSwitchKey };
   });
-}
-
-async function* readLog(log: GroupLog): AsyncGenerator<readonly Entry[]> {
-  for (let next = log.base.index + 1; next <= log.last.index; ) {
-    const batch = await awaitStore<readonly Entry[]>((done) =>
-      log.read(toIndex(next), log.last.index, READ_BYTES, done),
-    );
-    if (batch.length === 0) throw new RangeError(`entry ${next} is missing from the log`);
-    yield batch;
-    next += batch.length;
-  }
 }

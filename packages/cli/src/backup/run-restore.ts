@@ -25,6 +25,7 @@ import { NewNode } from '../data-directory/new-node.ts';
 import { type CreatedNode, startInstructions } from '../data-directory/start-instructions.ts';
 import { rootOfDump, storeRows } from '../dump/dump-checkpoint.ts';
 import { DumpReader } from '../dump/dump-reader.ts';
+import { indexStampFor } from '../dump/index-stamp.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
@@ -42,6 +43,8 @@ interface RestoredNode extends Target {
   readonly checkpoint: Founding;
   /** The state in an archive; null for a file. */
   readonly point: RestorePoint | null;
+  /** The term in the `old` root of a dump is made up, and its indexes have no entries. */
+  readonly isDump?: boolean;
   /** The calendar offset in the header of a dump. */
   readonly leadMs?: number | null;
 }
@@ -182,7 +185,15 @@ async function restoreDump(
         throw new SmaltiError('ABORTED', 'the restore was interrupted: run the command again');
     };
     const checkpoint = await storeRows(node, old, reader.sortedRows(), checkInterrupt);
-    const target = { node, old, point: null, store: node.store, checkpoint, leadMs: header.leadMs };
+    const target = {
+      node,
+      old,
+      point: null,
+      store: node.store,
+      checkpoint,
+      isDump: true,
+      leadMs: header.leadMs,
+    };
     const restored = await writeLog(job, target);
     checkInterrupt();
     return restored;
@@ -210,7 +221,7 @@ function hasEntriesToReplay(point: RestorePoint | null): point is RestorePoint {
 
 /**
  * Starts the log where the committed checkpoint ends, copies the archived entries into it, and adds the hold
- * on tasks.
+ * on tasks and the stamp of indexes.
  */
 async function writeLog(
   { settings, warn }: RestoreJob,
@@ -218,7 +229,7 @@ async function writeLog(
   history: string | null = null,
   progress?: (bytes: number) => void,
 ): Promise<RestoreResult> {
-  const { node, old, checkpoint, point, leadMs = null } = target;
+  const { node, old, checkpoint, point, isDump = false, leadMs = null } = target;
   let tasks: TaskSummary | null = null;
   async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
     for await (const batch of batches) {
@@ -242,7 +253,15 @@ async function writeLog(
     }
     const { summary, hold } = await inspectTasks(settings, target, log, warn);
     tasks = summary;
-    return { leadMs, command: hold };
+    const stamp = isDump
+      ? null
+      : await indexStampFor({
+          stores: { log, checkpoints: node.store },
+          cluster: node.founder.cluster,
+          signature: old.machine.signature,
+          old: { cluster: old.cluster, checkpointTerm: old.anchor.term },
+        });
+    return { leadMs, commands: [hold, stamp].filter((command) => command !== null) };
   });
   return { ...target, tasks };
 }

@@ -105,10 +105,10 @@ export class NewNode {
   async writeLog(
     origin: ClusterOrigin,
     baseTime: number,
-    work: (log: GroupLog) => Promise<LogAdditions> | Promise<void>,
+    work: (log: GroupLog) => Promise<LogAdditions>,
   ): Promise<void> {
     const log = await awaitStore<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
-    const additions = (await work(log)) ?? {};
+    const additions = await work(log);
     await appendOrigin(log, this.founder.cluster, origin, baseTime, nodeHasher, additions);
     await awaitStore((done) => log.close(done));
   }

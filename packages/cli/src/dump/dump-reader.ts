@@ -3,9 +3,11 @@ import { SmaltiError } from '@smalti/core';
 import { isOptionsObject } from '@smalti/core/internal';
 import { parseExactJson } from '@smalti/machine/internal';
 import {
+  checkCatalogRow,
   checkHiddenRow,
   HIDDEN_PREFIX,
   isDerivedKey,
+  isRebuiltKey,
   reconcileDerived,
   type StoredRow,
   toJsonRow,
@@ -45,7 +47,8 @@ const ENCODED_FILES: readonly (readonly [hex: RegExp, cause: string])[] = [
  * `readHeader`, `readRows` and `sortedRows` in this order. Their errors name the line.
  *
  * The rows of a service's task index are *derived*: the reader computes them from the tasks, and keeps an
- * index row from the file only if it matches the computed one.
+ * index row from the file only if it matches the computed one. Of the declared indexes, it keeps only the
+ * catalog: release 0.7.0 also dumps their entries and their stamp, which an edit of the rows makes wrong.
  */
 export class DumpReader {
   readonly #file: BackupFile;
@@ -132,6 +135,8 @@ export class DumpReader {
   #addRow(line: Record<string, unknown>): string {
     const row = checkRow(line);
     const [key, value] = toStoredRow(row);
+    if (isRebuiltKey(key)) return row.map;
+    checkCatalogRow(key, value);
     this.#sorter.add(key, this.#lineNumber, value);
     if (key.startsWith(HIDDEN_PREFIX))
       for (const derived of checkHiddenRow(key, value))

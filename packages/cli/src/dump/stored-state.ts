@@ -2,27 +2,44 @@
  * This file computes the rows of a machine from `defineService` or `defineMachine`, given a checkpoint and
  * the log entries after it. A service logs its writes, so `replayWrites` needs none of the application's
  * code. A command in the form of `defineMachine` is logged as a call instead, which only `replayHandlers` can
- * apply.
+ * apply. Both omit the entries, the progress and the stamp of indexes.
  */
-import type { ChunkSource } from '@smalti/backup';
+import { type ChunkSource, chunkSourceOf } from '@smalti/backup';
 import {
   type AnyStateMachine,
+  type ClusterId,
   type Entry,
+  type GroupLog,
   invariant,
   isSnapshotStateMachine,
   SmaltiError,
   type SnapshotItem,
   silentLogger,
+  toIndex,
 } from '@smalti/core';
-import { type CheckpointRoot, StateSection, walkTree } from '@smalti/core/checkpoint';
-import { SessionTableReader } from '@smalti/core/client-session';
-import { HIDDEN_PREFIX, recordingMachine, type StoredRow } from '@smalti/machine/offline';
+import { type CheckpointRoot, openRoot, StateSection, walkTree } from '@smalti/core/checkpoint';
+import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
+import { NODE_CHECKPOINT_FORMAT, walkRange } from '@smalti/core/internal';
+import {
+  ENTRY_KEY_RANGE,
+  HIDDEN_PREFIX,
+  isRebuiltKey,
+  recordingMachine,
+  type StoredRow,
+} from '@smalti/machine/offline';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
+import type { GroupStores, Platform } from '@smalti/raft';
 import { OfflineReplay } from '@smalti/raft/internal';
+import { awaitStore } from '../data-directory/await-store.ts';
 import { asBuffer, RowSorter } from './row-sorter.ts';
 
 /** No stored value is empty, so this one stands for a deletion. */
 const DELETED = '';
+const READ_BYTES = 1024 * 1024;
+
+/** A range of stored keys, without its end. */
+type KeyRange = readonly [from: string, to: string];
+export type ReplayPlatform = Pick<Platform, 'clock' | 'scheduler' | 'logger' | 'hasher'>;
 
 export interface StoredState {
   readonly root: CheckpointRoot;
@@ -49,12 +66,53 @@ export interface ReplayedState {
 }
 
 /**
+ * Returns the state of a node under construction, whose log continues from its only checkpoint, or is
+ * complete. The result lists no skips.
+ */
+export async function openStoredState(
+  { log, checkpoints }: GroupStores,
+  cluster: ClusterId,
+  signature: string,
+): Promise<StoredState> {
+  const logged = { skips: [], entries: () => readLog(log) };
+  const [manifest] = checkpoints?.manifests() ?? [];
+  if (checkpoints !== null && manifest !== undefined) {
+    const chunks = chunkSourceOf(checkpoints);
+    const [bytes] = await chunks.get([manifest.root]);
+    return { ...logged, chunks, root: openRoot(manifest.root, bytes ?? new Uint8Array(0), nodeHasher) };
+  }
+  // An empty checkpoint stands for the state before the genesis entry.
+  const root: CheckpointRoot = {
+    format: NODE_CHECKPOINT_FORMAT,
+    cluster,
+    group: log.group,
+    anchor: log.base,
+    time: 0,
+    machine: { signature, version: 1 },
+    configuration: new Uint8Array(0),
+    sections: [{ name: StateSection.machine, top: null, items: 0, bytes: 0 }],
+  };
+  return { ...logged, root, chunks: { get: async () => [] } };
+}
+
+async function* readLog(log: GroupLog): AsyncGenerator<readonly Entry[]> {
+  for (let next = log.base.index + 1; next <= log.last.index; ) {
+    const batch = await awaitStore<readonly Entry[]>((done) =>
+      log.read(toIndex(next), log.last.index, READ_BYTES, done),
+    );
+    if (batch.length === 0) throw new RangeError(`entry ${next} is missing from the log`);
+    yield batch;
+    next += batch.length;
+  }
+}
+
+/**
  * Passes the rows whose keys start with `prefix` to `use`. This needs no handlers, and its memory does not
  * grow with the state.
  */
 export async function replayWrites<T>(
   state: StoredState,
-  prefix: string,
+  prefix: '' | typeof HIDDEN_PREFIX,
   use: (replayed: ReplayedState) => Promise<T>,
 ): Promise<T> {
   const sorter = new RowSorter();
@@ -66,22 +124,27 @@ export async function replayWrites<T>(
     ({ ranges, keys }) => {
       sequence += 1;
       for (const [from, to] of ranges) clears.set(JSON.stringify([from, to]), { from, to, sequence });
-      for (const [key, value = DELETED] of keys) if (key.startsWith(prefix)) sorter.add(key, sequence, value);
+      for (const [key, value = DELETED] of keys)
+        if (key.startsWith(prefix) && !isRebuiltKey(key)) sorter.add(key, sequence, value);
     },
     (name) => {
       unappliedCommand ??= name;
     },
   );
   try {
-    const position = await replay(state, machine, async () => {
-      await sorter.spillIfFull();
-      return unappliedCommand === null || prefix === HIDDEN_PREFIX;
+    const position = await replay(state, machine, {
+      async afterBatch() {
+        await sorter.spillIfFull();
+        return unappliedCommand === null || prefix === HIDDEN_PREFIX;
+      },
     });
     const cleared = [...clears.values()];
     // A command clears its ranges before it writes its keys.
     const isCleared = (key: string, writtenAt: number): boolean =>
       cleared.some((each) => each.sequence > writtenAt && key >= each.from && key < each.to);
-    const rows = mergeWrites(checkpointRows(state, prefix), sorter, isCleared);
+    const rows = withoutRebuilt(
+      mergeWrites(checkpointRows(state, rangesWithoutEntries(prefix)), sorter, isCleared),
+    );
     return await use({ ...position, rows, unappliedCommand });
   } finally {
     await sorter.close();
@@ -92,7 +155,8 @@ export async function replayWrites<T>(
 export async function replayHandlers(state: StoredState, machine: AnyStateMachine): Promise<ReplayedState> {
   invariant(isSnapshotStateMachine(machine), 'a defined machine has snapshots');
   const initial = machine.emptySnapshot(state.root.machine.version);
-  for await (const items of sectionItems(state, StateSection.machine)) initial.append(items);
+  for (const range of rangesWithoutEntries(''))
+    for await (const items of sectionItems(state, StateSection.machine, range)) initial.append(items);
   machine.installSnapshot(initial);
   initial.release();
   const position = await replay(state, machine);
@@ -100,20 +164,43 @@ export async function replayHandlers(state: StoredState, machine: AnyStateMachin
   async function* rows(): AsyncGenerator<StoredRow> {
     for (let at = 0; at < snapshot.length; at++) yield* snapshot.items(at, at + 1).map(toRow);
   }
-  return { ...position, rows: rows(), unappliedCommand: null };
+  return { ...position, rows: withoutRebuilt(rows()), unappliedCommand: null };
 }
 
-/** @param afterBatch returns false to end the replay. */
-async function replay(state: StoredState, machine: AnyStateMachine, afterBatch?: () => Promise<boolean>) {
-  const sessions = new SessionTableReader();
-  for await (const items of sectionItems(state, StateSection.sessions)) sessions.add(items);
-  const platform = nodePlatform({ logger: silentLogger });
-  const replica = new OfflineReplay({ ...state, machine, sessions: sessions.finish(), platform });
+/** Applies the entries to a machine. `afterBatch` returns false to end the replay. */
+export async function replay(
+  state: StoredState,
+  machine: AnyStateMachine,
+  {
+    afterBatch,
+    platform = nodePlatform({ logger: silentLogger }),
+  }: { afterBatch?: () => Promise<boolean>; platform?: ReplayPlatform | undefined } = {},
+) {
+  const replica = new OfflineReplay({ ...state, machine, sessions: await readSessions(state), platform });
   for await (const batch of state.entries()) {
     await replica.apply(batch);
     if ((await afterBatch?.()) === false) break;
   }
   return replica.position;
+}
+
+async function readSessions(state: StoredState): Promise<SessionTable> {
+  if (state.root.anchor.index === 0) return new SessionTable();
+  const sessions = new SessionTableReader();
+  for await (const items of sectionItems(state, StateSection.sessions)) sessions.add(items);
+  return sessions.finish();
+}
+
+/** The entries of indexes can outnumber all other rows. No key has the byte 0xff, which UTF-8 lacks. */
+function rangesWithoutEntries(prefix: '' | typeof HIDDEN_PREFIX): KeyRange[] {
+  return [
+    [prefix, ENTRY_KEY_RANGE[0]],
+    [ENTRY_KEY_RANGE[1], `${prefix}\xff`],
+  ];
+}
+
+async function* withoutRebuilt(rows: AsyncIterable<StoredRow>): AsyncGenerator<StoredRow> {
+  for await (const row of rows) if (!isRebuiltKey(row[0])) yield row;
 }
 
 /**
@@ -140,23 +227,29 @@ async function* mergeWrites(
   }
 }
 
-async function* checkpointRows(state: StoredState, prefix: string): AsyncGenerator<StoredRow, undefined> {
-  for await (const items of sectionItems(state, StateSection.machine)) {
-    for (const row of items.map(toRow)) {
-      if (row[0].startsWith(prefix)) yield row;
-      else if (row[0] > prefix) return;
-    }
-  }
+export async function* checkpointRows(
+  state: StoredState,
+  ranges: readonly KeyRange[],
+): AsyncGenerator<StoredRow, undefined> {
+  for (const range of ranges)
+    for await (const items of sectionItems(state, StateSection.machine, range)) yield* items.map(toRow);
 }
 
 async function* sectionItems(
   { root, chunks }: StoredState,
   name: string,
+  range?: KeyRange,
 ): AsyncGenerator<readonly SnapshotItem[]> {
   const section = root.sections.find((each) => each.name === name);
   if (section === undefined)
     throw new SmaltiError('STORAGE_RANGE', `not a group checkpoint: it has no section ${name}`);
-  const walk = walkTree(section, root.format, nodeHasher);
+  const walk =
+    range === undefined
+      ? walkTree(section, root.format, nodeHasher)
+      : walkRange(section, root.format, nodeHasher, [
+          Buffer.from(range[0], 'latin1'),
+          Buffer.from(range[1], 'latin1'),
+        ]);
   for (let step = walk.next(); step.done !== true; ) {
     if ('items' in step.value) yield step.value.items;
     step = walk.next('get' in step.value ? await chunks.get(step.value.get) : undefined);

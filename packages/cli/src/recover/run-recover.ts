@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import {
   auditCreation,
   beginRestore,
+  declaredMachine,
   finishRestore,
   type GroupKeys,
   markAbandoned,
@@ -15,6 +16,7 @@ import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromSurvivor, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { startInstructions } from '../data-directory/start-instructions.ts';
+import { indexStampFor } from '../dump/index-stamp.ts';
 import type { NewNodeLocation, RecoverSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { buildFindings, type Findings, showFindings } from './findings.ts';
@@ -132,9 +134,17 @@ async function makeNode(
     const node = await NewNode.make(folder, { ...settings, data, address }, keys, warn);
     try {
       const origin = { cluster: survivor.cluster, index: survivor.last.index, history: null };
-      await node.writeLog(origin, survivor.time, (log) =>
-        bootstrapFromSurvivor(old, survivor, node.founder, { log, checkpoints: node.store }, nodeHasher),
-      );
+      await node.writeLog(origin, survivor.time, async (log) => {
+        const stores = { log, checkpoints: node.store };
+        await bootstrapFromSurvivor(old, survivor, node.founder, stores, nodeHasher);
+        const stamp = await indexStampFor({
+          stores,
+          cluster: node.founder.cluster,
+          signature: (await declaredMachine(settings.machine)).signature,
+          old: { cluster: survivor.cluster, checkpointTerm: survivor.checkpoint?.anchor.term ?? null },
+        });
+        return { commands: stamp === null ? [] : [stamp] };
+      });
     } finally {
       await node.close();
     }

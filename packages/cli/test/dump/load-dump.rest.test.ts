@@ -60,6 +60,25 @@ describe('the reader of dumps', () => {
     expect(await rewrite(SAMPLE.replace('4096,1,', '4096,0,'))).toContain('["7.0.1",0]');
   });
 
+  it('keeps the catalog of indexes, and drops their entries, progress and stamp', async () => {
+    const dumpOf = (counts: object, ...rows: object[]): string =>
+      `${[LINES[0], ...[...rows, { end: true, counts }].map((row) => JSON.stringify(row))].join('\n')}\n`;
+    const index = { fields: ['-rank'], id: 1, isUnique: false, map: 'cards', phase: 'ready' };
+    const catalog = { map: '@index', key: 'catalog', value: { garbage: [], indexes: [index], lastId: 1 } };
+    const rebuilt = [
+      { map: '@i1', key: 'a', value: 0 },
+      { map: '@index', key: 'progress/1', value: {} },
+      { map: '@index', key: 'stamp', value: ['', 1] },
+    ];
+    expect(await rewrite(dumpOf({ '@i1': 1, '@index': 3 }, catalog, ...rebuilt))).toBe(
+      dumpOf({ '@index': 1 }, catalog),
+    );
+    const reused = { ...catalog, value: { ...catalog.value, lastId: 0 } };
+    await expect(rewrite(dumpOf({ '@index': 1 }, reused))).rejects.toThrow(
+      /:2: the catalog of the map @index/,
+    );
+  });
+
   it.each([
     [/it is empty/, ''],
     [/binary data/, Uint8Array.of(0x52, 0xfa)],

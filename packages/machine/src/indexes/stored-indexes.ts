@@ -18,6 +18,8 @@ import { INDEX_CALL } from './index-calls.ts';
 import { stampOf } from './trust.ts';
 
 const ENTRY_KEY_PATTERN = /^@i\d+\0/;
+/** The entries of all indexes lie in this range, and no other rows do. Its end is excluded. */
+export const ENTRY_KEY_RANGE = ['@i0', '@i:'] as const;
 
 /**
  * Returns true for an entry, a progress and the stamp. A dump needs none of them, because the first leader

@@ -10,8 +10,8 @@ import { draftRecord } from '../engine/log/records.ts';
 export interface LogAdditions {
   /** The calendar offset: how far group time is ahead of calendar time. */
   readonly leadMs?: number | null;
-  /** An encoded command of the state machine. */
-  readonly command?: Uint8Array | null;
+  /** Encoded commands of the state machine. Their entries have the term of the log's last entry. */
+  readonly commands?: readonly Uint8Array[];
 }
 
 /**
@@ -25,7 +25,7 @@ export async function appendOrigin(
   origin: ClusterOrigin,
   checkpointTime: number,
   hasher: Hasher,
-  { leadMs, command }: LogAdditions = {},
+  { leadMs, commands = [] }: LogAdditions = {},
 ): Promise<void> {
   const { index, term } = log.last;
   const [last] =
@@ -35,11 +35,11 @@ export async function appendOrigin(
   const drafts = [draftRecord({ type: 'origin', cluster, origin })];
   if (leadMs)
     drafts.push(draftRecord({ type: 'clock', jumpMs: 0, offsetChange: { leadMs, previousMs: leadMs } }));
-  if (command) {
+  for (const [at, command] of commands.entries()) {
     const payload = encodeEnvelope({
       type: 'plain',
       origin: '0'.repeat(16),
-      request: 1,
+      request: at + 1,
       part: 0,
       of: 1,
       command,

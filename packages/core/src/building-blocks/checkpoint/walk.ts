@@ -60,6 +60,78 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
   yield* observeWalk(tree, format, hasher, {});
 }
 
+/**
+ * Walks a tree as {@link walkTree} does, but yields only the items whose keys are at least `from` and below
+ * `to`. Outside that range, it reads only the chunks of a binary search. The search compares the first keys
+ * of subtrees, because the inner nodes of format 1 have no keys.
+ */
+export function* walkRange(
+  whole: Tree,
+  format: CheckpointFormat,
+  hasher: Hasher,
+  [from, to]: readonly [from: Uint8Array, to: Uint8Array],
+): Walk {
+  /** Returns no subtree for a leaf. */
+  function* subtreesOf({ top, items, bytes }: Tree): Walk<Tree[]> {
+    if (top === null) return [];
+    const found = (yield { get: [top] })?.[0] ?? null;
+    if (found === null) throw new DamagedChunk(top, 'it is missing');
+    const { chunk } = checkChunk(
+      found,
+      { kind: 'node', name: top, level: null, items, bytes },
+      format,
+      hasher,
+    );
+    if (chunk.kind !== 'inner') return [];
+    return chunk.children.map((child) => ({ top: child.name, items: child.items, bytes: child.bytes }));
+  }
+
+  /** Passes the requests of a leaf's walk on, and returns its items. */
+  function* itemsOf(leaf: Tree): Walk<SnapshotItem[]> {
+    const items: SnapshotItem[] = [];
+    const walk = walkTree(leaf, format, hasher);
+    for (let step = walk.next(); step.done !== true; ) {
+      if ('items' in step.value) items.push(...step.value.items);
+      step = walk.next('get' in step.value ? yield step.value : undefined);
+    }
+    return items;
+  }
+
+  function* startsBefore(tree: Tree, key: Uint8Array): Walk<boolean> {
+    const [subtree] = yield* subtreesOf(tree);
+    if (subtree !== undefined) return yield* startsBefore(subtree, key);
+    const [first] = yield* itemsOf(tree);
+    return first !== undefined && compareBytes(first.key, key) < 0;
+  }
+
+  function* countStartingBefore(trees: readonly Tree[], key: Uint8Array): Walk<number> {
+    let [low, high] = [0, trees.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (yield* startsBefore(trees[middle] as Tree, key)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  function* walk(tree: Tree): Walk {
+    const subtrees = yield* subtreesOf(tree);
+    if (subtrees.length === 0) {
+      const items = yield* itemsOf(tree);
+      yield { items: items.filter(({ key }) => compareBytes(key, from) >= 0 && compareBytes(key, to) < 0) };
+      return;
+    }
+    const first = Math.max(0, (yield* countStartingBefore(subtrees, from)) - 1);
+    const last = (yield* countStartingBefore(subtrees, to)) - 1;
+    for (let at = first; at <= last; at++) {
+      const subtree = subtrees[at] as Tree;
+      yield* at === first || at === last ? walk(subtree) : walkTree(subtree, format, hasher);
+    }
+  }
+
+  yield* walk(whole);
+}
+
 /** A leaf whose items a walk has yielded. */
 export interface WalkedLeaf extends Child {
   /** The key of the leaf's last item. */
