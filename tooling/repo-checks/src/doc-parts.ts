@@ -10,7 +10,7 @@ import type { SourceFile, Violation } from './repository.ts';
 export function checkExcerpts(document: SourceFile, read: (path: string) => string | undefined): Violation[] {
   const shown = new Map<string, Line[]>();
   for (const { info, line, code } of parseCodeBlocks(document)) {
-    const [, path] = /^ts of (\S+)$/.exec(info) ?? [];
+    const [, path] = /^tsx? of (\S+)$/.exec(info) ?? [];
     if (path === undefined) continue;
     const lines = shown.get(path) ?? [];
     shown.set(path, lines);

@@ -1,38 +1,13 @@
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { silentLogger } from '@smalti/core';
 import { TestBrowser } from '@smalti/integration-tests/browser';
-import { build } from 'rolldown';
 import { defineService, mapOf, openSmalti } from 'smalti';
 import { expect, it, onTestFinished, vi } from 'vitest';
-
-/**
- * Serves the page with React's development build, in which StrictMode mounts each component twice. Returns
- * its origin.
- */
-async function servePage(): Promise<string> {
-  const { output } = await build({
-    input: join(import.meta.dirname, 'react-page.js'),
-    platform: 'browser',
-    transform: { define: { 'process.env.NODE_ENV': '"development"' } },
-    write: false,
-    output: { codeSplitting: false },
-  });
-  const html = '<!doctype html><main></main><script type="module" src="/page.js"></script>';
-  const server = createServer(({ url }, response) => {
-    response.setHeader('content-type', url === '/page.js' ? 'text/javascript' : 'text/html');
-    response.end(url === '/page.js' ? output[0].code : html);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
+import { servePage } from './serve-page.ts';
 
 function defineBoard(format: (title: string) => string) {
   return defineService({
@@ -47,7 +22,7 @@ it('a React page under StrictMode recovers from a bad row and a broken deploy, w
   ...needs('chromium'),
   timeout: 180_000,
 }, async () => {
-  const origin = await servePage();
+  const origin = await servePage('react-page.js');
   const data = mkdtempSync(join(tmpdir(), 'smalti-react-'));
   const options = {
     data,

@@ -1,0 +1,27 @@
+// The page of paged-list.thorough.test.ts. It records the lines of every view that React commits.
+import { createElement, Profiler, StrictMode } from 'react';
+import { createRoot } from 'react-dom/client';
+import { Cards } from '../../src/react/cards.tsx';
+import { client } from '../../src/react/client.ts';
+
+const views = [];
+const startCursors = new Set();
+Object.assign(globalThis, { views, startCursors });
+
+const { stores } = client;
+function cards(input) {
+  startCursors.add(input.after);
+  if (!globalThis.ignoresUntil || input.until === null) return stores.cards(input);
+  // The page has a fixed number of rows, and the next page still starts at the cursor that it first got.
+  const store = stores.cards({ ...input, until: null });
+  function getSnapshot() {
+    const snapshot = store.getSnapshot();
+    return snapshot.data ? { ...snapshot, data: { ...snapshot.data, next: input.until } } : snapshot;
+  }
+  return { subscribe: store.subscribe, getSnapshot };
+}
+Object.defineProperty(client, 'stores', { value: { cards } });
+
+const onRender = () => views.push([...document.querySelectorAll('p')].map((line) => line.textContent));
+const list = createElement(Profiler, { id: 'cards', onRender }, createElement(Cards, { board: 'main' }));
+createRoot(document.querySelector('main')).render(createElement(StrictMode, null, list));
