@@ -109,10 +109,8 @@ export class DirectoryLock {
   /** Returns the disk for the store, through which this class learns whether the store holds the lock. */
   #observedDisk(): Disk {
     const disk = this.#disk;
-    // A store may replace the method with a wrapper of the observed one.
-    const ownLock = disk.lock.bind(disk);
-    const lock: Disk['lock'] = (path, done) =>
-      ownLock(path, (error, held) => {
+    let lock: Disk['lock'] = (path, done) =>
+      disk.lock(path, (error, held) => {
         if (error !== null || path !== STORE_PATHS.lock) return done(error, held);
         this.#isHeldByStore = true;
         done(null, {
@@ -128,7 +126,11 @@ export class DirectoryLock {
         const value: unknown = key === 'lock' ? lock : Reflect.get(disk, key);
         return typeof value === 'function' ? value.bind(disk) : value;
       },
-      set: (_, key, value) => Reflect.set(disk, key, value),
+      set(_, key, value) {
+        // A wrapper of the observer would call itself if it replaced the disk's own method.
+        if (key === 'lock') lock = value;
+        return key === 'lock' || Reflect.set(disk, key, value);
+      },
     });
   }
 

@@ -180,10 +180,14 @@ describe('composeNode', () => {
 
   it('lets a store wrap the methods of its disk in place', async () => {
     let opened = 0;
+    const locked: string[] = [];
     const logStore = (context: LogStoreContext) => {
       const { disk } = context;
       const { open, lock } = disk;
-      disk.lock = (...args) => lock(...args);
+      disk.lock = (path, done) => {
+        locked.push(path);
+        lock(path, done);
+      };
       disk.open = (...args) => {
         opened += 1;
         open(...args);
@@ -191,7 +195,7 @@ describe('composeNode', () => {
       return openWal({ ...context, options });
     };
     await using _node = await compose({ logStore });
-    expect(opened).toBeGreaterThan(0);
+    expect([opened > 0, locked]).toEqual([true, ['lock']]);
   });
 
   it('accepts a store that has locked the directory beforehand', async () => {
