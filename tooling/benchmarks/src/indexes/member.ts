@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@smalti/config/until';
 import { openSmalti, RejectCommand } from 'smalti';
 import { cardRow, declared, unindexed } from './card-services.ts';
 
@@ -24,6 +25,8 @@ export interface BackfillResult {
 
 const FILL_BATCH_ROWS = 500;
 const WRITE_GAP_MS = 20;
+const CHECK_GAP_MS = 250;
+const MAX_BACKFILL_MS = 3_600_000;
 
 const { phase, rows, index, addresses, data } = JSON.parse(process.argv[2] ?? '{}') as MemberTask;
 const options = {
@@ -56,7 +59,12 @@ if (phase === 'fill') {
       (error: Error) => (error.cause instanceof RejectCommand ? false : Promise.reject(error)),
     );
   const writesMs: number[] = [];
-  for (let number = index; !(await isBuilt()); number += addresses.length) {
+  // A check between the writes would absorb the delays that they should show.
+  let isDone = false;
+  void until('the index is built', isBuilt, MAX_BACKFILL_MS, CHECK_GAP_MS).then(() => {
+    isDone = true;
+  });
+  for (let number = index; !isDone; number += addresses.length) {
     const sentAt = performance.now();
     await member.commands.put([cardRow((number * 104_729) % rows, rows, { rank: -number })]);
     writesMs.push(performance.now() - sentAt);
