@@ -1,231 +1,256 @@
-import { silentLogger } from '@smalti/core';
-import { describe, expect, it } from 'vitest';
-import { defineService, mapOf, openSmalti, type ServiceActionContext } from '../src/index.ts';
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import {
+  defineService,
+  mapOf,
+  type ServiceContext,
+  type TaskFailure,
+  UnrecoverableError,
+} from '../src/index.ts';
 import { testCluster, testService } from '../src/testing.ts';
 
-type Context = ServiceActionContext<Record<'note' | 'refuse', unknown>, Record<'notes', unknown>>;
+type Options = Partial<{
+  concurrency: number;
+  rateLimit: { limit: number; windowMs: number };
+  backoff: number | { delayMs: number; maxDelayMs?: number };
+  maxAttempts: number;
+  timeoutMs: number;
+  onFailure: 'failed';
+}>;
+type Run = (input: never, context: { attempt: number; scheduledAt?: Date }) => unknown;
 
-const mailer = (run: (context: Context) => unknown, timeoutMs = 30_000) =>
-  defineService({
+const DEEPEST_INPUT = Array.from({ length: 32 }).reduce((inner) => [inner], 0);
+
+function mailer(run: Run, options: Options = {}, repeat = {}) {
+  return defineService({
     name: 'example.com/mailer',
-    state: { notes: mapOf<unknown>() },
+    state: { failures: mapOf<TaskFailure>(), times: mapOf<number | null>() },
     commands: {
-      start: (_, key: string, { schedule }) => schedule(key, 0, 'mail'),
-      note: {
-        internal: true,
-        run: ({ notes }, note: unknown, { caller }) => notes.set(`${notes.size}`, caller ?? note),
+      plan(_, tasks: Parameters<ServiceContext['schedule']>[], { schedule }) {
+        for (const task of tasks) schedule(...task);
       },
-      refuse: (_, __, { reject }) => reject('NO'),
+      planDeep: (_, __, { schedule }) => schedule('deep', 0, 'mail', DEEPEST_INPUT),
+      note: ({ times }, key: string, { scheduledAt }) => times.set(key, scheduledAt?.getTime() ?? null),
+      failed: {
+        internal: true,
+        run: ({ failures }, failure: TaskFailure) => failures.set(String(failures.size), failure),
+      },
     },
-    queries: { notes: ({ notes }) => [...notes.values()] },
-    actions: { mail: { maxAttempts: 1, timeoutMs, run: (_: unknown, context) => run(context) } },
+    queries: {
+      failures: ({ failures }) => [...failures.values()],
+      times: ({ times }) => Object.fromEntries(times),
+      secret: { internal: true, run: () => 'secret' },
+    },
+    actions: { mail: { run, ...options } },
+    repeat,
+  });
+}
+
+const mails = (count: number) =>
+  Array.from({ length: count }, (_, at): Parameters<ServiceContext['schedule']> => [`m${at}`, 0, 'mail', at]);
+const fail = (): never => {
+  throw new Error('down');
+};
+
+function setUp(run: Run, options?: Options, repeat?: object) {
+  const [starts, warnings] = [[] as number[], [] as string[]];
+  const timed: Run = (input, context) => {
+    starts.push(service.now);
+    return run(input, context);
+  };
+  const logger = { warn: (text: string) => warnings.push(text), error() {} };
+  const service = testService(mailer(timed, options, repeat), { now: 0, logger });
+  return { service, starts, warnings };
+}
+
+describe('the rate of an action', () => {
+  const rateLimit = { limit: 2, windowMs: 1_000 };
+
+  it('is used in full, and counts retries and runNow', async () => {
+    const { service, starts } = setUp((at, { attempt }) => at === 0 && attempt === 1 && fail(), {
+      rateLimit,
+      backoff: 0,
+    });
+    await service.commands.plan([...mails(4), ['later', 1e9, 'mail']]);
+    await service.advance(2_500);
+    await service.scheduled.runNow('later');
+    await service.commands.plan([['last', 0, 'mail']]);
+    await service.advance(5_000);
+    expect(starts).toEqual([0, 0, 1_000, 1_000, 2_000, 2_500, 3_000]);
   });
 
-describe('the calls of an action', () => {
-  async function attempt(...args: Parameters<typeof mailer>) {
-    const errors: unknown[] = [];
-    const service = testService(mailer(...args), {
-      logger: { error: (...line: unknown[]) => void errors.push(line) },
-    });
-    await service.commands.start('a', { caller: 'ada' });
+  it('delays no other task, and takes no attempt from a waiting one', async () => {
+    const { service } = setUp(() => {}, { rateLimit });
+    await service.commands.plan([...mails(90), ['note', 10, 'note', 'a']]);
+    await service.advance(10);
+    expect(await service.queries.times()).toEqual({ a: 10 });
+    expect((await service.scheduled.list()).map(({ attempts }) => attempts)).toEqual(Array(88).fill(0));
+  });
+
+  it('holds through a failover, and waiting tasks cause no log entry', async () => {
+    const starts: number[] = [];
+    const machine = mailer(() => starts.push(cluster.now), { rateLimit: { limit: 3, windowMs: 60_000 } });
+    await using cluster = await testCluster({ machine });
+    await cluster.node('n1').commands.plan(mails(7));
+    await cluster.advance(1_000);
+    const leader = await cluster.leader();
+    const entries = () => cluster.node(leader).group.status().log.last;
+    const before = entries();
+    await cluster.advance(20_000);
+    // An idle client session may close meanwhile.
+    expect(entries() - before).toBeLessThan(3);
+    cluster.crash(leader);
+    await cluster.advance(120_000);
+    const gaps = starts.slice(3).map((time, at) => time - (starts[at] as number));
+    expect(gaps.map((ms) => ms >= 60_000 && ms < 61_500)).toEqual([true, true, true, true]);
+  });
+});
+
+describe('an action', () => {
+  it.each([
+    [{}, 16],
+    [{ concurrency: 2 }, 2],
+    [{ concurrency: 30 }, 30],
+  ])('with %j runs %i attempts at a time', async (options, expected) => {
+    let [running, most] = [0, 0];
+    const { service, starts } = setUp(async () => {
+      most = Math.max(most, ++running);
+      await new Promise(setImmediate);
+      running -= 1;
+    }, options);
+    await service.commands.plan(mails(40));
     await service.advance(0);
-    return { errors, notes: service.queries.notes };
-  }
-
-  it('keep their order and their inputs, and have no caller', async () => {
-    const { notes } = await attempt(async ({ commands, queries }) => {
-      for (const input = { n: 1 }; input.n < 3; input.n++) void commands.note(input);
-      void commands.note(await queries.notes());
-    });
-    expect(await notes()).toEqual([{ n: 1 }, { n: 2 }, [{ n: 1 }, { n: 2 }]]);
-  });
-
-  it('are logged if they fail and were not awaited', async () => {
-    const { errors } = await attempt(async ({ commands }) => {
-      const awaitedLater = commands.refuse();
-      void commands.note(new Map());
-      await commands.note(1);
-      await awaitedLater.catch(() => {});
-    });
-    expect(errors).toEqual([
-      [expect.stringContaining('did not await its call of note'), expect.objectContaining({ task: 'a' })],
-    ]);
-  });
-
-  it('give their name and their reason to the error of the task', async () => {
-    const { errors } = await attempt(({ commands }) => commands.refuse());
-    expect(errors).toEqual([
-      ['the action mail threw the rejection NO from the command refuse', expect.anything()],
-    ]);
-  });
-
-  it.each(['timed out', 'ended'])('fail once the attempt has %s', async (end) => {
-    const contexts: Context[] = [];
-    const { notes } = await attempt(
-      (context) => contexts.push(context) && (end === 'ended' || new Promise(() => {})),
-      1,
-    );
-    await expect(contexts[0]?.commands.note(1)).rejects.toMatchObject({
-      code: 'ABORTED',
-      outcome: 'not-applied',
-      message: expect.stringContaining(end),
-    });
-    expect(await notes()).toEqual([]);
-  });
-});
-
-it('a repeating task runs again after an exception, and after a hold', async () => {
-  const times: number[] = [];
-  const machine = defineService({
-    name: 'example.com/digest',
-    state: {},
-    commands: { digest: (_, __, { time }) => times.push(time / 3_600_000) > 1 || JSON.parse('') },
-    repeat: { digest: '@every 1h' },
-  });
-  const service = testService(machine, { now: 0, logger: silentLogger });
-  await service.advance(2 * 3_600_000);
-  await service.scheduled.hold();
-  await service.advance(2.5 * 3_600_000);
-  await service.scheduled.release();
-  await service.advance(3_600_000);
-  expect(times).toEqual([1, 2, 4.5, 5]);
-});
-
-describe('a leader with a running action', { timeout: 60_000 }, () => {
-  /** The attempts run until `finish`, and then store a note. */
-  async function start(nodes = 3) {
-    const signals: AbortSignal[] = [];
-    let finish = (): void => {};
-    const finished = new Promise<void>((resolve) => {
-      finish = resolve;
-    });
-    const machine = mailer(async ({ commands, signal }) => {
-      signals.push(signal);
-      await finished;
-      await commands.note('sent');
-    });
-    const cluster = await testCluster({ machine, nodes, logger: silentLogger });
-    const id = await cluster.leader();
-    const [leader, other] = [cluster.node(id), cluster.node(id === 'n1' && nodes > 1 ? 'n2' : 'n1')];
-    await leader.commands.start('a');
-    await cluster.advance(100);
-    return { cluster, id, leader, other, signals, finish, [Symbol.asyncDispose]: () => cluster.close() };
-  }
-  type Setup = Awaited<ReturnType<typeof start>>;
-
-  it.each<[string, (setup: Setup) => Promise<unknown>]>([
-    ['a transfer', ({ other }) => other.group.members.transfer()],
-    ['its removal', ({ other, id }) => other.group.members.remove(id)],
-    ['leaving', ({ leader }) => leader.group.members.leave({ force: true })],
-    ['closing its group', ({ leader }) => leader.group.close()],
-  ])('lets it finish before %s, and starts no other', async (_, handOver) => {
-    await using setup = await start();
-    const { cluster, other, signals } = setup;
-    const done = handOver(setup);
-    await cluster.advance(100);
-    await other.commands.start('b');
-    await cluster.advance(2000);
-    expect(signals).toMatchObject([{ aborted: false }]);
-    setup.finish();
-    await cluster.advance(1500);
-    await done;
-    expect([await other.queries.notes(), await other.scheduled.list()]).toEqual([['sent', 'sent'], []]);
-  });
-
-  it('aborts it only for a transfer that takes place, and keeps the timeout of that transfer', async () => {
-    await using setup = await start();
-    const { cluster, other, signals } = setup;
-    const { members } = other.group;
-    const withdrawal = new AbortController();
-    const codes = [members.transfer('n9'), members.transfer(undefined, { signal: withdrawal.signal })].map(
-      (each) => each.catch(({ code }) => code),
-    );
-    await cluster.advance(100);
-    withdrawal.abort();
-    expect(await Promise.all(codes)).toEqual(['MEMBERSHIP_REFUSED', 'ABORTED']);
-    await other.commands.start('b');
-    await cluster.advance(1000);
-    expect(signals).toMatchObject([{ aborted: false }, { aborted: false }]);
-    await Promise.all([members.transfer(undefined, { timeoutMs: 2000 }), cluster.advance(2000)]);
-    expect(signals).toMatchObject([{ aborted: true }, { aborted: true }]);
+    expect([most, starts.length]).toEqual([expected, 40]);
   });
 
   it.each([
-    [3, undefined, 4],
-    [1, 7000, 7],
-  ])('of %i nodes waits once when it closes with the timeout %s', async (nodes, timeoutMs, seconds) => {
-    await using setup = await start(nodes);
-    const since = setup.cluster.now;
-    await setup.leader.close({ timeoutMs });
-    expect(Math.floor((setup.cluster.now - since) / 1000)).toBe(seconds);
+    [50, [0, 50, 100, 150]],
+    [{ delayMs: 50, maxDelayMs: 150 }, [0, 50, 150, 300]],
+  ])('with the backoff %j starts at %j', async (backoff, expected) => {
+    const { service, starts } = setUp(fail, { backoff, maxAttempts: 4 });
+    await service.commands.plan(mails(1));
+    await service.advance(1_000);
+    expect(starts).toEqual(expected);
   });
 
-  it('refuses to run it again, but the next leader restarts even its last attempt', async () => {
-    await using setup = await start();
-    const { cluster, other, signals } = setup;
-    await expect(other.scheduled.runNow('a')).rejects.toMatchObject({ cause: { reason: 'running' } });
-    await Promise.all([other.group.members.transfer(undefined, { timeoutMs: 2000 }), cluster.advance(2000)]);
-    expect(await other.scheduled.list()).toMatchObject([{ state: 'pending', hasOpenAttempt: true }]);
-    await other.scheduled.runNow('a');
-    await cluster.advance(100);
-    expect(signals).toMatchObject([{ aborted: true }, { aborted: false }]);
-    setup.finish();
-  });
+  it.each([
+    [{ concurrency: 0 }, 'actions.mail.concurrency is 0'],
+    [{ rateLimit: { limit: 2 } }, 'actions.mail.rateLimit: windowMs'],
+    [{ rateLimit: { limit: 2, windowMs: 1, burst: 1 } }, 'burst'],
+    [{ backoff: -1 }, 'actions.mail: backoff'],
+    [{ onFailure: 'note' }, 'a command with internal: true'],
+    [{ onFailure: 'missing' }, 'onFailure is missing'],
+    [{ onFailure: fail }, 'onFailure is of the type function'],
+  ])('is refused with %j', (options, text) => expect(() => mailer(fail, options as never)).toThrow(text));
+});
 
-  it('keeps starting actions while it waits for a replacement in order to leave', async () => {
-    await using setup = await start();
-    void setup.leader.group.members.leave().catch(() => {});
-    await setup.other.commands.start('b');
-    await setup.cluster.advance(300);
-    expect(setup.signals).toHaveLength(2);
-  });
+describe('the failure hook', () => {
+  const onFailure = 'failed';
 
-  it('takes the limit of its wait from the option actionDrainTimeoutMs', async () => {
-    let close = (): void => {};
-    const machine = mailer(async ({ commands }) => {
-      await null;
-      close();
-      await commands.note('sent');
-    });
-    const warnings: unknown[] = [];
-    const member = await openSmalti({
-      machine,
-      actionDrainTimeoutMs: 0,
-      logger: { warn: (...line: unknown[]) => void warnings.push(line) },
-    });
-    await expect(member.close({ timeoutMs: -1 })).rejects.toMatchObject({ code: 'BAD_OPTION' });
-    await new Promise((resolve) => {
-      close = () => resolve(member.close());
-      void member.commands.start('a');
-    });
-    expect(warnings).toContainEqual([
-      expect.stringContaining('the wait for running actions has timed out'),
-      expect.objectContaining({ tasks: '"a"' }),
+  it.each([
+    ['the last attempt', fail, 2, 'Error: down'],
+    [
+      'an UnrecoverableError',
+      () => Promise.reject(new UnrecoverableError('no such user')),
+      1,
+      'no such user',
+    ],
+    ['a timeout', () => new Promise(() => {}), 2, 'time-limit'],
+  ])('is called once after %s, and the failed task stays', async (_, run, attempts, text) => {
+    const { service } = setUp(run, { onFailure, maxAttempts: 2, timeoutMs: 1 });
+    await service.commands.plan([['a', 0, 'mail', { to: 'ada' }]]);
+    await service.advance(60_000);
+    const tasks = await service.scheduled.list();
+    expect(tasks).toMatchObject([
+      { key: 'a', state: 'failed', attempts, error: expect.stringContaining(text) },
+    ]);
+    expect(await service.queries.failures()).toEqual([
+      { key: 'a', id: tasks[0]?.id, input: { to: 'ada' }, error: tasks[0]?.error },
     ]);
   });
 
-  it('still serves the calls of its member while it closes', async () => {
-    await using setup = await start(1);
-    const closed = setup.leader.close();
-    await setup.leader.commands.note('direct');
-    setup.finish();
-    await closed;
-    const { queries, scheduled } = await setup.cluster.restart(setup.id);
-    expect([await queries.notes(), await scheduled.list()]).toEqual([['direct', 'sent'], []]);
+  it('is called again after a retry has failed, but not after a cancellation', async () => {
+    const { service } = setUp((at) => (at === 1 ? service.scheduled.cancel('m1').then(fail) : fail()), {
+      onFailure,
+      maxAttempts: 1,
+    });
+    await service.commands.plan(mails(2));
+    await service.advance(0);
+    await service.scheduled.retry('m0');
+    await service.advance(0);
+    expect((await service.queries.failures()).map(({ key }) => key)).toEqual(['m0', 'm0']);
   });
 
-  it('lets it finish under a hold, which the next leader keeps', async () => {
-    await using setup = await start();
-    const { cluster, other } = setup;
-    await other.scheduled.hold();
-    await other.commands.start('b');
-    setup.finish();
-    await cluster.advance(100);
-    await cluster.crash(setup.id);
-    await cluster.advance(5000);
-    expect(await other.scheduled.list()).toMatchObject([{ key: 'b', attempts: 0 }]);
-    await other.scheduled.release();
-    await cluster.advance(100);
-    expect(await other.queries.notes()).toEqual(['sent', 'sent']);
+  it('makes schedule refuse an input that the hook could not receive', async () => {
+    const large = (options: Options) => setUp(fail, options).service.commands.plan([['a', 0, 'mail', 'x'.repeat(2.2e6)]]);
+    const deep = (options: Options) => setUp(fail, options).service.commands.planDeep();
+    await Promise.all([large({}), deep({})]);
+    await expect(large({ onFailure })).rejects.toMatchObject({ cause: { reason: 'too-large' } });
+    await expect(deep({ onFailure })).rejects.toThrow('too deeply nested');
+  });
+
+  it('is omitted with a warning for an input that was never checked', async () => {
+    const repeat = { mail: { schedule: '@every 10s', input: DEEPEST_INPUT } };
+    const { service, warnings } = setUp(fail, { onFailure, maxAttempts: 1 }, repeat);
+    await service.advance(10_000);
+    expect(await service.scheduled.list({ state: 'failed' })).toHaveLength(1);
+    expect(await service.queries.failures()).toEqual([]);
+    expect(warnings.join()).toContain('has failed without a call of failed');
+  });
+});
+
+describe('scheduledAt', () => {
+  it('is the due time of a task, and absent from a direct call', async () => {
+    const { service } = setUp(fail);
+    await service.commands.note('direct');
+    await service.commands.plan([
+      ['a', 70, 'note', 'task'],
+      ['@repeat/note/x', 80, 'note', 'odd key'],
+    ]);
+    await service.scheduled.hold();
+    await service.advance(500);
+    await service.scheduled.release();
+    await service.advance(0);
+    expect(await service.queries.times()).toEqual({ direct: null, task: 70, 'odd key': 80 });
+  });
+
+  it('is the occurrence of a repeating task, also if that runs early or is retried', async () => {
+    const seen: unknown[] = [];
+    const run: Run = (_, { scheduledAt }) => seen.push(scheduledAt?.toISOString()) === 1 && fail();
+    const { service } = setUp(run, { maxAttempts: 1 }, { mail: '0 3 * * *' });
+    const time = '1970-01-01T03:00:00.000Z';
+    await service.advance(0);
+    for (const verb of ['runNow', 'retry'] as const) {
+      await service.scheduled[verb](`@repeat/mail/${time}`);
+      await service.advance(1_000);
+    }
+    expect(seen).toEqual([time, time]);
+  });
+});
+
+describe('a service', () => {
+  it('warns once of a delay that is a timestamp', async () => {
+    const { service, warnings } = setUp(fail);
+    await service.commands.plan([['year', 3.2e10, 'mail']]);
+    for (const key of ['a', 'b']) await service.commands.plan([[key, Date.UTC(2027), 'mail']]);
+    expect(warnings).toEqual([expect.stringContaining('if that is a timestamp')]);
+  });
+
+  it('serves an internal query to members, and denies it to every kind of call of a client', async () => {
+    await using cluster = await testCluster({ machine: mailer(fail) });
+    const client = await cluster.connect();
+    expectTypeOf<keyof typeof client.queries>().toEqualTypeOf<'failures' | 'times'>();
+    expectTypeOf<keyof typeof client.live | keyof typeof client.stores>().toEqualTypeOf<
+      'failures' | 'times'
+    >();
+    const [query, live, store] = [client.queries, client.live, client.stores].map((each) =>
+      Reflect.get(each, 'secret'),
+    );
+    store().subscribe(() => {});
+    const errors = await cluster.run(
+      Promise.all([query(), live().next()].map((each) => each.catch((error: Error) => error))),
+    );
+    await cluster.advance(1_000);
+    expect([...errors, store().getSnapshot().error]).toMatchObject(Array(3).fill({ code: 'DENIED' }));
+    expect(await cluster.node('n1').queries.secret()).toBe('secret');
   });
 });

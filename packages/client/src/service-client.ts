@@ -36,8 +36,11 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
     (name) => async (input: unknown, options?: CallOptions) =>
       this.execute(createCall('command', name, input), options),
   );
-  /** Each function sends its query like {@link query}. */
-  readonly queries: CallsOf<Queries, ReadOptions> = functionsByName(
+  /**
+   * Each function sends its query like {@link query}. Internal queries are left out, also of `live` and
+   * `stores`.
+   */
+  readonly queries: CallsOf<PublicCommands<Queries>, ReadOptions> = functionsByName(
     (name) => async (input: unknown, options?: ReadOptions) =>
       this.query(createCall('query', name, input), options),
   );
@@ -51,17 +54,17 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
    * if the query fails or the ticket stops allowing it. In a test cluster, wait for a result with
    * `cluster.run(results.next())`.
    */
-  readonly live: LiveQueriesOf<Queries, Pick<CallOptions, 'signal'>>;
+  readonly live: LiveQueriesOf<PublicCommands<Queries>, Pick<CallOptions, 'signal'>>;
   /**
    * `stores.NAME(input)` returns the {@link LiveStore} of a query, for use in a web page. An error does not
    * end a store: the next result replaces the error. Equal inputs share one store and one subscription. The
    * call sends nothing, so a component may make it in every render.
    */
   readonly stores: {
-    readonly [Name in keyof Queries]: CallFunction<
-      InputOf<Queries[Name]>,
+    readonly [Name in keyof PublicCommands<Queries>]: CallFunction<
+      InputOf<PublicCommands<Queries>[Name]>,
       never,
-      LiveStore<ResultOf<Queries[Name]>>
+      LiveStore<ResultOf<PublicCommands<Queries>[Name]>>
     >;
   };
 

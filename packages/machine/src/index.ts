@@ -16,6 +16,7 @@ export type {
   ServiceActionContext,
   ServiceContext,
   ServiceDefinition,
+  TaskFailure,
 } from './declaration/service-types.ts';
 export type {
   CallFunction,

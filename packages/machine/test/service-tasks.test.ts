@@ -424,3 +424,23 @@ it('a repetition is planned only once the version of its command is active', asy
   await leader.lead();
   expect(leader.sent).toEqual(['@plan']);
 });
+
+describe('tasks without a handler', () => {
+  it('are counted by name, and a leader warns once of each name', async () => {
+    const earlier = new Leader();
+    for (const [key, name] of Object.entries({ a: 'mail', b: 'mail', c: 'note', d: 'spin' }))
+      earlier.plan(key, 5, name);
+    const leader = new Leader({}, defineService({ ...base, commands: { note() {} } }) as never);
+    leader.apply(earlier.log);
+    await leader.lead();
+    await earlier.lead();
+    expect(leader.hooks.stats().unhandledTasks).toEqual([
+      { name: 'mail', pending: 2 },
+      { name: 'spin', pending: 1 },
+    ]);
+    expect([...leader.taskWarnings, ...earlier.taskWarnings].map(({ message }) => message)).toEqual([
+      expect.stringContaining('2 pending tasks of mail cannot run'),
+      expect.stringContaining('1 pending task of spin cannot run'),
+    ]);
+  });
+});

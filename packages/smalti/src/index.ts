@@ -53,6 +53,7 @@ export {
   type ServiceActionContext,
   type ServiceContext,
   type ServiceDefinition,
+  type TaskFailure,
   type UniqueIndex,
   type WritableState,
 } from '@smalti/machine';

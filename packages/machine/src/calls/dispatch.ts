@@ -40,7 +40,7 @@ export function stampOrigin(
   const { name } = call;
   const operation = operationsOf(table, kind).get(name);
   if (name.startsWith(HIDDEN_PREFIX) || operation?.internal) {
-    const advice = name.startsWith(HIDDEN_PREFIX) ? '' : ', and operators with smalti command';
+    const advice = name.startsWith(HIDDEN_PREFIX) ? '' : `, and operators with smalti ${kind}`;
     throw denied(`the ${kind} ${name} is internal, so only members may call it${advice}`);
   }
   if (kind === 'command' && table.actions.has(name))

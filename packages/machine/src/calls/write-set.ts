@@ -25,7 +25,7 @@ export interface WriteSetDeps {
 export class WriteSet extends HandlerScope {
   /** The first rejection decides the outcome, even if the handler catches it. */
   rejection: RejectCommand | null = null;
-  protected readonly maxBytes: number;
+  readonly maxBytes: number;
   readonly #ranges: [from: string, to: string][] = [];
   readonly #values = new Map<string, string | undefined>();
   #bytes = 0;

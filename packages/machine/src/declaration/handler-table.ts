@@ -3,6 +3,7 @@
 // replica exists.
 import { SmaltiError } from '@smalti/core';
 import { isOptionsObject, versionsOf } from '@smalti/core/internal';
+import { ACTION_OPTIONS, type Action, parseAction } from './action-options.ts';
 import { type IndexDeclaration, parseIndexes } from './map-declarations.ts';
 import type { InputSchema, MachineDeclaration } from './types.ts';
 
@@ -21,15 +22,8 @@ export interface Operation {
   readonly since: number;
   readonly schema: InputSchema | undefined;
   readonly grows: boolean;
-  /** True for a command of a service that only members may call. */
+  /** True for a command or query of a service that only members may call. */
   readonly internal: boolean;
-}
-
-/** An action of a service whose declaration has been validated. */
-export interface Action {
-  readonly run: (input: unknown, context: object) => unknown;
-  readonly maxAttempts: number;
-  readonly timeoutMs: number;
 }
 
 /** The checked declaration of a machine, which all its replicas in a process share. */
@@ -63,10 +57,8 @@ const MACHINE_OPTIONS = {
 const SERVICE_OPTIONS = {
   argument: [...MACHINE_OPTIONS.argument, 'logWritesSince', 'actions', 'repeat'],
   commands: [...MACHINE_OPTIONS.commands, 'internal'],
-  queries: MACHINE_OPTIONS.queries,
+  queries: [...MACHINE_OPTIONS.queries, 'internal'],
 };
-/** A timer cannot wait for more milliseconds. */
-const MAX_ACTION_OPTION = 2 ** 31 - 1;
 const MACHINE_NAME_PATTERN = /^[\x21-\x7e]{1,128}$/;
 export const MEMBER_NAME_PATTERN = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
 
@@ -118,6 +110,7 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
         parseOperation(kind, key, each, version, known),
       ]),
     );
+  const commandsByName = operations('commands', commands);
   return {
     name,
     signature: `${name}/${ENCODING_ID}`,
@@ -127,13 +120,10 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     maps,
     mapsWithArguments,
     indexes,
-    commands: operations('commands', commands),
+    commands: commandsByName,
     queries: operations('queries', queries),
     actions: new Map(
-      parseMembers('actions', actions).map(([key, each]) => [
-        key,
-        parseAction(key, each, commands as object),
-      ]),
+      parseMembers('actions', actions).map(([key, each]) => [key, checkedAction(key, each, commandsByName)]),
     ),
   };
 }
@@ -181,18 +171,12 @@ function parseOperation(
   return { handlers, since: oldest.since, schema, grows, internal };
 }
 
-function parseAction(name: string, declared: unknown, commands: object): Action {
+function checkedAction(name: string, declared: unknown, commands: HandlerTable['commands']): Action {
   const path = `actions.${name}`;
-  if (Object.hasOwn(commands, name)) throw invalid(`${path} has the name of a command: rename one of them`);
+  if (commands.has(name)) throw invalid(`${path} has the name of a command: rename one of them`);
   const options = isOptionsObject(declared) ? declared : { run: declared };
-  checkKeys(path, options, ['run', 'maxAttempts', 'timeoutMs']);
-  const { run, maxAttempts = 10, timeoutMs = 30_000 } = options as Partial<Action>;
-  if (typeof run !== 'function' || /Generator/.test(run.constructor.name))
-    throw invalid(`${path} or its run property must be a function, and not a generator`);
-  for (const [option, value] of Object.entries({ maxAttempts, timeoutMs }))
-    if (!Number.isInteger(value) || value < 1 || value > MAX_ACTION_OPTION)
-      throw invalid(`${path}.${option} is ${value}, but must be an integer from 1 to ${MAX_ACTION_OPTION}`);
-  return { run, maxAttempts, timeoutMs };
+  checkKeys(path, options, ACTION_OPTIONS);
+  return parseAction(path, options, commands);
 }
 
 function checkedHandler(path: string, handler: unknown, asyncAdvice: string): Handler {

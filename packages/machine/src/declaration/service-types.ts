@@ -1,6 +1,6 @@
 // This file declares the types with which a user writes and calls a service: its declaration, the contexts of
 // its handlers, and its scheduled tasks.
-import type { Interval } from '@smalti/collections';
+import type { Backoff, Interval, RateLimit } from '@smalti/collections';
 import type {
   CallFunction,
   Checked,
@@ -42,6 +42,8 @@ export interface QueryContext {
  * `at` can differ from those of its first run.
  */
 export interface ServiceContext extends QueryContext, CommandContext {
+  /** The time for which this command was scheduled, as in {@link ActionContext}. A direct call has none. */
+  readonly scheduledAt?: Date;
   /**
    * Returns a number in [0, 1). In a test cluster, the seed determines the number. Do not use it for secrets.
    */
@@ -58,7 +60,8 @@ export interface ServiceContext extends QueryContext, CommandContext {
    * output of the command's schema.
    *
    * @param key at most 1,024 bytes.
-   * @param delayMs a negative delay counts as 0.
+   * @param delayMs a negative delay counts as 0. The leader warns once of a delay that looks like a
+   * timestamp.
    * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or
    *   the command's schema refuses the input. The schema runs again when the task is due.
    * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.
@@ -77,6 +80,11 @@ export interface ActionContext {
   readonly id: string;
   /** The number of this attempt, from 1. */
   readonly attempt: number;
+  /**
+   * The occurrence of a repeating task, and otherwise the task's {@link ScheduledTask.dueAt}. All attempts
+   * have the same time, also after a retry by an operator. A node always sets it.
+   */
+  readonly scheduledAt?: Date;
   /**
    * Aborts after the action's `timeoutMs`, and when the node stops leading. An attempt that ignores it can
    * overlap the next one.
@@ -135,16 +143,18 @@ export interface Repetition {
 }
 
 type ActionHandler<Context> = (input: never, context: Context) => unknown;
-type Actions<Context> = Readonly<Record<string, ActionHandler<Context> | ActionOptions<Context>>>;
+type Actions<Context, CommandNames> = Readonly<
+  Record<string, ActionHandler<Context> | ActionOptions<Context, CommandNames>>
+>;
 /** Gives each handler's name its schema, or `unknown`. */
 type SchemasOf<Names extends PropertyKey, Schemas> = {
   [Name in Names]: Name extends keyof Schemas ? Schemas[Name] : unknown;
 };
 
-interface ActionOptions<Context> {
+interface ActionOptions<Context, CommandNames> {
   /**
-   * Runs one attempt with the task's input. The attempt fails if the function throws or rejects. A returned
-   * value is ignored.
+   * Runs one attempt with the task's input. The attempt fails if the function throws or rejects. An
+   * `UnrecoverableError` fails the task without further attempts. A returned value is ignored.
    */
   readonly run: ActionHandler<Context>;
   /**
@@ -157,6 +167,41 @@ interface ActionOptions<Context> {
    * starts 5 seconds after the interrupted attempt would have timed out. Default: 30,000.
    */
   readonly timeoutMs?: number;
+  /**
+   * The leader runs at most this many attempts at a time, up to 10,000. An attempt that ignores its `signal`
+   * stops counting when it times out, or when its node stops leading. Default: 16.
+   */
+  readonly concurrency?: number;
+  /**
+   * At most `limit` attempts start within any `windowMs`, including retries, and across leader changes. A
+   * task that waits for the rate uses no attempt, and delays no task of another action or command. A longer
+   * `windowMs` can begin with a burst, because only the starts of the earlier rate are known. Default: no
+   * limit.
+   */
+  readonly rateLimit?: RateLimit | false;
+  /**
+   * The delay before a failed attempt is retried: a fixed number of milliseconds, or an exponential backoff.
+   * By default, it starts at a second, and doubles with each failure up to five minutes.
+   */
+  readonly backoff?: number | Backoff;
+  /**
+   * The name of an internal command that receives a {@link TaskFailure} when a task has failed for good:
+   * after its last attempt, or after an `UnrecoverableError`. The command takes effect exactly once for each
+   * such failure, and the failed task stays. A cancellation does not call it.
+   */
+  readonly onFailure?: CommandNames & string;
+}
+
+/** The command that an action names as `onFailure` receives this input. */
+export interface TaskFailure<Input = unknown> {
+  /** The key of the failed task. */
+  readonly key: string;
+  /** The id that all attempts of the task had. */
+  readonly id: string;
+  /** The input of the action. */
+  readonly input: Input;
+  /** The reason and the message of the last failure, as in {@link ScheduledTask.error}. */
+  readonly error: string;
 }
 
 /** A task is a scheduled command or action that has not succeeded yet. */
@@ -291,6 +336,11 @@ type ServiceQueries<State, Schemas> = {
     | {
         readonly schema?: Schemas[Name] & InputSchema;
         readonly run: ServiceQueryHandler<State, OutputOf<Schemas[Name]>>;
+        /**
+         * Set this to true to refuse calls from clients and over HTTP. A node whose code lacks it still
+         * serves the query. Default: false.
+         */
+        readonly internal?: boolean;
       };
 };
 
@@ -347,17 +397,19 @@ export interface ServiceDeclaration<
     Record<QueryNames, unknown>;
   /**
    * Asynchronous functions that may have effects outside the state. `schedule` or `repeat` creates a *task*
-   * for each call of an action. The leader runs a task at least once. It runs up to 16 tasks of each action
-   * at a time. A failed attempt is retried after a second, and that delay doubles with each failure, up to
-   * five minutes. Code before the first `await` has a [time limit](docs/reference/services.md#limits). Smalti
-   * cannot interrupt an endless loop that comes after an `await`.
+   * for each call of an action. The leader runs a task at least once. By default, it runs up to 16 tasks of
+   * each action at a time, and retries a failed attempt with a backoff. Code before the first `await` has a
+   * [time limit](docs/reference/services.md#limits). Smalti cannot interrupt an endless loop that comes after
+   * an `await`.
    *
-   * An action with options is `{ run, maxAttempts, timeoutMs }`. No command may share the name of an action.
+   * An action with options is `{ run, maxAttempts, timeoutMs, concurrency, rateLimit, backoff, onFailure }`.
+   * No command may share the name of an action.
    */
   readonly actions?: Actions<
     NoInfer<
       ServiceActionContext<SchemasOf<CommandNames, CommandSchemas>, SchemasOf<QueryNames, QuerySchemas>>
-    >
+    >,
+    NoInfer<CommandNames>
   >;
   /**
    * Runs commands or actions by a cron expression or an interval, such as
@@ -439,7 +491,7 @@ export type LiveQueriesOf<Queries, Options> = {
   >;
 };
 
-/** Selects the commands that clients may call. */
+/** Selects the commands, or the queries, that clients may call. */
 export type PublicCommands<Commands> = {
   [Name in keyof Commands as Commands[Name] extends { readonly internal: true }
     ? never

@@ -32,7 +32,7 @@ import { IndexingWriteSet } from '../indexes/indexing-write-set.ts';
 import type { ReplicaIndexes } from '../indexes/replica-indexes.ts';
 import { createState, MapWriter } from '../maps/machine-map.ts';
 import { type AnyStore, applyWrites, netGrowth, type Writes } from '../store/writes.ts';
-import { Repetitions } from '../tasks/repetitions.ts';
+import { Repetitions, scheduledAtOf } from '../tasks/repetitions.ts';
 import {
   type ControlDeps,
   controlTasks,
@@ -202,11 +202,13 @@ export class CommandRunner implements Batch<Uint8Array> {
       const task = takeTask(tasks, builtIn[1], context.time);
       if (task !== undefined) {
         const call = serviceCall(task.name, task.input, 0, '');
-        this.#runHandler(call, scope, context);
+        this.#runHandler(call, scope, context, scheduledAtOf(task));
         return this.#encodeRun(call, scope, encodeResult(true));
       }
-    } else if (updateTask(tasks, builtIn, context.time)) {
-      return encodeWrites(...labelUpdate(this.#deps.table, builtIn), encodeResult(true), scope.writes);
+    } else {
+      const result = updateTask(this.#deps, scope, builtIn, context);
+      if (result !== false)
+        return encodeWrites(...labelUpdate(this.#deps.table, builtIn), encodeResult(result), scope.writes);
     }
     return encodeWrites(builtIn[0], 0, encodeResult(false), scope.writes);
   }
@@ -224,17 +226,16 @@ export class CommandRunner implements Batch<Uint8Array> {
   }
 
   /** Runs the schema and the handler, and returns the encoded result, which the next run overwrites. */
-  #runHandler(call: ServiceCall, scope: WriteSet, context: ApplyContext): Uint8Array {
+  #runHandler(call: ServiceCall, scope: WriteSet, context: ApplyContext, scheduledAt?: Date): Uint8Array {
     const { table } = this.#deps;
     const operation = findOperation(table, 'command', call);
     const handler = findHandler(operation, context.version);
     const input = checkedInput('command', call, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
     if (scope instanceof IndexingWriteSet) addIndexes(state, scope.replica.declared, scope);
-    const result = encodeResult(
-      handler(state, input, this.#createContext(call, scope, context)),
-      this.#resultWriter,
-    );
+    const ofCall = this.#createContext(call, scope, context);
+    const given = scheduledAt === undefined ? ofCall : { ...ofCall, scheduledAt };
+    const result = encodeResult(handler(state, input, given), this.#resultWriter);
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
     if (scope instanceof IndexingWriteSet) scope.checkUnique();

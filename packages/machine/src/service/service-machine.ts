@@ -60,6 +60,7 @@ import { createState, HandlerScope, MapReader } from '../maps/machine-map.ts';
 import { LiveReads, MarkingScope } from '../queries/live-reads.ts';
 import { isDeferred, QueryQueue } from '../queries/query-queue.ts';
 import { applyWrites } from '../store/writes.ts';
+import { createRateLimiters, type RateLimiter } from '../tasks/rate-limits.ts';
 import { Repetitions, type ServiceTable } from '../tasks/repetitions.ts';
 import { decodeTaskCall, scheduledTasks } from '../tasks/task-calls.ts';
 import { TaskRunner } from '../tasks/task-runner.ts';
@@ -91,6 +92,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   readonly #table: ServiceTable;
   readonly #liveReads = new LiveReads();
   readonly #indexes: ReplicaIndexes;
+  readonly #rateLimiters: ReadonlyMap<string, RateLimiter>;
   #attachment: Attachment | null = null;
   #indexBuilder: IndexBuilder | null = null;
   #taskRunner: TaskRunner | null = null;
@@ -101,6 +103,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   constructor(table: ServiceTable, codecs: MachineDefinition['codecs']) {
     super(table, codecs);
     this.#table = table;
+    this.#rateLimiters = createRateLimiters(table.actions);
     this.#indexes = new ReplicaIndexes(table, () => this.#attachment?.host.cluster?.() ?? '');
     Object.assign(this.descriptor, { contractVersion: SERVICE_CONTRACT_VERSION, [SERVICE]: true });
     Object.defineProperty(this, SERVICE, { value: this });
@@ -174,6 +177,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   lead(leadership: TaskRunnerHost): void {
     this.#taskRunner = new TaskRunner(this.#table, this.#attached.runs, leadership, {
+      rateLimiters: this.#rateLimiters,
       openScope: () => new HandlerScope(this.store, this.diagnostics.warn),
       logsWrites: () => this.logsWrites,
     });
@@ -223,6 +227,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       fork: /* mark: round-fork */ this.createSnapshot(),
       freeBytes: this.#freeBytes,
       indexes: this.#indexes,
+      rateLimiters: this.#rateLimiters,
       runningActions: () => this.runningActions(),
     };
     return new CommandRunner(deps, calls, maxBytes).prepare();
@@ -253,6 +258,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
         calls: counts.list(),
         scheduled: tasks.summarize([...commands.keys(), ...actions.keys()]),
         failedTasks: failed.map(({ key, name, attempts, error }) => ({ key, name, attempts, error })),
+        unhandledTasks: tasks.findUnhandled(this.#table),
         heldSince: tasks.heldSince,
         liveQueries: this.#liveReads.size,
         indexes: listIndexes(this.#indexes, this.store),

@@ -24,7 +24,7 @@ import type { Repetition, ScheduledTask, TaskListOptions } from '../declaration/
 import { type HandlerScope, MapWriter } from '../maps/machine-map.ts';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
-import { DEFAULT_LISTED_TASKS, newTask, REPEAT_MAP, Tasks } from './tasks.ts';
+import { DEFAULT_LISTED_TASKS, newTask, REPEAT_MAP, type Task, Tasks } from './tasks.ts';
 
 const MAX_PENDING_OCCURRENCES = 10;
 const MAX_FAILED_OCCURRENCES = 10;
@@ -100,6 +100,13 @@ export function occurrenceKey(name: string, [at]: Occurrence): string {
  */
 export function repetitionName(key: string): string {
   return key.startsWith(`${REPEAT_MAP}/`) ? (key.split('/')[1] as string) : '';
+}
+
+/** Returns the time in the key of an occurrence, and for any other task the time at which it became due. */
+export function scheduledAtOf({ key, name, dueAt }: Task): Date {
+  const prefix = `${REPEAT_MAP}/${name}/`;
+  const time = key.startsWith(prefix) ? Date.parse(key.slice(prefix.length)) : Number.NaN;
+  return new Date(Number.isNaN(time) ? dueAt : time);
 }
 
 /** Returns true for a key `@repeat/NAME`, which names a whole repetition instead of one occurrence. */

@@ -7,6 +7,7 @@ import { isOptionsObject } from '@smalti/core/internal';
 import { encodeWrites } from '../formats/service-codecs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
 import { decodeStored, encodeStored, inputCodec, valueCodec } from '../values/value-codec.ts';
+import { SLOT_KEY_PATTERN, STARTS_MAP } from './rate-limits.ts';
 import { occurrenceKey, type RepetitionRow } from './repetitions.ts';
 import { DUE_MAP, HOLD_MAP, indexRows, REPEAT_MAP, TASKS_MAP, toTask } from './tasks.ts';
 
@@ -70,6 +71,8 @@ export function checkHiddenRow(storeKey: string, stored: string): [key: string, 
     if (!isValid) throw new TypeError(`a row of the map ${map} must have ${expected}`);
   };
   if (map === HOLD_MAP) demand(key === '' && tuple(isDate)(value), 'an empty key and the value [time]');
+  if (map === STARTS_MAP)
+    demand(SLOT_KEY_PATTERN.test(key) && isDate(value), 'a name and a number as its key, and a time');
   if (map === DUE_MAP)
     demand(
       isIndexRow(value) && (value !== null) === key.startsWith('p'),

@@ -1,6 +1,7 @@
 // This file implements the operations on scheduled tasks: `schedule` and `cancel` for handlers, the
 // `scheduled` methods for members, and the built-in calls that those methods and the task runner send. Every
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
+import { MIN_TIMESTAMP_MS } from '@smalti/collections/internal';
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core/internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
@@ -17,6 +18,8 @@ import type {
 import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
+import { reserveHook, scheduleHook } from './failure-hooks.ts';
+import type { RateLimiter, Slot } from './rate-limits.ts';
 import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
 import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
@@ -49,8 +52,11 @@ type ControlResult = 'done' | 'missing' | keyof typeof CONTROL_REFUSALS;
 export interface TaskInputs {
   /** Deletes the task and runs its command, in one write set. */
   '@fire': [task: TaskRef];
-  /** Counts an attempt, and keeps the next one from starting during the lease. */
-  '@claim': [task: TaskRef, leaseMs: number];
+  /**
+   * Counts an attempt, and keeps the next one from starting during the lease. For an action with a rate, it
+   * returns a slot whose deadline is `graceMs` away.
+   */
+  '@claim': [task: TaskRef, leaseMs: number, graceMs?: number | undefined];
   /** Ends an attempt. A failure without a backoff is final. */
   '@done': [task: TaskRef, failure: Failure | null, backoffMs: number | null];
   /** Postpones a task that could not run, and refunds its claim. */
@@ -87,22 +93,26 @@ export function takeTask(tasks: Tasks, ref: TaskRef, time: number): Task | undef
 }
 
 /** Implements the built-in commands that run none of the user's code. */
-export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean {
+export function updateTask(
+  { table, rateLimiters }: ControlDeps,
+  scope: WriteSet,
+  call: TaskCall,
+  context: ApplyContext,
+): boolean | Slot {
+  const [tasks, { time }] = [new Tasks(scope), context];
   const after = (ms: number | null) => (ms === null ? null : Math.ceil(time + ms));
-  if (call[0] === '@retry') {
-    const failed = tasks.get(call[1]);
-    if (failed?.nextAt !== null) return false;
-    tasks.set({ ...failed, nextAt: after(0), attempts: 0, error: null });
-    return true;
-  }
+  if (call[0] === '@retry') return retryTask(tasks, call[1], time);
   const task = tasks.find(call[1] as TaskRef);
   if (task === undefined) return false;
   const { attempts } = task;
   switch (call[0]) {
-    case '@claim':
+    case '@claim': {
       if (time < task.nextAt || tasks.heldSince !== null) return false;
+      const slot = rateLimiters.get(task.name)?.take(scope, time, call[3] ?? 0);
+      if (slot === null) return false;
       tasks.claim(task, /* mark: claim-lease */ after(call[2]));
-      return true;
+      return slot ?? true;
+    }
     case '@defer':
       tasks.set(
         { ...task, attempts: Math.max(0, attempts - 1), nextAt: after(call[2] ?? DEFERRAL_MS) },
@@ -114,7 +124,11 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
       if (/* mark: attempt-failure */ failure === null) return tasks.delete(task.key);
       const { reason, message } = failure;
       const error = (reason === message ? reason : `${reason}: ${message}`).slice(0, MAX_ERROR_LENGTH);
-      tasks.set({ ...task, attempts: Math.max(1, attempts), nextAt: after(backoffMs), error });
+      const updated = { ...task, attempts: Math.max(1, attempts), nextAt: after(backoffMs), error };
+      tasks.set(updated);
+      const hook = table.actions.get(task.name)?.onFailure ?? null;
+      if (hook !== null && /* mark: hook-is-final */ backoffMs === null)
+        scheduleHook(scope, updated, hook, context);
       return true;
     }
     default:
@@ -122,8 +136,17 @@ export function updateTask(tasks: Tasks, call: TaskCall, time: number): boolean 
   }
 }
 
+/** Makes a failed task pending, with a new count of attempts. Returns false for any other key. */
+export function retryTask(tasks: Tasks, key: string, time: number): boolean {
+  const failed = tasks.get(key);
+  if (failed?.nextAt !== null) return false;
+  tasks.set({ ...failed, nextAt: Math.ceil(time), attempts: 0, error: null });
+  return true;
+}
+
 export interface ControlDeps {
   readonly table: ServiceTable;
+  readonly rateLimiters: ReadonlyMap<string, RateLimiter>;
   /** Returns the tasks whose actions this leader has in flight. */
   runningActions(): readonly TaskRef[];
 }
@@ -151,7 +174,7 @@ export function controlTasks(
       if (tasks.heldSince !== null) return 'held';
       const task = tasks.get(key);
       if (task === undefined) return repetitions.control(verb, key, context);
-      if (task.nextAt === null) return updateTask(tasks, ['@retry', key], now) && 'done';
+      if (task.nextAt === null) return retryTask(tasks, key, now) && 'done';
       if (tasks.openClaims(task) > 0 && runningActions().some(({ id }) => id === task.id)) return 'running';
       // A lost last attempt is refunded, because the task would otherwise fail without running.
       const { maxAttempts } = table.actions.get(task.name) ?? COMMAND_LIMITS;
@@ -200,12 +223,18 @@ export function taskFunctions(
         throw new RangeError(
           `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
         );
+      if (delayMs >= MIN_TIMESTAMP_MS) {
+        const text = `${name} was scheduled with the delay ${delayMs} ms, which is more than 30 years: if that is a timestamp, subtract the context's time`;
+        scope.warn(`delay of ${name}`, text);
+      }
       const input = inputCodec.encode(value);
       const schema = commands.get(name)?.schema;
       const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);
       if (parsed instanceof SmaltiError) throw new TypeError(`cannot schedule ${name}: ${parsed.message}`);
       const task = newTask({ key, name, input, dueAt }, context, count++);
       scope.checkSize(maxUpdateBytes(task));
+      const hook = actions.get(name)?.onFailure ?? null;
+      if (hook !== null) reserveHook(scope, task, hook, context);
       new Tasks(scope).set(task);
     },
     cancel(key, extra?: unknown) {

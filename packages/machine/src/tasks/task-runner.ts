@@ -2,18 +2,18 @@
 // and delete the task in one log entry, so the command takes effect exactly once. To *claim* a task is to log
 // an attempt before it starts. An action has effects outside the state, so it starts only after its claim has
 // committed, and it is retried if it fails or its leader is lost.
-import { onAbort, RejectCommand, SmaltiError, type Timer } from '@smalti/core';
-import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core/internal';
-import { AWAITS_INDEX, type Failure, toFailure } from '../calls/failures.ts';
-import type { Action } from '../declaration/handler-table.ts';
-import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
+import { jobBackoffMs } from '@smalti/collections/internal';
+import { onAbort, RejectCommand, type Timer } from '@smalti/core';
+import { ServiceReason, type TaskRunnerHost } from '@smalti/core/internal';
+import { AWAITS_INDEX, type Failure } from '../calls/failures.ts';
+import type { Action } from '../declaration/action-options.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
-import { inputCodec } from '../values/value-codec.ts';
-import { ActionCalls } from './action-calls.ts';
+import { runAttempt } from './action-attempt.ts';
+import { type RateLimiter, RatePacer, type StartPermit } from './rate-limits.ts';
 import { Repetitions, type ServiceTable } from './repetitions.ts';
 import { COMMAND_LIMITS, DEFERRAL_MS, encodeTaskCall, type TaskCall } from './task-calls.ts';
-import { MAX_ERROR_LENGTH, type PendingTask, type Task, type TaskRef, Tasks } from './tasks.ts';
+import { MAX_ERROR_LENGTH, type PendingTask, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
 /**
@@ -21,23 +21,11 @@ const MAX_FIRINGS = 256;
  * its batch.
  */
 const MAX_BATCH_WAIT_MS = 1000;
-const MAX_RUNS_PER_ACTION = 16;
 /**
  * An action runs apart from other suspects once this many of its attempts in a row were lost with their
  * leaders.
  */
 const MAX_LOST_ATTEMPTS = 2;
-/**
- * The synchronous start of an action may load a large library, which a termination would leave half loaded
- * for good.
- */
-const ACTION_START_MS = 5000;
-/**
- * A start is long if it takes this many time limits of a command. Together they equal the election timeout.
- */
-const LONG_START_LIMITS = 4;
-/** The long starts of an action are forgotten after this time without another one. */
-const LONG_START_MEMORY_MS = 600_000;
 const LEASE_MARGIN_MS = 5000;
 const MIN_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 300_000;
@@ -45,23 +33,25 @@ const RETRY_MS = 100;
 /** Group time can jump, and a version can become active, without a write to a task. */
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
+/** Only a retry can add a task without a handler during a term, so the leader seldom looks for one. */
+const UNHANDLED_CHECK_MS = 60_000;
 /** Each retry of a task that waits for an index logs two entries, so the retries are this far apart. */
 const INDEX_RETRY_GAP_MS = 10;
 /** A plan that was rejected, for example for its size, is tried again after this time. */
 const PLAN_RETRY_MS = 10_000;
 
 interface ReplicaState {
+  readonly rateLimiters: ReadonlyMap<string, RateLimiter>;
   openScope(): HandlerScope;
   logsWrites(): boolean;
 }
 
-interface LongStarts {
-  readonly totalMs: number;
-  readonly lastAt: number;
+interface Claim {
+  /** The task with the claimed attempt. */
+  readonly task: TaskRef;
+  /** Null for a task without a rate. */
+  readonly permit: StartPermit | null;
 }
-
-/** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
-const longStarts = new WeakMap<object, Map<string, LongStarts>>();
 
 /**
  * Plans the repetitions, fires the due commands and runs the due actions, for one term of this node's
@@ -83,6 +73,12 @@ export class TaskRunner {
   #wasHeld = false;
   /** The tasks of the actions in flight, by their ids. */
   readonly #running = new Map<string, TaskRef>();
+  /** The number of those tasks, by the names of their actions. */
+  readonly #runningCounts = new Map<string, number>();
+  readonly #pacers = new Map<string, RatePacer>();
+  /** The names without a handler of which this leader has warned. */
+  readonly #unhandledNames = new Set<string>();
+  #unhandledCheckAt = 0;
   /** The id of the suspect action that is in flight. */
   #suspectId: string | null = null;
   #isFiring = false;
@@ -108,6 +104,8 @@ export class TaskRunner {
     this.#runs = runs;
     this.#leadership = leadership;
     this.#state = state;
+    for (const [name, limiter] of state.rateLimiters)
+      this.#pacers.set(name, new RatePacer(limiter, leadership, runs.host.clock));
     onAbort([leadership.signal], () => this.#timer?.cancel());
     this.#pollSoon();
   }
@@ -140,6 +138,7 @@ export class TaskRunner {
     if (this.#leadership.signal.aborted) return;
     try {
       const now = this.#leadership.time();
+      if (now >= this.#unhandledCheckAt) this.#warnOfUnhandled(now);
       const nextAt = this.#checkHold()
         ? Number.POSITIVE_INFINITY
         : Math.min(this.#planRepetitions(now), this.#startDueTasks(now));
@@ -165,6 +164,16 @@ export class TaskRunner {
     }
     this.#wasHeld = since !== null;
     return this.#wasHeld;
+  }
+
+  #warnOfUnhandled(now: number): void {
+    for (const { name, pending } of this.#read((tasks) => tasks.findUnhandled(this.#table))) {
+      if (this.#unhandledNames.has(name)) continue;
+      this.#unhandledNames.add(name);
+      const text = `${pending} pending ${pending === 1 ? 'task' : 'tasks'} of ${name} cannot run, because this leader's code has no command or action with that name: declare it again, or remove the tasks with smalti cancel-tasks --name ${name}`;
+      this.#runs.faults.warnOfTasks(`unhandled ${name}`, text);
+    }
+    this.#unhandledCheckAt = now + UNHANDLED_CHECK_MS;
   }
 
   /** Sends the plans that are due, and returns the group time of the next one. */
@@ -209,11 +218,12 @@ export class TaskRunner {
     let isChainHeld = false;
     const suspects: PendingTask[] = [];
     const readDue = (name: string, limit: number, since = 1): PendingTask[] =>
-      this.#read((tasks) => {
+      this.#read((tasks, scope) => {
         const due: PendingTask[] = [];
         const earliest = since > this.#runs.host.version() ? now + MAX_SLEEP_MS : 0;
         for (const task of tasks.pending(name)) {
-          const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest);
+          const opensAt = this.#pacers.get(name)?.opensAt(scope, due.length) ?? 0;
+          const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest, opensAt);
           if (at > now) nextAt = Math.min(nextAt, at);
           if (at > now || due.length === limit) break;
           if (this.#running.has(task.id)) continue;
@@ -237,7 +247,8 @@ export class TaskRunner {
       this.#suspectId = suspect.id;
       this.#startAction(suspect);
     }
-    for (const task of dueActions) if (this.#freeRuns(task.name) > 0) this.#startAction(task);
+    for (const task of dueActions)
+      if (task.name !== suspect?.name || this.#mayStart(task.name, now)) this.#startAction(task);
     if (isChainHeld) nextAt = Math.min(nextAt, now + MAX_SLEEP_MS);
     else if (!this.#isBusy) this.#chain = null;
     return nextAt;
@@ -254,15 +265,25 @@ export class TaskRunner {
 
   /** Returns how many more tasks of this action may start. */
   #freeRuns(name: string): number {
-    return MAX_RUNS_PER_ACTION - [...this.#running.values()].filter((each) => each.name === name).length;
+    return (this.#table.actions.get(name) as Action).concurrency - (this.#runningCounts.get(name) ?? 0);
   }
 
-  #startAction(task: TaskRef): void {
+  /** Checks the limits of an action again, after one of its suspects has started. */
+  #mayStart(name: string, now: number): boolean {
+    const opensAt = this.#read((_, scope) => this.#pacers.get(name)?.opensAt(scope, 0) ?? 0);
+    return this.#freeRuns(name) > 0 && opensAt <= now;
+  }
+
+  #startAction(task: PendingTask): void {
+    const count = (change: number) =>
+      this.#runningCounts.set(task.name, (this.#runningCounts.get(task.name) ?? 0) + change);
     const end = (): void => {
       this.#running.delete(task.id);
+      count(-1);
       if (this.#suspectId === task.id) this.#suspectId = null;
     };
     this.#running.set(task.id, task);
+    count(1);
     this.#track(() => this.#attempt(task, this.#table.actions.get(task.name) as Action).finally(end));
   }
 
@@ -301,8 +322,8 @@ export class TaskRunner {
     this.#isFiring = true;
     try {
       for (const task of batch.filter(isSuspect)) {
-        const claimed = await this.#claim(task, COMMAND_LIMITS);
-        if (claimed !== null) await this.#fire(claimed);
+        const claim = await this.#claim(task, COMMAND_LIMITS);
+        if (claim !== null) await this.#fire(claim.task);
       }
       await this.#fireTogether(batch.filter((task) => !isSuspect(task)));
       this.#isFirstBatch = false;
@@ -371,12 +392,21 @@ export class TaskRunner {
   }
 
   /** Returns null if no attempt may start. */
-  async #claim(task: TaskRef, { maxAttempts, timeoutMs }: Omit<Action, 'run'>): Promise<TaskRef | null> {
+  async #claim(
+    task: TaskRef,
+    { maxAttempts, timeoutMs }: Pick<Action, 'maxAttempts' | 'timeoutMs'>,
+  ): Promise<Claim | null> {
     const { name, attempts } = task;
-    if (attempts < maxAttempts)
-      return (await this.#send('@claim', task, timeoutMs + LEASE_MARGIN_MS))
-        ? { ...task, attempts: attempts + 1 }
-        : null;
+    if (attempts < maxAttempts) {
+      const send = (graceMs?: number) => this.#execute('@claim', task, timeoutMs + LEASE_MARGIN_MS, graceMs);
+      const pacer = this.#pacers.get(name);
+      const result = await (pacer === undefined ? send() : pacer.claim(send));
+      if (result === false) return null;
+      return {
+        task: { ...task, attempts: attempts + 1 },
+        permit: result === true ? null : (result as StartPermit),
+      };
+    }
     // Only actions are drained.
     const remedy = this.#table.actions.has(name)
       ? 'raise actionDrainTimeoutMs (--action-drain-timeout) and retry the task'
@@ -386,28 +416,47 @@ export class TaskRunner {
     return null;
   }
 
-  async #attempt(due: TaskRef, action: Action): Promise<void> {
-    const claimed = await this.#claim(due, action);
-    if (claimed === null) return;
-    const { signal } = this.#leadership;
+  async #attempt(due: PendingTask, action: Action): Promise<void> {
+    const claim = await this.#claim(due, action);
+    if (claim === null) return;
+    const { task: claimed, permit } = claim;
+    const [runs, leadership] = [this.#runs, this.#leadership];
+    const { signal } = leadership;
     // A new claim would wait for the next round, which may cause the next pause.
-    while (!signal.aborted && this.#runs.pauses.longMs('action') > 0) await this.#awaitPause();
+    while (!signal.aborted && runs.pauses.longMs('action') > 0) await this.#awaitPause();
     if (signal.aborted) return;
     const task = this.#read((tasks) => tasks.find(claimed));
+    const mayStart = task !== undefined && !this.#checkHold() && !leadership.isDraining?.();
+    const outcome =
+      mayStart && permit?.isExpired() !== true
+        ? runAttempt({ table: this.#table, runs, leadership }, task, action)
+        : null;
+    if (permit !== null) {
+      permit.end(outcome !== null);
+      // The rate may reopen earlier than the slot's deadline has suggested.
+      this.#pollSoon();
+    }
     if (task === undefined) return;
-    if (this.#checkHold() || this.#leadership.isDraining?.())
-      return void (await this.#send('@defer', claimed));
-    const failure = await this.#runAction(task, action);
+    // A task with a rate keeps its place, because its backlog may last for hours.
+    if (outcome === null)
+      return void (await this.#send(
+        '@defer',
+        claimed,
+        permit === null ? DEFERRAL_MS : due.nextAt - leadership.time(),
+      ));
+    const failure = await outcome;
     if (failure === null) return void (await this.#send('@done', claimed, null, null));
-    this.#runs.faults.report(task.name, { frames: '', ...failure }, task.key);
-    const jitter = 1 + this.#runs.host.random.next() / 4;
-    const backoffMs = /* mark: action-backoff */ Math.min(
-      MIN_BACKOFF_MS * 2 ** due.attempts * jitter,
-      MAX_BACKOFF_MS,
-    );
-    const { reason, message } = failure;
-    if (task.attempts >= action.maxAttempts) await this.#giveUp(claimed, { reason, message });
+    runs.faults.report(task.name, { frames: '', ...failure }, task.key);
+    const backoffMs = /* mark: action-backoff */ this.#backoffMs(action, due.attempts);
+    const { reason, message, isFinal } = failure;
+    if (isFinal || task.attempts >= action.maxAttempts) await this.#giveUp(claimed, { reason, message });
     else await this.#send('@done', claimed, { reason, message }, backoffMs);
+  }
+
+  #backoffMs({ backoff }: Action, earlierAttempts: number): number {
+    const { random } = this.#runs.host;
+    if (backoff !== null) return jobBackoffMs(random, backoff, earlierAttempts);
+    return Math.min(MIN_BACKOFF_MS * 2 ** earlierAttempts * (1 + random.next() / 4), MAX_BACKOFF_MS);
   }
 
   /** Resolves when the current pause or the leadership ends. */
@@ -423,77 +472,14 @@ export class TaskRunner {
     });
   }
 
-  /** Resolves with null for a success, and rejects when the leadership ends. */
-  #runAction(
-    { key, id, name, input, attempts: attempt }: Task,
-    { run, timeoutMs }: Action,
-  ): Promise<Failure | null> {
-    const { clock } = this.#runs.host;
-    const controller = new AbortController();
-    const { signal } = controller;
-    const calls = new ActionCalls(this.#table, this.#leadership, signal, (called, error) => {
-      const failure = toFailure(`the action ${name} did not await its call of ${called}, which`, error);
-      this.#runs.faults.report(name, { frames: '', ...failure }, key);
-    });
-    let timer: Timer;
-    let unlisten: () => void;
-    return new Promise<Failure | null>((resolve, reject) => {
-      const timeOut = (detail: string): void => {
-        const message = `the action ${name} timed out after ${detail}`;
-        resolve({ reason: ServiceReason.timeLimit, message });
-        controller.abort(new SmaltiError('TIMEOUT', message));
-      };
-      timer = clock.setTimer(timeoutMs, () =>
-        timeOut(`${timeoutMs} ms: raise its timeoutMs if it needs longer`),
-      );
-      unlisten = onAbort([this.#leadership.signal], () => {
-        runDetached(() => controller.abort());
-        reject(signal.reason);
-      });
-      const start = async (): Promise<void> => {
-        try {
-          await run(inputCodec.decode(input), { id, attempt, signal, ...calls.functions });
-          resolve(null);
-        } catch (thrown) {
-          resolve(toFailure(`the action ${name}`, thrown));
-        }
-      };
-      const call = serviceCall(name, inputCodec.encode([id, attempt]), 0, '');
-      this.#runStart(call, start, timeOut);
-    }).finally(() => {
-      timer.cancel();
-      unlisten();
-      return calls.end();
-    });
-  }
-
-  /**
-   * Runs an action up to its first `await`. Each long start can move the leadership, so an action gets only
-   * the time limit of a command once it has been terminated, or its long starts add up to
-   * {@link ACTION_START_MS}.
-   */
-  #runStart(call: ServiceCall, start: () => Promise<void>, timeOut: (detail: string) => void): void {
-    const { clock, maxMs, watchdog } = this.#runs.host;
-    const sums = (watchdog && longStarts.get(watchdog)) ?? new Map<string, LongStarts>();
-    const [earlier, startedAt] = [sums.get(call.name), clock.now()];
-    const usedMs =
-      earlier !== undefined && startedAt - earlier.lastAt < LONG_START_MEMORY_MS ? earlier.totalMs : 0;
-    const isUsedUp = usedMs >= ACTION_START_MS || wasTerminated(watchdog, `the action ${call.name}`);
-    const limitMs = isUsedUp ? maxMs : Math.max(maxMs, ACTION_START_MS);
-    const isTerminated = 'reason' in this.#runs.runOnce('action', call, start, limitMs);
-    const ms = clock.now() - startedAt;
-    if (watchdog !== undefined && ms >= LONG_START_LIMITS * maxMs)
-      longStarts.set(watchdog, sums.set(call.name, { totalMs: usedMs + ms, lastAt: startedAt }));
-    if (isTerminated)
-      timeOut(
-        `running for ${limitMs} ms without an await: look for an endless loop, or move long work to a worker thread`,
-      );
-  }
-
   async #send(...call: TaskCall): Promise<boolean> {
+    return (await this.#execute(...call)) === true;
+  }
+
+  async #execute(...call: TaskCall): Promise<unknown> {
     // A slow command parks its session, in which no claim and no result may wait.
     const session = call[0] === '@fire' ? this.#freeSession() : 0;
-    return (await this.#leadership.execute(encodeTaskCall(...call), session)).result === true;
+    return (await this.#leadership.execute(encodeTaskCall(...call), session)).result;
   }
 
   #read<T>(read: (tasks: Tasks, scope: HandlerScope) => T): T {

@@ -4,6 +4,7 @@
 import type { ApplyContext } from '@smalti/core';
 import type { ServiceStats } from '@smalti/core/internal';
 import { OTHER_NAME } from '../calls/call-counts.ts';
+import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { ScheduledTask, TaskListOptions } from '../declaration/service-types.ts';
 import { type HandlerScope, MapWriter, PREFIX_END } from '../maps/machine-map.ts';
 import type { Writes } from '../store/writes.ts';
@@ -20,6 +21,7 @@ export const HOLD_MAP = '@hold';
 export const REPEAT_MAP = '@repeat';
 export const DEFAULT_LISTED_TASKS = 100;
 const TIME_DIGITS = 14;
+const MAX_UNHANDLED_NAMES = 20;
 
 export interface Task extends Omit<ScheduledTask, 'input' | 'state' | 'hasOpenAttempt'> {
   readonly input: Uint8Array;
@@ -130,10 +132,7 @@ export class Tasks {
 
   /** Counts the tasks of each of these names, and those of all others together, without a scan. */
   summarize(names: readonly string[]): ServiceStats['scheduled'] {
-    const count = (prefix: string): number => {
-      const from = encodeText(`${DUE_MAP}\0${prefix}`);
-      return this.#scope.store.count(from, from + PREFIX_END);
-    };
+    const count = (prefix: string): number => this.#countIndexRows(prefix);
     const others = { name: OTHER_NAME, pending: count('p'), failed: count('g'), nextAt: null };
     const named = names.map((name) => {
       const [pending, failed] = [count(`p${name}\0`), count(`g${name}\0`)];
@@ -143,6 +142,25 @@ export class Tasks {
       return { name, pending, failed, nextAt: next?.nextAt ?? null };
     });
     return [...named, others];
+  }
+
+  /** Counts the pending tasks whose names have no handler. It reads one row for each name. */
+  findUnhandled({ commands, actions }: HandlerTable): ServiceStats['unhandledTasks'] {
+    const found: { name: string; pending: number }[] = [];
+    for (let from = 'p'; found.length < MAX_UNHANDLED_NAMES; ) {
+      const [key] = this.#index.keys({ prefix: 'p', from });
+      if (key === undefined) break;
+      const name = key.slice(1, key.indexOf('\0'));
+      if (!commands.has(name) && !actions.has(name))
+        found.push({ name, pending: this.#countIndexRows(`p${name}\0`) });
+      from = `p${name}\x01`;
+    }
+    return found;
+  }
+
+  #countIndexRows(prefix: string): number {
+    const from = encodeText(`${DUE_MAP}\0${prefix}`);
+    return this.#scope.store.count(from, from + PREFIX_END);
   }
 
   list({ state, after, limit = DEFAULT_LISTED_TASKS }: TaskListOptions): ScheduledTask[] {
@@ -191,6 +209,12 @@ export const MAX_ERROR_LENGTH = 1000;
 export function maxUpdateBytes({ key, name, input }: Task): number {
   const framingBytes = 256;
   return input.length + 4 * encodeText(key + name).length + 3 * MAX_ERROR_LENGTH + framingBytes;
+}
+
+/** Returns an upper bound on the bytes that a new task adds to an entry. */
+export function maxInsertBytes({ key, name, input }: Task): number {
+  const framingBytes = 256;
+  return input.length + 2 * encodeText(key + name).length + framingBytes;
 }
 
 export function indexRows(task: Task, openClaims = 0): [key: string, value: DueValue | null][] {

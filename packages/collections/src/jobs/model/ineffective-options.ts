@@ -5,7 +5,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import type { JobOptions } from './job-options.ts';
 
 /** Every timestamp since 2001 is larger than this, which as a delay is 31 years. */
-const MIN_TIMESTAMP_MS = 1e12;
+export const MIN_TIMESTAMP_MS = 1e12;
 
 /**
  * Warns if the default of `maxDelayMs` shortens a delay before the job's attempts are used up.

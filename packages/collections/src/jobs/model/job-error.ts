@@ -12,7 +12,10 @@ export interface JobError {
   readonly errors?: readonly JobError[];
 }
 
-/** A handler throws this to move its job to the dead-letter queue at once, without further attempts. */
+/**
+ * A handler throws this to move its job to the dead-letter queue at once, without further attempts. An action
+ * of a service throws it to fail its task at once.
+ */
 export class UnrecoverableError extends Error {
   override name = 'UnrecoverableError';
 }
@@ -58,11 +61,17 @@ export function toFailure(thrown: unknown): Failure {
   // Node.js reports a failed connection with an `AggregateError` that has no message of its own.
   const inner = error.message === '' ? (error.errors?.[0] ?? error.cause) : undefined;
   if (inner !== undefined) reason += `: ${inner.message}`;
-  // Check the name too, to recognize errors that were created by another copy of this package.
-  const isUnrecoverable =
-    error.name === 'UnrecoverableError' || tryOr(() => thrown instanceof UnrecoverableError, false);
+  const isUnrecoverable = isUnrecoverableError(thrown);
   const refusal = isUnrecoverable ? undefined : findRefusal(thrown);
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable, refusal };
+}
+
+/** It checks the name too, to recognize errors from another copy of this package. It never throws. */
+export function isUnrecoverableError(thrown: unknown): boolean {
+  return (
+    safeProperty(thrown, 'name') === 'UnrecoverableError' ||
+    tryOr(() => thrown instanceof UnrecoverableError, false)
+  );
 }
 
 /** Returns the failure for a reason that the caller has given as text. */

@@ -307,7 +307,8 @@ function parsePriority(where: string, option: string, value: number): number {
   return priority;
 }
 
-function parseBackoff(where: string, backoff: number | Backoff): JobBackoff {
+/** @throws SmaltiError `BAD_OPTION` */
+export function parseBackoff(where: string, backoff: number | Backoff): JobBackoff {
   if (typeof backoff !== 'object') {
     const delayMs = parseMs(where, 'backoff', backoff, 0);
     return { delayMs, maxDelayMs: delayMs, jitterPercent: 0 };

@@ -1,4 +1,4 @@
-import { backoffMs } from '@smalti/core';
+import { backoffMs, type Random } from '@smalti/core';
 import type { JobBackoff } from '@smalti/keyspace/wire';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { toFailure } from '../model/job-error.ts';
@@ -22,8 +22,8 @@ export function retryDelayMs(
 ): number {
   const { at, job, failures } = lease;
   const backoff = job.extras.backoff ?? (retryMs === undefined ? ofQueue : null);
-  if (backoff !== null) return jobBackoffMs(lease, backoff, failures);
-  const defaultMs = jobBackoffMs(lease, DEFAULT_BACKOFF, job.attempt - 1);
+  if (backoff !== null) return jobBackoffMs(at.client.random, backoff, failures);
+  const defaultMs = jobBackoffMs(at.client.random, DEFAULT_BACKOFF, job.attempt - 1);
   let problem: string;
   try {
     const ms: unknown = typeof retryMs === 'function' ? retryMs(job.attempt) : (retryMs ?? defaultMs);
@@ -39,13 +39,14 @@ export function retryDelayMs(
   return defaultMs;
 }
 
-function jobBackoffMs(
-  { at }: JobLease,
+/** Returns the delay after this many earlier failures. */
+export function jobBackoffMs(
+  random: Pick<Random, 'next'>,
   { delayMs, maxDelayMs, jitterPercent }: JobBackoff,
   doublings: number,
 ): number {
   const fullMs = backoffMs(delayMs, doublings, Math.min(maxDelayMs, MAX_DELAY_MS));
   if (jitterPercent === 0) return fullMs;
-  const share = (Math.min(jitterPercent, 100) / 100) * at.client.random.next();
+  const share = (Math.min(jitterPercent, 100) / 100) * random.next();
   return Math.ceil(fullMs * (1 - share));
 }

@@ -256,6 +256,8 @@ export interface ServiceStats {
     readonly attempts: number;
     readonly error: string | null;
   }[];
+  /** The pending tasks that this node's code has no handler for, by their first few names. */
+  readonly unhandledTasks: readonly { readonly name: string; readonly pending: number }[];
   /** The group time since which the tasks are on hold, or null. */
   readonly heldSince: number | null;
   readonly liveQueries: number;

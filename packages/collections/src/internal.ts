@@ -1,0 +1,10 @@
+/*
+ * The entry point `@smalti/collections/internal` lets the actions of a service share the options of jobs. It
+ * may change in any release.
+ */
+export type { JobBackoff } from '@smalti/keyspace/wire';
+export { MIN_TIMESTAMP_MS } from './jobs/model/ineffective-options.ts';
+export { isUnrecoverableError } from './jobs/model/job-error.ts';
+export { parseBackoff } from './jobs/model/job-options.ts';
+export { jobBackoffMs } from './jobs/worker/retry-delay.ts';
+export { parseRateLimit } from './rate-limits/rate-limit.ts';

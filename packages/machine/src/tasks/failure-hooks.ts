@@ -1,0 +1,45 @@
+// This file implements the option `onFailure` of an action. The entry that records a task's final failure
+// also schedules the hook's command, so that command takes effect exactly once for each such failure.
+import type { ApplyContext } from '@smalti/core';
+import type { WriteSet } from '../calls/write-set.ts';
+import type { TaskFailure } from '../declaration/service-types.ts';
+import { inputCodec } from '../values/value-codec.ts';
+import { MAX_ERROR_LENGTH, maxInsertBytes, maxUpdateBytes, newTask, type Task, Tasks } from './tasks.ts';
+
+/** The UTF-8 of this character is as long as that of any other. */
+const LONGEST_ERROR = '\uffff'.repeat(MAX_ERROR_LENGTH);
+
+/**
+ * Rejects the call unless the final failure of a new task will fit in one entry with its hook.
+ * @throws TypeError if the input is nested too deeply to be a part of the hook's input.
+ */
+export function reserveHook(scope: WriteSet, task: Task, command: string, context: ApplyContext): void {
+  scope.checkSize(maxFailureBytes(task, hookTaskOf({ ...task, error: LONGEST_ERROR }, command, context)));
+}
+
+/** Schedules the hook of a task that has just failed for good. It only warns if the hook does not fit. */
+export function scheduleHook(scope: WriteSet, failed: Task, command: string, context: ApplyContext): void {
+  let hook: Task | null = null;
+  try {
+    hook = hookTaskOf(failed, command, context);
+  } catch {
+    // The task was scheduled before its action had a hook.
+  }
+  if (hook !== null && maxFailureBytes(failed, hook) <= scope.maxBytes) new Tasks(scope).set(hook);
+  else {
+    const text = `the task ${JSON.stringify(failed.key)} of ${failed.name} has failed without a call of ${command}, because its input is too large or too deeply nested for onFailure: smalti tasks --state failed lists it`;
+    scope.warn(`onFailure of ${failed.name}`, text);
+  }
+}
+
+/** The key has the entry's index and time, so it is unique to this failure. */
+function hookTaskOf({ key, id, input, error }: Task, name: string, context: ApplyContext): Task {
+  const failure: TaskFailure = { key, id, input: inputCodec.decode(input), error: error ?? '' };
+  const dueAt = Math.floor(context.time);
+  const hookKey = `@failure/${/* mark: hook-key */ context.at.index}.${dueAt}`;
+  return newTask({ key: hookKey, name, input: inputCodec.encode(failure), dueAt }, context, 0);
+}
+
+function maxFailureBytes(failed: Task, hook: Task): number {
+  return Math.max(maxUpdateBytes(failed) + maxInsertBytes(hook), maxUpdateBytes(hook));
+}
