@@ -2,13 +2,17 @@ import { defineService, mapOf } from 'smalti';
 import { z } from 'zod';
 
 export const HOLD_MS = 30_000;
+const MAX_HELD_SEATS = 4;
 const SEATS = [...'ABCD'].flatMap((row) => [...'12345678'].map((number) => row + number));
 const seatSchema = z.enum(SEATS);
+
+type Reservation = { customer: string; status: 'held' | 'booked' };
 
 /** Only the leader runs these commands. All writes and tasks of a command commit together, or none does. */
 export const seatService = defineService({
   name: 'example.com/seats',
-  state: { reservations: mapOf<{ customer: string; status: 'held' | 'booked' }>() },
+  // The key of a reservation is its seat. Smalti keeps the index up to date with every write.
+  state: { reservations: mapOf<Reservation>().index('byCustomer', ['customer', 'status']) },
 
   commands: {
     hold: {
@@ -17,6 +21,8 @@ export const seatService = defineService({
       run({ reservations }, seat, { caller, reject, schedule }) {
         const customer = caller ?? reject('ANONYMOUS', 'Sign in to hold a seat.');
         if (reservations.has(seat)) reject('TAKEN', `Seat ${seat} is taken.`);
+        if (reservations.by.byCustomer.where(customer, 'held').count() >= MAX_HELD_SEATS)
+          reject('TOO_MANY', `You can hold ${MAX_HELD_SEATS} seats at a time. Book them first.`);
         reservations.set(seat, { customer, status: 'held' });
         schedule(`expire/${seat}`, HOLD_MS, 'expire', seat);
         return { expiresInMs: HOLD_MS };

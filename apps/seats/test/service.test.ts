@@ -1,5 +1,6 @@
-import { testService } from 'smalti/testing';
-import { expect, it, vi } from 'vitest';
+import { defineService, mapOf } from 'smalti';
+import { testCluster, testService } from 'smalti/testing';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { HOLD_MS, seatService } from '../src/service.ts';
 
 // A caller is the issuer and the subject of a ticket, as JSON text.
@@ -39,6 +40,41 @@ it('books nothing if another customer holds one of the seats', async () => {
   await expect(service.commands.book(['A1', 'A2'], ada)).rejects.toMatchObject(rejection('NOT_HELD'));
   expect(await service.queries.seats(undefined, ada)).toContainEqual({ seat: 'A1', status: 'held' });
   expect(await service.scheduled.list()).toMatchObject([{ key: 'expire/A1' }, { key: 'expire/A2' }]);
+});
+
+it('limits the seats that one customer holds at a time', async () => {
+  using _log = vi.spyOn(console, 'log').mockImplementation(() => {});
+  const service = testService(seatService);
+  const { commands } = service;
+  for (const seat of ['A1', 'A2', 'A3', 'A4']) await commands.hold(seat, ada);
+  await expect(commands.hold('A5', ada)).rejects.toMatchObject(rejection('TOO_MANY'));
+  await commands.hold('B1', grace);
+
+  await commands.book(['A1'], ada);
+  await commands.hold('A5', ada);
+  await expect(commands.hold('A6', ada)).rejects.toMatchObject(rejection('TOO_MANY'));
+  await service.advance(HOLD_MS);
+  await commands.hold('A6', ada);
+});
+
+it('counts the holds that were stored before the index was declared', async () => {
+  const withoutIndex = defineService({
+    name: 'example.com/seats',
+    state: { reservations: mapOf<{ customer: string; status: string }>() },
+    commands: {
+      hold: ({ reservations }, seat: string) =>
+        reservations.set(seat, { customer: ada.caller, status: 'held' }),
+    },
+  });
+  const cluster = await testCluster({ machine: withoutIndex });
+  onTestFinished(() => cluster.close());
+  for (const seat of ['A1', 'A2', 'A3']) await cluster.node('n1').commands.hold(seat);
+  for (const id of ['n1', 'n2']) await cluster.restart(id, { machine: seatService });
+  const { commands, queries } = await cluster.restart('n3', { machine: seatService });
+
+  await commands.hold('A4', ada);
+  await expect(commands.hold('A5', ada)).rejects.toMatchObject(rejection('TOO_MANY'));
+  expect(await queries.seats(undefined, ada)).toContainEqual({ seat: 'A1', status: 'held' });
 });
 
 it('refuses an unknown seat and an unknown caller', async () => {
