@@ -181,7 +181,8 @@ describe('the failure hook', () => {
   });
 
   it('makes schedule refuse an input that the hook could not receive', async () => {
-    const large = (options: Options) => setUp(fail, options).service.commands.plan([['a', 0, 'mail', 'x'.repeat(2.2e6)]]);
+    const large = (options: Options) =>
+      setUp(fail, options).service.commands.plan([['a', 0, 'mail', 'x'.repeat(2.2e6)]]);
     const deep = (options: Options) => setUp(fail, options).service.commands.planDeep();
     await Promise.all([large({}), deep({})]);
     await expect(large({ onFailure })).rejects.toMatchObject({ cause: { reason: 'too-large' } });
