@@ -2232,6 +2232,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:^
         version: link:../../packages/backup
+      '@smalti/cli':
+        specifier: workspace:^
+        version: link:../../packages/cli
       '@smalti/client':
         specifier: workspace:^
         version: link:../../packages/client

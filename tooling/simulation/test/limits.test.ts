@@ -8,6 +8,7 @@ import { FIXED } from '../src/limits/fixed.ts';
 import { draw } from '../src/run/plan.ts';
 // Load every module that a run needs.
 import '../src/run/run-plan.ts';
+import '@smalti/machine';
 
 const SESSION_IDLE_LIMIT = 'core/session-limits:SESSION_IDLE_MS';
 

@@ -6,6 +6,11 @@ import { ARCHIVE_SITUATIONS, SWITCH_STEPS } from '../src/product/archive/seeds.t
 import { chooseSeeds, missingFeatures, THOROUGH_ONLY } from '../src/product/coverage.ts';
 import { FAULTS, WORKLOADS } from '../src/product/plan.ts';
 import { SERVICE_FAULTS } from '../src/product/service/faults.ts';
+import {
+  INDEX_WORKLOAD,
+  RARE_INDEX_SITUATIONS,
+  RESTORED_INDEX_SITUATIONS,
+} from '../src/product/service/indexes/workload.ts';
 import { SERVICE_WORKLOAD } from '../src/product/service/workload.ts';
 import { SLOW_LOAD_SITUATIONS } from '../src/product/slow-loads.ts';
 
@@ -117,6 +122,8 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
     const expected = [
       ...[...Object.keys(SERVICE_FAULTS), 'upgrade'].map((name) => `fault ${name}`),
       ...SERVICE_WORKLOAD.situations,
+      ...INDEX_WORKLOAD.situations,
+      ...(THOROUGH ? RARE_INDEX_SITUATIONS : []),
       ...SLOW_LOAD_SITUATIONS,
       ...(THOROUGH ? [...Object.values(RARE_SERVICE_SEEDS), 'service outcome too-large'] : []),
     ];
@@ -131,6 +138,7 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
       const expected = [
         ...Object.keys(ARCHIVE_SITUATIONS).map((name) => `archive seed with ${name}`),
         ...SWITCH_STEPS.map((step) => `crash at the ${step} of a switch`),
+        ...RESTORED_INDEX_SITUATIONS,
       ];
       expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);
     },

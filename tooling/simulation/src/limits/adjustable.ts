@@ -1,4 +1,4 @@
-import { LIMITS } from './catalogue.ts';
+import { INDEX_LIMITS, LIMITS } from './catalogue.ts';
 import type { DrawnLimits, Limit, LimitValue } from './limit.ts';
 
 /** A loaded constant and its setter. */
@@ -13,6 +13,8 @@ interface LoadedConstant {
  */
 const REGISTRY_GLOBAL = 'smaltiLimits';
 
+const ALL_LIMITS = { ...LIMITS, ...INDEX_LIMITS };
+
 const SOURCE_PATH_PATTERN = /\/packages\/([^/]+)\/(?:src|dist)\/(?:.+\/)?([^/]+)\.[jt]s$/;
 
 function constantsOf(limits: readonly Limit[]): readonly string[] {
@@ -26,7 +28,7 @@ function constantsOf(limits: readonly Limit[]): readonly string[] {
 export function makeAdjustable(url: string, code: string): string {
   const [, of = '', name = ''] = SOURCE_PATH_PATTERN.exec(url) ?? [];
   const file = `${of}/${name}`;
-  const limits = LIMITS[file];
+  const limits = ALL_LIMITS[file];
   if (limits === undefined) return code;
   let changed = code;
   const reported: string[] = [];
@@ -45,7 +47,7 @@ export function makeAdjustable(url: string, code: string): string {
 /** Returns the catalogued limits that were not found in any source, because they were renamed or moved. */
 export function findMissingLimits(): readonly string[] {
   const places = loadedConstants();
-  return Object.entries(LIMITS).flatMap(([file, limits]) =>
+  return Object.entries(ALL_LIMITS).flatMap(([file, limits]) =>
     constantsOf(limits).flatMap((name) => (places.has(`${file}:${name}`) ? [] : [`${file}:${name}`])),
   );
 }
@@ -61,7 +63,7 @@ export function setLimits(drawn: DrawnLimits): void {
   const wanted = new Map(Object.entries(drawn));
   if (wanted.size > 0 && places.size === 0)
     throw new Error('limits can be set only where limits/load.ts was loaded before the packages');
-  for (const [file, limits] of Object.entries(LIMITS)) {
+  for (const [file, limits] of Object.entries(ALL_LIMITS)) {
     for (const { name, shares = {} } of limits) {
       const value = wanted.get(`${file}:${name}`);
       wanted.delete(`${file}:${name}`);

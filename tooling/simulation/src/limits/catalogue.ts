@@ -197,5 +197,22 @@ export const LIMITS: Limits = {
   'raft/restore': [{ name: 'MIN_DEFERRED_BYTES', values: [0] }],
 };
 
+/**
+ * The limits of a service's indexes. Only the runs of the whole product have a service, so those of the core
+ * never draw them. Their indexed map has about 20 rows of 40 bytes.
+ */
+export const INDEX_LIMITS: Limits = {
+  'machine/entry-reads': [
+    { name: 'MAX_SORTED_ROWS', values: [0, 8, 16] },
+    { name: 'MAX_SORTED_PAGED_BYTES', values: [400, 800] },
+  ],
+  'machine/index-work': [
+    { name: 'MAX_BACKFILL_ROWS', values: [1, 3, 8] },
+    { name: 'MAX_BACKFILL_BYTES', values: [200, 400] },
+    { name: 'MAX_VISITED_ENTRIES', values: [3, 8] },
+    { name: 'MAX_STEP_MS', values: [SPENT_SLICE, 1, 1, 1, 1] },
+  ],
+};
+
 /** With these limits, a starting node defers the load of any checkpoint. */
 export const DEFERRED_LOAD_LIMITS: DrawnLimits = { 'raft/restore:MIN_DEFERRED_BYTES': 0 };

@@ -1,7 +1,7 @@
 import type { Lane } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import type { Bounds } from '../world/settings.ts';
-import { LIMITS } from './catalogue.ts';
+import { INDEX_LIMITS, LIMITS } from './catalogue.ts';
 import type { DrawnLimits, LimitValue } from './limit.ts';
 
 const KIB = 1024;
@@ -33,6 +33,15 @@ export function drawLimits(random: SimRandom): DrawnLimits {
       if (isDrawn) drawn[`${file}:${name}`] = value;
     }
   }
+  return drawn;
+}
+
+/** Samples the limits of a service's indexes. Each keeps its default in one run of four. */
+export function drawIndexLimits(random: SimRandom): DrawnLimits {
+  const drawn: Record<string, LimitValue> = {};
+  for (const [file, limits] of Object.entries(INDEX_LIMITS))
+    for (const { name, values } of limits)
+      if (random.chance(0.75)) drawn[`${file}:${name}`] = random.pick(values);
   return drawn;
 }
 

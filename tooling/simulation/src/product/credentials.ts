@@ -10,8 +10,8 @@ export const ticketValidator: TicketValidator = {
     const [[subject = '', expiry], all] = [ticket.split('@'), ['*']];
     const grants = { write: all, lock: all, put: all, work: all, limit: all, batch: all };
     const ofService = {
-      command: ['change', 'sweep', 'probe', 'inflate', 'work', 'ping', 'expire', 'notify'],
-      query: ['select', 'probes', 'endless', 'work', 'ping'],
+      command: ['change', 'sweep', 'probe', 'inflate', 'work', 'ping', 'expire', 'notify', 'editCards'],
+      query: ['select', 'probes', 'endless', 'work', 'ping', 'readCards', 'followCards'],
     };
     return { subject, expiresAt: Number(expiry), grants: { ...grants, ...ofService } };
   },

@@ -1,5 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { SimRandom } from '@smalti/simulator';
+import { drawIndexLimits } from '../limits/draw.ts';
+import type { DrawnLimits } from '../limits/limit.ts';
 import type { App } from './app.ts';
 import type { ArchivePlan } from './archive/seeds.ts';
 import type { Cluster } from './cluster.ts';
@@ -58,6 +60,8 @@ export interface ServiceShape {
    * `upgrade`. In an unversioned one, the operator forgets `logWritesSince`, and restarts all nodes at once.
    */
   readonly origin: 'new' | 'rolling switch' | 'unversioned switch';
+  /** Set if the service has a map with indexes, whose limits it overrides. */
+  readonly indexLimits?: DrawnLimits;
   /** True if the clients also have stores. */
   readonly hasPages?: boolean;
 }
@@ -244,7 +248,12 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     // The greedy holder comes before the faults, and so before a rolling switch.
     hasGreedyHolder: drawn.hasGreedyHolder && origin !== 'rolling switch',
     hasQueueControls: false,
-    service: { isPaged, origin, hasPages: number % 2 === 0 },
+    service: {
+      ...(number % 4 !== 1 && { indexLimits: drawIndexLimits(new SimRandom(`indexes ${seed}`)) }),
+      isPaged,
+      origin,
+      hasPages: number % 2 === 0,
+    },
   };
   const fits = ({ suits }: Fault) => suits?.(shape) !== false;
   const draw = (isSolo: boolean, count: number) =>

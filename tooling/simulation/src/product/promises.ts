@@ -408,6 +408,24 @@ export const PROMISES = {
     conditions:
       "The leader's code must declare the repeating task. Occurrences can repeat after the clocks were set back by more than three hours.",
   },
+  'indexes-equal-scans': {
+    subject: 'Services',
+    text: 'An index returns what a scan of the same state would, also after a restore, or a rollback of the code or the release.',
+    conditions:
+      'While an index is being built, or is stale, a read of a map with more than 2,000 rows, or of a paged map with more than 8 MiB, is rejected with `index-not-ready`.',
+  },
+  'unique-values-stay-unique': {
+    subject: 'Services',
+    text: 'No command gives a row the values that another row has in a unique index, and no other command is rejected as a duplicate.',
+    conditions:
+      'A leader of release 0.7.0 or older enforces nothing, nor does any leader before `logWritesSince`. Older duplicates stay, and `smalti status` reports them.',
+  },
+  'indexes-recover': {
+    subject: 'Services',
+    text: "The leader's declared indexes become ready, and old entries are deleted. Only an operator drops an index or its uniqueness. A scheduled command waits for an index without using an attempt.",
+    conditions:
+      'The leader must run a release after 0.7.0, and the entries must fit in memory and in a command.',
+  },
   'live-queries-follow': {
     subject: 'Services',
     text: 'A live query yields only committed results, never goes back in time, and reaches the newest result, also after a failover.',

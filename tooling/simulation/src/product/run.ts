@@ -1,5 +1,6 @@
 import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
+import { setLimits } from '../limits/adjustable.ts';
 import { App, formatError } from './app.ts';
 import {
   auditOriginal,
@@ -19,6 +20,8 @@ import { checkForLeaks, possibleOrphans } from './leak-check.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
 import { expectMajorityProgress, healAll, waitForAllMembers } from './recovery.ts';
 import { SERVICE_FAULTS } from './service/faults.ts';
+import { restoreIndexes } from './service/indexes/restores.ts';
+import { INDEX_WORKLOAD } from './service/indexes/workload.ts';
 import { SERVICE_WORKLOAD, setUpService } from './service/workload.ts';
 import { runSlowLoads } from './slow-loads.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
@@ -37,6 +40,7 @@ await preload('@smalti/node', 'archive/node-archive');
 
 /** Runs a plan until its end or the first violation. Only one run may be in progress in a process. */
 export async function runPlan(plan: Plan): Promise<World> {
+  setLimits(plan.shape.service?.indexLimits ?? {});
   const world = new World(plan);
   const { sim, hosts } = world;
   sim.network.set({ delay: [0.1, plan.shape.maxDelayMs] });
@@ -59,7 +63,7 @@ async function runClusters(world: World): Promise<void> {
   const { shape, restores, archive } = world.plan;
   if (archive !== undefined) return await runArchivePlan(world, archive);
   const workloads = shape.service
-    ? [SERVICE_WORKLOAD]
+    ? [SERVICE_WORKLOAD, ...(shape.service.indexLimits ? [INDEX_WORKLOAD] : [])]
     : world.plan.workloads.map((name) => WORKLOADS.get(name) as Workload);
   const first = new Cluster(world, '', workloads);
   const ids = Array.from(
@@ -79,7 +83,7 @@ async function runClusters(world: World): Promise<void> {
   const second = new Cluster(world, 'r', workloads);
   for (const id of ids) second.addNode(`r${id}`, second.nodes.length === 0 ? [`r${id}`] : []);
   if (first.deployment !== null) second.deployment?.ledger.restore(first.deployment.ledger, point.index);
-  await restore(world, point, second.nodes[0] as TestNode);
+  await restoreIndexes(first, second, point, await restore(world, point, second.nodes[0] as TestNode));
   await runCluster(second);
   checkReplay(first, second, point);
 }

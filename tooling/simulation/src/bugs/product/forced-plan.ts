@@ -38,6 +38,7 @@ export function forced(
     restores: false,
   };
   return async (seed: number): Promise<string[]> => {
+    if (shape.service?.indexLimits !== undefined) await import('../../limits/load.ts');
     const { violation } = await (await import('../../product/run.ts')).runPlan({ ...plan, ...rest, seed });
     return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
   };

@@ -82,8 +82,11 @@ export async function pickPoint(
   return point;
 }
 
-/** Fills the stores of a node that has never run, as `smalti restore` fills a data directory. */
-export async function restore(world: World, point: RestorePoint, node: TestNode): Promise<void> {
+/**
+ * Fills the stores of a node that has never run, as `smalti restore` fills a data directory. Returns the id
+ * of the new cluster, and the root of the old checkpoint.
+ */
+export async function restore(world: World, point: RestorePoint, node: TestNode) {
   const download = await CheckpointDownload.open(
     world.archiveOracle.createClient(),
     point.checkpoint,
@@ -110,6 +113,7 @@ export async function restore(world: World, point: RestorePoint, node: TestNode)
     await appendArchived(opened, founder.cluster, entries, hasher);
   }
   node.crash();
+  return { cluster: founder.cluster, root };
 }
 
 /**
@@ -129,7 +133,7 @@ export function checkReplay(original: Cluster, restored: Cluster, point: Restore
   }
 }
 
-function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+export function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );

@@ -5,8 +5,10 @@
  * its own, and no process is copied with its memory.
  */
 import { SimRandom } from '@smalti/simulator';
+import { drawIndexLimits } from '../../limits/draw.ts';
 import { Cluster } from '../cluster.ts';
 import type { Plan } from '../plan.ts';
+import { checkRecover, checkRestoredIndexes, restoreIndexes } from '../service/indexes/restores.ts';
 import type { World } from '../world.ts';
 import {
   auditOriginal,
@@ -106,6 +108,7 @@ export function drawArchivePlan(number: number): Plan {
   const seed = `archive-${number}`;
   const random = new SimRandom(`plan ${seed}`);
   const fork = random.pick(Object.keys({ ...FORKS, ...UPGRADE_FORKS })) as ArchivePlan['fork'];
+  const indexLimits = drawIndexLimits(new SimRandom(`indexes ${seed}`));
   const shape: Plan['shape'] = {
     durable: random.pick([1, 3] as const),
     ephemeral: 0,
@@ -120,7 +123,7 @@ export function drawArchivePlan(number: number): Plan {
     hasGreedyHolder: false,
     hasMemoryLimit: false,
     hasQueueControls: false,
-    ...(number % 2 === 1 && { service: { isPaged: random.chance(0.3), origin: 'new' } }),
+    ...(number % 2 === 1 && { service: { isPaged: random.chance(0.3), origin: 'new', indexLimits } }),
   };
   const archive = { hasHandover: random.chance(0.6), fork };
   return { seed, shape, workloads: [], faults: [], lanes: 1, isLiveness: false, restores: true, archive };
@@ -285,8 +288,10 @@ async function restoreOriginal(original: Cluster): Promise<void> {
   const point = await pickPoint(world, await auditOriginal(original));
   const restored = new Cluster(world, 'r', []);
   const node = restored.addNode('rn1', ['rn1']);
-  await restore(world, point, node);
+  await restoreIndexes(original, restored, point, await restore(world, point, node));
   await restored.start(node);
   await world.waitFor('members-recover', 'restored members', () => node.process?.member.online === true);
   checkReplay(original, restored, point);
+  await checkRestoredIndexes(restored);
+  await checkRecover(original);
 }

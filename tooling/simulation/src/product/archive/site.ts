@@ -2,6 +2,7 @@ import type { SimRandom } from '@smalti/simulator';
 import type { TestNode, TestNodeConfig } from 'smalti/internal';
 import { type Cluster, memberOf } from '../cluster.ts';
 import { probesOf } from '../probes.ts';
+import type { ServiceApi } from '../service/api.ts';
 import { MAX_RECOVERY_MS, type World } from '../world.ts';
 import { MAX_BACKUP_MS } from './backups.ts';
 import type { CopiedCluster } from './copied-directories.ts';
@@ -180,7 +181,7 @@ export class Site {
   async #keepWriting(): Promise<void> {
     for (;;) {
       await this.#sleepUpTo(this.maxPauseMs ?? CALL_TIMEOUT_MS);
-      if (this.maxPauseMs !== null) await this.#write();
+      if (this.maxPauseMs !== null) await (this.#editCards() ?? this.#write());
     }
   }
 
@@ -191,6 +192,15 @@ export class Site {
       return index > 0 ? null : `no write of the ${this.log.name} succeeds`;
     });
     return index;
+  }
+
+  /** Returns null unless the original has indexes, and has drawn an edit for this write. */
+  #editCards(): Promise<unknown> | null {
+    const { cluster } = this;
+    const indexes = 'deployment' in cluster ? cluster.deployment?.indexes : null;
+    if (!indexes || this.#random.chance(0.3)) return null;
+    const api = cluster.leader?.process?.api as ServiceApi | undefined;
+    return this.#attempt(api?.commands.editCards(indexes.draws.edits()));
   }
 
   #write(): Promise<{ readonly at: number } | undefined> {

@@ -13,6 +13,7 @@ import {
   type ServiceContext,
 } from '@smalti/machine';
 import { SimRandom } from '@smalti/simulator';
+import { type CardCode, declareCards } from './indexes/cards.ts';
 import type { LimitedCall } from './watchdog.ts';
 
 const NAME = 'smalti.test/service';
@@ -108,6 +109,7 @@ export interface Code {
    */
   readonly edition: number;
   readonly version: number;
+  readonly cards?: CardCode | undefined;
 }
 
 /**
@@ -190,7 +192,7 @@ export function createPredecessor(observer?: HandlerObserver) {
   });
 }
 
-export function createService({ edition, version }: Code, observer?: HandlerObserver) {
+export function createService({ edition, version, cards }: Code, observer?: HandlerObserver) {
   const guarded = <T>(read: () => T) => (edition > 1 ? orFallback(read) : read());
   const handler = (name: string) => (state: State, input: unknown, context: ServiceContext) => {
     if (context.version < version) return changeOnReplica(state, input as number, context, observer);
@@ -218,12 +220,14 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
     return failure[2](context);
   };
   const added = { sweep: handler('sweep') };
+  const ofCards = declareCards(cards);
   return defineService({
     name: NAME,
     version,
     logWritesSince: version,
-    state: STATE,
+    state: { ...STATE, ...ofCards.state },
     commands: {
+      ...ofCards.commands,
       fill,
       change: { schema: callNumber, run: handler('change') },
       expire: { internal: true, run: handler('expire') },
@@ -255,6 +259,7 @@ export function createService({ edition, version }: Code, observer?: HandlerObse
         void probes.set(key, 'v'.repeat(length)),
     },
     queries: {
+      ...ofCards.queries,
       select: (state, selection: Selection, { caller }) => ({
         caller,
         text: guarded(() => select(state, selection)),

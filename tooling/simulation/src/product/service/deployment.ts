@@ -20,6 +20,7 @@ import {
   type Service,
   type TaskInput,
 } from './definition.ts';
+import { IndexedReplicas, type Replica } from './indexes/indexed-replicas.ts';
 import { Ledger, type LoggedCommand } from './ledger.ts';
 import { type LimitedCall, SimulatedWatchdog } from './watchdog.ts';
 
@@ -30,6 +31,8 @@ const MIN_BACKOFF_MS = 1_000;
 /** Gives each process of a node its code and its paging, and connects its replica to the ledger. */
 export class Deployment {
   readonly ledger: Ledger;
+  /** Null unless the service has indexes. */
+  readonly indexes: IndexedReplicas | null;
   /** This definition has all commands, and reports to no ledger. */
   readonly unobserved: Service;
   /** The nodes that a fault has made fail a read of a chunk. */
@@ -65,6 +68,7 @@ export class Deployment {
     this.#cluster = cluster;
     this.#shape = shape;
     this.ledger = new Ledger(cluster.world);
+    this.indexes = shape.indexLimits ? new IndexedReplicas(cluster, shape.indexLimits) : null;
     this.version = shape.origin === 'rolling switch' ? 2 : 1;
     this.unobserved = createService({ edition: 2, version: this.version });
     this.startsPredecessor = shape.origin !== 'new' && cluster.prefix === '';
@@ -129,7 +133,8 @@ export class Deployment {
     if (this.#editions.has(node.id)) world.count('service restart with edited code');
     this.#editions.set(node.id, edition);
     world.note(node.id, `has edition ${edition}, and the paging ${JSON.stringify(paging)}`);
-    return { paging, machine: this.#createObserved(node, { edition, version: this.version }, observe) };
+    const code = { edition, version: this.version, cards: this.indexes?.drawCode(node) };
+    return { paging, machine: this.#createObserved(node, code, observe) };
   }
 
   /**
@@ -243,6 +248,7 @@ export class Deployment {
         };
         return { ...tracked, close };
       };
+      this.indexes?.observe(node, hooks as Replica);
       return machine;
     };
     return Object.assign(createReplica, service);

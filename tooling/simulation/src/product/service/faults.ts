@@ -7,6 +7,7 @@ import type { Fault } from '../plan.ts';
 import { apiOf, hasServiceApi, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 import { runGreedyCaller } from './greedy-caller.ts';
+import { OLDER_LEADER } from './indexes/workload.ts';
 import { runTwoBacklogs } from './two-backlogs.ts';
 
 /** Only the runs with a service have these faults. */
@@ -46,6 +47,7 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
    * this fault or `upgrade` for that.
    */
   switch: { suits: () => false, inject: switchMembers },
+  'older-leader': OLDER_LEADER,
   /** Commands and a query exceed their time limit, among other faults. */
   overrun: { inject: overrunHandlers },
   /**

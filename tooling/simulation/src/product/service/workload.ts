@@ -58,7 +58,8 @@ export const SERVICE_WORKLOAD: Workload = {
         const repeatOnService = (pauseMs: number, step: () => Promise<unknown>) =>
           repeat(pauseMs, () => (deployment.offersServiceTo(app) ? step() : Promise.resolve()));
         await Promise.all([
-          repeat(2_000, () => callers.sendPipeline(app)),
+          // The indexes add calls of their own, and a run must not cost more for that.
+          repeat(deployment.indexes === null ? 2_000 : 2_800, () => callers.sendPipeline(app)),
           repeatOnService(20_000, () => callers.sendInvalidInput(app)),
           repeatOnService(6_000, () =>
             app.isMember ? retryFailedTasks(cluster, app) : callers.sendForbidden(app),

@@ -1,0 +1,145 @@
+/** Declares the map `cards` of the simulated service, its indexes, and the handlers that use them. */
+import { RejectCommand } from '@smalti/core';
+import {
+  type MachineMap,
+  type MapDeclaration,
+  mapOf,
+  type ReadonlyMachineMap,
+  type ServiceContext,
+  type UniqueIndex,
+} from '@smalti/machine';
+import { Answer, answerByScan, type Card, type Cursor, type Fields, type Read, type Row } from './scan.ts';
+
+export interface Declaration {
+  readonly name: string;
+  readonly fields: Fields;
+  readonly isUnique: boolean;
+}
+
+export type Edit =
+  | { readonly op: 'set'; readonly key: string; readonly card: Card }
+  /** Changes only fields that no unique index has. */
+  | { readonly op: 'update'; readonly key: string; readonly change: Pick<Card, 'rank' | 'version'> }
+  | { readonly op: 'swap'; readonly keys: readonly [string, string] }
+  | { readonly op: 'delete'; readonly key: string }
+  | { readonly op: 'clear' }
+  | { readonly op: 'read'; readonly read: Read }
+  | { readonly op: 'schedule'; readonly key: string; readonly delayMs: number; readonly edits: Edit[] }
+  | { readonly op: 'reject' };
+
+export type Reader = 'command' | 'scheduled command' | 'query' | 'live query';
+
+/** The store from which a handler reads. Reading it directly adds nothing to the reads of a live query. */
+export interface RawStore {
+  get(key: string): string | undefined;
+  entries(from: string, reverse: boolean): Iterable<[string, string]>;
+}
+
+export interface CardObserver {
+  /** Receives each answer of an index, within the handler that has read it. */
+  onAnswer(reader: Reader, read: Read, answer: string, store: RawStore): void;
+  onCursor(fields: Fields, cursor: Cursor): void;
+  /** Receives the state that a command has left, before the leader checks its uniqueness. */
+  onEdited(at: ServiceContext['at'], writtenKeys: readonly string[], store: RawStore): void;
+}
+
+/** The part of a node's code that concerns the cards. */
+export interface CardCode {
+  readonly declarations: readonly Declaration[];
+  readonly observer?: CardObserver;
+}
+
+type Cards = ReadonlyMachineMap<Card>;
+
+export function declareCards({ declarations, observer }: CardCode = { declarations: [] }) {
+  /** Code that lacks the index scans the map, as it did before the index was declared. */
+  const answer = (cards: Cards, reader: Reader, read: Read): string => {
+    const declared = declarations.find(({ fields }) => `${fields}` === `${read.fields}`);
+    if (declared === undefined || (read.method === 'get' && !declared.isUnique))
+      return answerByScan([...cards.scan()] as Row[], read);
+    const report = (text: string): string => {
+      observer?.onAnswer(reader, read, text, storeOf(cards));
+      return text;
+    };
+    try {
+      return report(readIndex(Reflect.get(cards, 'by')[declared.name], read, observer));
+    } catch (error) {
+      if (error instanceof RangeError && error.message.startsWith(Answer.severalRows))
+        return report(Answer.severalRows);
+      if (error instanceof RangeError && error.message.includes('entry without a row'))
+        return report('an entry without a row');
+      if (!(error instanceof RejectCommand && error.reason === 'index-not-ready')) throw error;
+      report(Answer.notReady);
+      // A live query that fails would end.
+      if (reader === 'live query') return Answer.notReady;
+      throw error;
+    }
+  };
+  const editor =
+    (reader: Reader) =>
+    ({ cards }: { cards: MachineMap<Card> }, edits: readonly Edit[], context: ServiceContext): void => {
+      const written: string[] = [];
+      const put = (key: string, card: Card | undefined): void => {
+        written.push(key);
+        if (card === undefined) cards.delete(key);
+        else cards.set(key, card);
+      };
+      for (const edit of edits) {
+        if (edit.op === 'set') put(edit.key, edit.card);
+        else if (edit.op === 'delete') put(edit.key, undefined);
+        else if (edit.op === 'clear') cards.clear();
+        else if (edit.op === 'read') answer(cards, reader, edit.read);
+        else if (edit.op === 'reject') context.reject('REFUSED');
+        else if (edit.op === 'schedule') context.schedule(edit.key, edit.delayMs, 'reviewCards', edit.edits);
+        else if (edit.op === 'update') {
+          const card = cards.get(edit.key);
+          if (card !== undefined) put(edit.key, { ...card, ...edit.change });
+        } else {
+          const [a, b] = edit.keys.map((key) => cards.get(key));
+          put(edit.keys[0], b);
+          put(edit.keys[1], a);
+        }
+      }
+      observer?.onEdited(context.at, written, storeOf(cards));
+    };
+  const query = (reader: Reader) => (state: { cards: Cards }, read: Read) =>
+    answer(state.cards, reader, read);
+  return {
+    state: { cards: declareMap(declarations) },
+    commands: {
+      editCards: editor('command'),
+      reviewCards: { internal: true as const, run: editor('scheduled command') },
+    },
+    queries: { readCards: query('query'), followCards: query('live query') },
+  };
+}
+
+function declareMap(declarations: readonly Declaration[]): MapDeclaration<Card> {
+  // The fields are drawn at run time, so the types cannot follow them.
+  return declarations.reduce(
+    (map, { name, fields, isUnique }) =>
+      isUnique ? map.unique(name, fields as never) : map.index(name, fields as never),
+    mapOf<Card>(),
+  );
+}
+
+function readIndex(index: UniqueIndex<Card, []>, read: Read, observer: CardObserver | undefined): string {
+  const { method, fields, reverse, limit, after, until } = read;
+  const [values, bounds] = [read.values as [], read.bounds as object | undefined];
+  if (method === 'get') {
+    const row = index.get(...values);
+    return Answer.ofRows(row === undefined ? [] : [row]);
+  }
+  const range = index.where(...values);
+  if (method === 'count') return `${range.count(bounds)}`;
+  if (method === 'list') return Answer.ofRows(range.list({ ...bounds, reverse, limit }));
+  const cursors = { after: after?.text, until: until?.text };
+  const { rows, next } = range.page({ ...bounds, ...cursors, reverse, limit: limit as number });
+  if (next === null || next === until?.text) return Answer.ofPage(rows, next === null ? null : 'until');
+  observer?.onCursor(fields, { text: next, row: rows.at(-1) as Row });
+  return Answer.ofPage(rows, 'a new cursor');
+}
+
+function storeOf(cards: Cards): RawStore {
+  return (cards as unknown as { scope: { store: RawStore } }).scope.store;
+}
