@@ -93,6 +93,7 @@ export type { ArchiveStatus } from './service/archive-status.ts';
 export { CALL_ERROR_CODES } from './service/call-error-codes.ts';
 export { catchUpHint } from './service/catch-up-hint.ts';
 export { CommandTimes } from './service/command-times.ts';
+export { readIndexReports, toIndexReport } from './service/index-reports.ts';
 export type { KvCheckpoints, KvLease } from './service/kv-checkpoints.ts';
 export { nodeTrouble } from './service/kv-memory.ts';
 export {

@@ -41,6 +41,7 @@ export const SECTION_GENERATORS: Readonly<Record<string, () => string>> = {
     literalsTable(`${RAFT_SRC}/engine/membership/membership.ts`, 'ChangeRefusalReason', REASON_HEADER),
   'skip-refusals': () => literalsTable(`${RAFT_SRC}/api/errors.ts`, 'SkipRefusal', REASON_HEADER),
   'status-fields': () => fieldsTable(`${RAFT_SRC}/api/status.ts`, 'GroupStatus', FIELD_HEADER),
+  'index-fields': () => fieldsTable('packages/node/src/view/work-view.ts', 'IndexReport', FIELD_HEADER),
   'node-facts': () => fieldsTable(`${SERVER_SRC}/http-routes/status-routes.ts`, 'NodeFacts', FIELD_HEADER),
   'member-fields': () => fieldsTable(`${RAFT_SRC}/api/status.ts`, 'MemberStatus', FIELD_HEADER),
   events: () => eventsTable(`${RAFT_SRC}/api/events.ts`, 'GroupEventBody', 'type'),

@@ -1,8 +1,9 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import type { TaskHold } from '@smalti/node/view';
+import type { IndexReport, TaskHold } from '@smalti/node/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, printable, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
+import { showIndexes } from './index-views.ts';
 import { showTaskHold } from './job-views.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
 
@@ -60,12 +61,15 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const hold = bestInformedStatus(bodies.filter((body) => 'taskHold' in body))?.taskHold as
     | TaskHold
     | undefined;
+  // A leader of release 0.7.0 reports no indexes.
+  const indexed = bestInformedStatus(bodies.filter(({ indexes }) => indexes != null));
   return (
     table(head, rows) +
     showResources(bodies) +
     showBackupStatus(bodies) +
     bodies.map(showProcessWarning).join('') +
     (best === undefined ? '' : memberWarnings(best)) +
+    showIndexes(indexed?.indexes as IndexReport[] | undefined, cell(indexed?.id)) +
     showTaskHold(hold)
   );
 }

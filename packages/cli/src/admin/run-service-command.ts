@@ -4,9 +4,15 @@ import { showCommand, UsageError } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/view';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
-import type { CallCommand, RowsCommand, ServiceCommand } from '../settings/service-command.ts';
+import type {
+  CallCommand,
+  DropIndexCommand,
+  RowsCommand,
+  ServiceCommand,
+} from '../settings/service-command.ts';
 import { jsonText, NONE, printable, printableKey } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
+import { showIndexes } from './index-views.ts';
 import { formatTable } from './job-views.ts';
 import { encodeQuery, MAX_ROWS_PER_REQUEST } from './run-job-command.ts';
 import { sendToAny } from './send-to-any.ts';
@@ -25,13 +31,14 @@ const OPERATOR_READ = {
 } as const;
 
 /**
- * Reads the rows of a service or calls one of its handlers, and prints the outcome. Returns the exit code.
+ * Reads the rows of a service, drops an index or calls a handler, and prints the outcome. Returns the exit code.
  */
 export function runServiceCommand(
   command: ServiceCommand,
   settings: AdminSettings,
   output: Output,
 ): Promise<number> {
+  if (command.name === 'drop-index') return dropIndex(command, settings, output);
   if (command.name !== 'rows') return callHandler(command, settings, output);
   return command.map === null ? listMaps(settings, output) : listRows(command, settings, output);
 }
@@ -46,22 +53,31 @@ async function listMaps(settings: AdminSettings, output: Output): Promise<number
   return ExitCode.done;
 }
 
-function showOutline({ maps, commands, queries }: ServiceOutline): string {
+function showOutline({ maps, indexes, commands, queries }: ServiceOutline): string {
   const list = (names: readonly string[]): string => printable(names.join(', ')) || NONE;
   const rows = maps.map(({ name, keys }) => [name, String(keys)]);
-  return `${formatTable('maps', ['MAP', 'ROWS'], rows)}\ncommands: ${list(commands)}\nqueries: ${list(queries)}\n`;
+  return `${formatTable('maps', ['MAP', 'ROWS'], rows)}${showIndexes(indexes)}\ncommands: ${list(commands)}\nqueries: ${list(queries)}\n`;
 }
 
 async function listRows(command: RowsCommand, settings: AdminSettings, output: Output): Promise<number> {
-  const { map, prefix } = command;
+  const { map, prefix, index, where, reverse } = command;
+  const route = index === null ? '/admin/rows' : '/admin/indexes/rows';
   const rows: RowListing['rows'][number][] = [];
   let after = command.after === null ? null : encodeURIComponent(command.after);
   let page: RowListing;
   let characters = 0;
   do {
     const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
-    const query = encodeQuery({ map, prefix, limit, timeout: settings.timeoutMs });
-    const path = `/admin/rows?${query}${after === null ? '' : `&after=${after}`}`;
+    const query = encodeQuery({
+      map,
+      prefix,
+      index,
+      where,
+      reverse: reverse ? 'true' : null,
+      limit,
+      timeout: settings.timeoutMs,
+    });
+    const path = `${route}?${query}${after === null ? '' : `&after=${after}`}`;
     const answer = await sendToAny(settings, { ...OPERATOR_READ, path });
     if (!answer.ok) return printFailure(answer.failure, settings.json, output);
     page = answer.body as unknown as RowListing;
@@ -69,12 +85,12 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
     characters += JSON.stringify(page.rows).length;
     after = page.next;
   } while (after !== null && rows.length < command.limit && characters < MAX_LISTING_CHARACTERS);
-  // The flag `--after` takes a plain key.
-  const last = rows.at(-1)?.key ?? '';
+  // The flag `--after` takes a plain key, or a cursor.
+  const last = (index === null ? rows.at(-1)?.key : after) ?? '';
   if (settings.json) output.out(jsonText({ ...page, rows, next: after === null ? null : last }));
   else {
     const cells = rows.map(({ key, value }) => [printableKey(key), JSON.stringify(value)]);
-    const isSelection = prefix !== null || command.after !== null;
+    const isSelection = prefix !== null || where !== null || command.after !== null;
     output.out(formatTable(isSelection ? 'such rows' : 'rows', ['KEY', 'VALUE'], cells));
   }
   const advice =
@@ -82,6 +98,23 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
       ? `continue with --after ${showCommand([last])}`
       : 'pass the next key of --json to --after';
   if (after !== null) output.error(`There are more rows: ${advice}. smalti dump writes all of them.\n`);
+  return ExitCode.done;
+}
+
+async function dropIndex(
+  { map, index, isUniqueOnly }: DropIndexCommand,
+  settings: AdminSettings,
+  output: Output,
+): Promise<number> {
+  const query = encodeQuery({ map, index, unique: String(isUniqueOnly), timeout: settings.timeoutMs });
+  const path = `/admin/indexes/drop?${query}`;
+  const answer = await sendToAny(settings, { method: 'POST', path, body: null, checkWith: 'status' });
+  if (!answer.ok) return printFailure(answer.failure, settings.json, output);
+  const subject = printable(`the index ${index} of ${map}`);
+  const text = isUniqueOnly
+    ? `${subject} allows duplicates again`
+    : `dropped ${subject}; its entries are deleted in the background`;
+  output.out(settings.json ? jsonText(answer.body) : `${text}\n`);
   return ExitCode.done;
 }
 

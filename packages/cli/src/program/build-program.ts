@@ -58,6 +58,8 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
       },
     })
     .exitOverride();
+  // Commander would take a descending field such as -Votes for the flag -V.
+  if (args.some((arg) => /^-V./.test(arg))) program.enablePositionalOptions();
 
   // Commander only collects the values. They are checked later, together with the environment and the config
   // file.

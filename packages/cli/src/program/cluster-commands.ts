@@ -22,13 +22,13 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   define(
     'status',
     '',
-    'Show the status, memory, disk use and plugins of each node, and the queues that have dead jobs or are paused.',
+    'Show the status, memory, disk use and plugins of each node, the indexes of a service, and the queues that have dead jobs or are paused.',
   );
   define('members', '', 'List the members of the group, according to the first node that responds.');
   change(
     'audit',
     '',
-    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries, changes to queues and tasks, and calls of a service.',
+    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries, changes to queues, tasks and indexes, and calls of a service.',
   );
   forced(
     'add',
@@ -129,11 +129,25 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   list(
     'rows',
     ' [map]',
-    "List the rows of a service's map. Without a map, list the service's maps, commands and queries.",
+    "List the rows of a service's map. Without a map, list the service's maps, indexes, commands and queries.",
     DEFAULT_ROW_LIMIT,
   )
     .option('--prefix <text>', 'list only the keys that start with this text')
-    .option('--after <key>', 'start after this key');
+    .option('--after <key>', 'start after this key or, with --index, after the cursor of an earlier page')
+    .option('--index <index>', 'list in the order of this index: its name, or its fields such as board,-rank')
+    .option(
+      '--where <json>',
+      `with --index, list only the rows whose first fields have these values, such as '["b1", 3]'`,
+    )
+    .option('--reverse', 'with --index, list in reverse order');
+  change(
+    'drop-index',
+    ' <map> <fields>',
+    "Drop an index that the leader's code no longer declares. Give its fields as status shows them, such as board,-rank.",
+  )
+    .option('--unique', 'keep the index, and only allow duplicates again')
+    // A descending field looks like a flag.
+    .allowUnknownOption();
   for (const kind of ['command', 'query'] as const)
     change(
       kind,

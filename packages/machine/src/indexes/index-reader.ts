@@ -66,7 +66,7 @@ export class IndexReader {
     if (other === undefined) return row;
     // The caller may not be allowed to know the keys.
     throw new RangeError(
-      `several rows of ${index.map} have the given values of the unique index ${index.name}: change all but one. smalti status lists such rows`,
+      `several rows of ${index.map} have the given values of the unique index ${index.name}: change all but one. smalti rows names the first two`,
     );
   }
 }

@@ -8,7 +8,7 @@ import type { ServerCounts } from '../service/node-service.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';
-import { ofService } from './service-samples.ts';
+import { ofIndexes, ofService } from './service-samples.ts';
 import type { Sources } from './sources.ts';
 import {
   MAX_LABELLED_QUEUES,
@@ -93,6 +93,10 @@ function stallSamples({ service, status }: Sources): Reading {
 const MEMBER_LABEL = { member: 'the id of the member' };
 const PROTOCOL_LABEL = { protocol: '`redis` or `http`' };
 const HANDLER_LABEL = { name: 'the name under which the service declares the handler, or `(other)`' };
+const INDEX_LABELS = {
+  map: 'the name of the map, or `(other)`',
+  index: "the declared name of the index, or `(other)` for all that this node's code does not declare",
+};
 const QUEUE_LABEL = { queue: 'the name of the queue' };
 const QUEUE_OR_OTHER_LABEL = {
   queue: `the name of the queue, or \`${OTHER_QUEUES_LABEL}\` for all queues beyond the first ${MAX_LABELLED_QUEUES} together`,
@@ -624,6 +628,37 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Keys in a map of the service.',
       ofService(({ maps }) => maps.map(({ name, keys }) => ({ value: keys, labels: { map: name } }))),
       { map: 'the name of the map' },
+    ),
+    gauge(
+      'service.indexes',
+      '{index}',
+      'Indexes of the service in each state. Only those that are checking or ready are usable.',
+      ofIndexes(
+        (index, { state }) => oneIf(index.state === state),
+        ['pending', 'stale', 'building', 'checking', 'ready'].map((state) => ({ state })),
+      ),
+      { ...INDEX_LABELS, state: '`pending`, `stale`, `building`, `checking` or `ready`' },
+    ),
+    gauge(
+      'service.index.remaining.rows',
+      '{row}',
+      'Rows that the build of an index, or its check for duplicates, has not reached yet.',
+      ofIndexes(({ rows, rowsDone }) => rows - rowsDone),
+      INDEX_LABELS,
+    ),
+    gauge(
+      'service.index.blocked',
+      '',
+      "1 while the build of an index waits, because a row's entry does not fit in the memory or in a command.",
+      ofIndexes(({ obstacle }) => oneIf(obstacle !== null)),
+      INDEX_LABELS,
+    ),
+    gauge(
+      'service.index.duplicates',
+      '{row}',
+      'Rows that had the values of another row before their index became unique, and still had them at the last check.',
+      ofIndexes(({ duplicates }) => duplicates),
+      INDEX_LABELS,
     ),
     counter(
       'service.calls',

@@ -232,6 +232,38 @@ export interface ServiceOutline {
   readonly maps: readonly { readonly name: string; readonly keys: number }[];
   readonly commands: readonly string[];
   readonly queries: readonly string[];
+  readonly indexes?: readonly IndexReport[];
+}
+
+/** An index of a service, which one node's state has or its code declares. */
+export interface IndexReport {
+  /** The name of the map. */
+  readonly map: string;
+  /** The indexed fields. A descending one starts with `-`. */
+  readonly fields: readonly string[];
+  /** The names under which this node's code declares the index. An undeclared index has none. */
+  readonly names: readonly string[];
+  /** True if leaders refuse duplicates. */
+  readonly isUnique: boolean;
+  /**
+   * The index is `pending` until a leader adds it, `stale` until a leader begins a rebuild that it needs, and
+   * then `building`. It is usable while it is `checking` for older duplicates, and when it is `ready`.
+   */
+  readonly state: 'pending' | 'stale' | 'building' | 'checking' | 'ready';
+  /** The number of rows in the map. */
+  readonly rows: number;
+  /** The number of rows that have an entry or, while `checking`, that have been checked. */
+  readonly rowsDone: number;
+  /** Why a build waits: a row's entry does not fit in the `memory`, or its `size` exceeds a command's. */
+  readonly obstacle: 'memory' | 'size' | null;
+  /** The key of the row at which a build waits. Only `/admin/service` has this field. */
+  readonly obstacleKey?: string | null;
+  /** The number of rows that had the values of another row at the last check of a unique index. */
+  readonly duplicates: number;
+  /** The keys of the first two rows with the same values. Only `/admin/service` has this field. */
+  readonly duplicateKeys?: readonly string[];
+  /** Each warning says what needs care, and what to do. */
+  readonly warnings: readonly string[];
 }
 
 export interface RowListing extends Listing {

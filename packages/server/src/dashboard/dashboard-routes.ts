@@ -6,6 +6,7 @@ import {
   type NodeService,
   readTaskHold,
   timeOf,
+  toIndexReport,
   usesKeyspace,
 } from '@smalti/node/internal';
 import type { DemoFault } from '@smalti/node/view';
@@ -60,8 +61,11 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
   app.get('/page/service', guardListings(access, token), async (context) => {
     const hooks = requireService(service);
     const time = (await awaitGroup(service)).time ?? Date.now();
-    const outline = hasToken(context, token) ? hooks.describe() : {};
-    const facts = { ...hooks.stats(MAX_FAILED_TASKS), ...outline, taskHold: readTaskHold(service) };
+    const isOperator = hasToken(context, token);
+    const outline = isOperator ? hooks.describe() : {};
+    const stats = hooks.stats(MAX_FAILED_TASKS);
+    const indexes = stats.indexes.map((index) => toIndexReport(index, isOperator));
+    const facts = { ...stats, ...outline, indexes, taskHold: readTaskHold(service) };
     return sendJson(context, JSON.stringify({ time, online: service.online, ...facts }));
   });
 

@@ -7,10 +7,11 @@ import {
   type NodeService,
   nodeTrouble,
   type PluginStatus,
+  readIndexReports,
   readTaskHold,
   whyNotServing,
 } from '@smalti/node/internal';
-import type { TaskHold } from '@smalti/node/view';
+import type { IndexReport, TaskHold } from '@smalti/node/view';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { ancestryOf } from '@smalti/raft/internal';
 import { type Context, Hono } from 'hono';
@@ -131,6 +132,8 @@ interface NodeFacts {
    * leader.
    */
   readonly taskHold: TaskHold | null;
+  /** The [indexes](#indexes) of a service, as this node sees them; null for any other state machine. */
+  readonly indexes: readonly IndexReport[] | null;
   /**
    * How many milliseconds group time is ahead of calendar time, as last recorded in the Raft log. It is null
    * while this node knows no such record. A service records the difference only if it has an archive or a
@@ -169,6 +172,7 @@ function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & R
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
     taskHold: readTaskHold(service),
+    indexes: readIndexReports(service, false),
     calendarLeadMs: readCalendarOffset(group),
     digest,
   };

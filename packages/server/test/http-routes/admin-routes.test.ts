@@ -269,6 +269,7 @@ describe('changes through /admin', () => {
         'POST /admin/jobs/retry, /cancel and /delete, POST /admin/schedules/run and /delete, ' +
         'POST /admin/stored-schedules/run, /pause, /resume and /delete, GET /admin/service, GET /admin/rows, ' +
         'POST /admin/commands/{name}, POST /admin/queries/{name}, ' +
+        'GET /admin/indexes/rows, POST /admin/indexes/drop, ' +
         'POST /admin/tasks/retry, /run, /cancel, /hold and /release, or GET /admin/backup',
     });
   });

@@ -17,6 +17,8 @@ it.each([
   ['POST', '/admin/queries/sides'],
   ['GET', '/admin/service'],
   ['GET', '/admin/rows?map=rolls'],
+  ['GET', '/admin/indexes/rows?map=rolls&index=a'],
+  ['POST', '/admin/indexes/drop?map=rolls&index=a'],
   ['POST', '/admin/tasks/hold'],
   ['POST', '/admin/tasks/cancel?key=nightly'],
   ['POST', '/commands/roll'],

@@ -109,16 +109,95 @@ it('an operator reads rows, calls handlers and controls tasks', {
   expect(await page.locator('#task-hold').isVisible()).toBe(false);
 
   await click('link', 'Service', 'cards');
-  await page.locator('#rows summary').first().click();
-  await text('#rows [open] pre').toContain(`"title": "${KEY}"`);
+  await click('button', KEY);
+  await text('#rows pre:visible').toContain(`"title": "${KEY}"`);
   await inspect('service-rows');
   await click('button', 'Next');
-  await text('#rows').toMatch(/^card\/29.*purge/s);
+  await text('#rows').toMatch(/^Key.*\ncard\/29.*purge/s);
   await page.locator('#row-prefix').fill('card/17');
   await click('button', 'Find');
-  await text('#rows').toMatch(/^card\/17\s+\S+\$date\S+$/);
+  await text('#rows :is(th, td):visible').toBe('Key,due,card/17,1970-01-01T00:00:00.017Z');
   await click('button', 'Lock changes');
   await text('#rows-view').toMatch(/needs the admin token.*changes\.$/);
+  expect(browser.pageErrors.filter((error) => !error.includes('status of 400'))).toEqual([]);
+});
+
+it('an operator sees the indexes, and reads rows through one', {
+  ...needs('chromium'),
+  timeout: 120_000,
+}, async () => {
+  type Card = { board: string; rank: number; slug: string; title: string; [KEY]?: string };
+  const name = 'example.com/indexed';
+  const cards = mapOf<Card>().index('byBoard', ['board', '-rank']);
+  const earlier = defineService({
+    name,
+    state: { cards: cards.index('byTitle', ['title']) },
+    commands: {
+      fill(state) {
+        const title = 'A long title. '.repeat(20);
+        for (let rank = 0; rank < 50; rank++)
+          state.cards.set(`card/${rank}`, { board: `b${rank % 2}`, rank, slug: `s${rank}`, title });
+        state.cards.set(KEY, { board: KEY, rank: 0, slug: 's0', title: KEY, [KEY]: KEY });
+      },
+    },
+  });
+  const machine = defineService({ name, state: { cards: cards.unique('bySlug', ['slug']) }, commands: {} });
+  const [adminToken, data] = ['t'.repeat(32), mkdtempSync(join(tmpdir(), 'smalti-page-'))];
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const options = { adminToken, data, http: '127.0.0.1:0', logger: silentLogger };
+  const first = await openSmalti({ ...options, machine: earlier });
+  await first.commands.fill();
+  await first.close();
+  await using node = await openSmalti({ ...options, machine });
+  await using browser = await TestBrowser.open();
+  const page = await browser.page(`http://${node.servers.http}/#token=${adminToken}`);
+  const texts = (selector: string) =>
+    expect.poll(() => page.locator(selector).allInnerTexts(), { timeout: 20_000 });
+  const inspect = async (picture: string) => {
+    for (const width of [375, 1_280]) {
+      await page.setViewportSize({ width, height: 800 });
+      await saveScreenshot(page, `${picture}-${width}`, { fullPage: true });
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+    }
+    expect(await page.locator('img').count()).toBe(0);
+    expect(await axeViolations(page)).toEqual([]);
+  };
+  const find = async (where: string) => {
+    await page.locator('#row-where').fill(where);
+    await page.getByRole('button', { name: 'Find' }).click();
+  };
+
+  await page.getByRole('link', { name: 'Service', exact: true }).click();
+  await texts('#service-indexes tbody th').toEqual(['byBoard', '(undeclared)', 'bySlug']);
+  await texts('#service-index-warnings li').toEqual([
+    expect.stringContaining('smalti drop-index cards title'),
+    expect.stringContaining(`such as "${KEY}" and "card/0"`),
+  ]);
+  await inspect('service-indexes');
+
+  await page.getByRole('link', { name: 'byBoard' }).click();
+  await texts('#rows thead th').toEqual(['Key', 'board', 'rank', KEY, 'slug', 'title']);
+  await page.getByRole('button', { name: KEY }).click();
+  await inspect('service-index-rows');
+  await find('"b1"');
+  await texts('#rows tbody:nth-of-type(1) th').toEqual(['card/49']);
+  await page.getByRole('button', { name: 'Next' }).click();
+  await texts('#rows tbody th').toEqual(['card/9', 'card/7', 'card/5', 'card/3', 'card/1']);
+  await page.getByLabel('Reverse').check();
+  await find('["b0"]');
+  await texts('#rows tbody:nth-of-type(1) th').toEqual(['card/0']);
+  await find('b1');
+  await texts('#rows-list .notices').toEqual([expect.stringContaining('double quotes')]);
+  expect(await page.locator('#rows').isVisible()).toBe(false);
+  await page.getByLabel('Order by').selectOption({ label: 'bySlug (slug)' });
+  await texts('#rows thead th:nth-child(2)').toEqual(['slug']);
+  await texts('#rows-list .notices').toEqual(['']);
+
+  await page.getByRole('link', { name: 'Service', exact: true }).click();
+  await page.getByRole('button', { name: 'Lock changes' }).click();
+  await texts('#service-index-warnings li:last-child').toEqual([
+    expect.stringContaining('smalti rows names'),
+  ]);
   expect(browser.pageErrors.filter((error) => !error.includes('status of 400'))).toEqual([]);
 });
 

@@ -4,7 +4,7 @@ import { make, setChildren, setText } from './dom.ts';
 export interface Cell {
   readonly text: string;
   /** Makes the text a link. */
-  readonly href?: string;
+  readonly href?: string | undefined;
   /** A second, smaller line. */
   readonly detail?: string;
   readonly tone?: 'bad' | 'quiet' | undefined;

@@ -59,6 +59,13 @@ export class Pager<Page extends Listing> {
     this.#showPage(page);
   }
 
+  /** Shows why the listing has no page. The next load starts at the first page. */
+  showFailure(message: string): void {
+    this.#cursors = [];
+    this.#element.hidden = true;
+    setText(this.#view.querySelector('.notices') as Element, message);
+  }
+
   #goToPage(cursors: readonly string[]): void {
     this.#cursors = cursors;
     // A second click before the page has arrived must not add the same cursor again.

@@ -3,8 +3,8 @@ import { showKeys } from './data-view.ts';
 import { byId } from './dom.ts';
 import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
-import { loadRows, loadTasks } from './service-lists.ts';
-import { loadService } from './service-view.ts';
+import { loadRows } from './rows-view.ts';
+import { loadService, loadTasks, showHold } from './service-view.ts';
 import { loadStoredSchedules } from './stored-schedules-view.ts';
 
 /** A page of the dashboard. */
@@ -31,11 +31,13 @@ export function showCurrentRoute({ machine, isService = false }: ClusterView): R
     link.hidden = !exists(link.hash.slice(1));
     link.ariaCurrent = link.hash === current ? 'page' : null;
   }
+  // The rows do not poll the hold on tasks, so its banner would go out of date.
+  if (found.name === 'rows') showHold(null);
   if (found.name === 'data') void showKeys();
   return found;
 }
 
-function resolveRoute(name: string, [subject, selection = '']: readonly string[]): Route {
+function resolveRoute(name: string, [subject, selection = '', index = '']: readonly string[]): Route {
   switch (name) {
     case 'queues':
       if (subject === undefined) return { name, poll: () => queuePager.load('queues?') };
@@ -50,7 +52,7 @@ function resolveRoute(name: string, [subject, selection = '']: readonly string[]
     case 'locks':
       return { name, poll: () => lockPager.load('locks?') };
     case 'service':
-      if (subject === 'rows') return { name: subject, poll: () => loadRows(selection) };
+      if (subject === 'rows') return { name: subject, poll: () => loadRows(selection, index) };
       if (subject === 'tasks') return { name: subject, poll: () => loadTasks(selection === 'failed') };
       return { name, poll: loadService };
     case 'data':

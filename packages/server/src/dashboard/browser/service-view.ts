@@ -1,13 +1,20 @@
-/** The page of a service shows its calls, maps and scheduled tasks, and has a form that calls a handler. */
+/**
+ * The page of a service shows its calls, maps, indexes and scheduled tasks, and has a form that calls a
+ * handler. The list of its tasks is at `#service/tasks`, and that of the failed ones at
+ * `#service/tasks/failed`.
+ */
 import type { ServiceStats } from '@smalti/core/internal';
-import type { ServiceOutline, TaskHold } from '@smalti/node/view';
-import { CHANGE_TIMEOUT_MS } from './actions.ts';
-import { openDialog } from './confirm-dialog.ts';
-import { byId, make, setText } from './dom.ts';
-import { count, pluralize, relativeTime } from './format.ts';
+import type { IndexReport, ServiceOutline, TaskHold, TaskListing } from '@smalti/node/view';
+import { type Action, CHANGE_TIMEOUT_MS, sendChange } from './actions.ts';
+import { shownName } from './bytes.ts';
+import { type DialogSpec, openDialog } from './confirm-dialog.ts';
+import { byId, make, setChildren, setText } from './dom.ts';
+import { count, dateTime, pluralize, relativeTime } from './format.ts';
 import { type Column, LiveTable } from './live-table.ts';
+import { showActions } from './node-row.ts';
+import { Pager } from './pager.ts';
 import { fetchJson, knownToken } from './requests.ts';
-import { formatValue, showHold } from './service-lists.ts';
+import { formatValue, indexLink, mapLink } from './rows-view.ts';
 
 type Row<List extends 'calls' | 'maps' | 'scheduled' | 'failedTasks'> = ServiceStats[List][number] & {
   readonly encodedName: string;
@@ -43,8 +50,33 @@ const callTable = new LiveTable<Row<'calls'>>(byId('service-calls'), [
 ]);
 
 const mapTable = new LiveTable<Row<'maps'>>(byId('service-maps'), [
-  { title: 'Map', cell: ({ name }) => ({ text: name, href: `#service/rows/${encodeURIComponent(name)}` }) },
+  { title: 'Map', cell: ({ name }) => ({ text: name, href: mapLink(name) }) },
   countColumn('Keys', ({ keys }) => keys),
+]);
+
+const indexTable = new LiveTable<
+  IndexReport & { readonly encodedName: string; readonly href: string | undefined }
+>(byId('service-index-table'), [
+  { title: 'Index', cell: ({ names, href }) => ({ text: names.join(', ') || '(undeclared)', href }) },
+  { title: 'Map', cell: ({ map }) => ({ text: map }) },
+  {
+    title: 'Fields',
+    cell: ({ fields, isUnique }) => ({ text: fields.join(', '), detail: isUnique ? 'unique' : '' }),
+  },
+  {
+    title: 'State',
+    cell: ({ state, obstacle }) => ({
+      text: state,
+      tone: state === 'stale' || obstacle !== null ? 'bad' : undefined,
+    }),
+  },
+  {
+    title: 'Rows',
+    isNumeric: true,
+    cell: ({ state, rows, rowsDone }) => ({
+      text: state === 'ready' ? count(rows) : `${count(rowsDone)} of ${count(rows)}`,
+    }),
+  },
 ]);
 
 const taskTable = new LiveTable<Row<'scheduled'> & { readonly time: number }>(byId('service-tasks'), [
@@ -66,8 +98,9 @@ const failedTable = new LiveTable<Row<'failedTasks'>>(byId('service-failed'), [
 
 export async function loadService(): Promise<void> {
   const service = await fetchJson<
-    ServiceStats &
+    Omit<ServiceStats, 'indexes'> &
       Partial<ServiceOutline> & {
+        readonly indexes: readonly IndexReport[];
         readonly taskHold: TaskHold | null;
         readonly time: number;
         readonly online: boolean;
@@ -76,6 +109,7 @@ export async function loadService(): Promise<void> {
   const { time, online, calls, maps, scheduled, failedTasks, liveQueries } = service;
   showHold(service.taskHold);
   showCallForm(service);
+  showIndexes(service.indexes);
   const tasks = scheduled.filter(({ pending, failed }) => pending + failed > 0);
   callTable.show(calls.map((row) => ({ ...row, encodedName: `${row.kind} ${row.name}` })));
   mapTable.show(maps.map((row) => ({ ...row, encodedName: row.name })));
@@ -91,6 +125,26 @@ export async function loadService(): Promise<void> {
     byId('service-state'),
     `The service has ${pending}. Live queries on this node: ${count(liveQueries)}.`,
   );
+}
+
+function showIndexes(indexes: readonly IndexReport[]): void {
+  byId('service-indexes').hidden = indexes.length === 0;
+  indexTable.show(
+    indexes.map((index) => ({
+      ...index,
+      encodedName: JSON.stringify([index.map, index.fields]),
+      href: indexLink(index, indexes),
+    })),
+  );
+  const list = byId('service-index-warnings');
+  const items = indexes
+    .flatMap(({ warnings }) => warnings)
+    .map((warning, at) => {
+      const item = list.children[at] ?? make('li');
+      setText(item, `${warning.charAt(0).toUpperCase()}${warning.slice(1)}`);
+      return item;
+    });
+  setChildren(list, items);
 }
 
 const nameSelect = byId<HTMLSelectElement>('call-name');
@@ -171,4 +225,82 @@ async function openSession(): Promise<Record<string, string>> {
   } catch (error) {
     throw new Error((error as Error).message, { cause: { outcome: 'not-applied' } });
   }
+}
+
+const HOLD_ACTION = taskAction('Hold tasks', 'hold', {
+  title: 'Hold all tasks?',
+  text: 'No task starts until you release them. Running actions finish, and commands can still schedule tasks.',
+  confirmLabel: 'Hold',
+});
+const RELEASE_ACTION = taskAction('Release tasks', 'release', {
+  title: 'Release the tasks?',
+  text: 'All overdue tasks start at once. Cancel those that must not run first.',
+  confirmLabel: 'Release',
+});
+
+const taskPager = new Pager<TaskListing>('tasks-view', showTasks);
+let taskItems = new Map<string, HTMLElement>();
+
+export async function loadTasks(onlyFailed: boolean): Promise<void> {
+  setText(byId('tasks-title'), onlyFailed ? 'Failed tasks' : 'Tasks');
+  await taskPager.load(onlyFailed ? 'tasks?state=failed&' : 'tasks?');
+}
+
+/** Shows the banner of a hold, and the buttons that set or release it. */
+export function showHold(hold: TaskHold | null = null): void {
+  byId('task-hold').hidden = hold === null;
+  if (hold !== null) {
+    const state = `Tasks have been held since ${dateTime(hold.since)}. None starts until you release them`;
+    setText(byId('task-hold'), `${[state, ...hold.warnings].join('. Warning: ')}.`);
+  }
+  const actions = knownToken() === null ? [] : [hold === null ? HOLD_ACTION : RELEASE_ACTION];
+  for (const id of ['service-actions', 'tasks-actions']) showActions(byId(id), actions, '');
+}
+
+function showTasks({ tasks, time, taskHold }: TaskListing): void {
+  showHold(taskHold);
+  taskItems = new Map(
+    tasks.map(({ encodedKey, name, state, dueAt, nextAt, mayBeRunning, attempts, error }) => {
+      const key = shownName({ encodedName: encodedKey });
+      const item = taskItems.get(encodedKey) ?? createTaskItem(key);
+      const facts = [name, state, `due ${relativeTime(dueAt, time)}`, pluralize(attempts, 'attempt')];
+      if (mayBeRunning) facts.push('may be running');
+      if (nextAt != null && nextAt !== dueAt) facts.push(`next attempt ${relativeTime(nextAt, time)}`);
+      setText(item.querySelector('.quiet') as Element, facts.join(' · '));
+      setText(item.querySelector('.problem') as Element, error ?? '');
+      const actions = knownToken() === null ? [] : keyActions(key, encodedKey, taskHold != null);
+      showActions(item.querySelector('.actions') as HTMLElement, actions, key);
+      return [encodedKey, item];
+    }),
+  );
+  setChildren(byId('tasks'), [...taskItems.values()]);
+  byId('no-tasks').hidden = tasks.length > 0;
+}
+
+function createTaskItem(key: string): HTMLElement {
+  const lines = [
+    make('p', { class: 'key' }, key),
+    make('p', { class: 'quiet' }),
+    make('p', { class: 'problem' }),
+  ];
+  return make('li', { class: 'item heading' }, make('div', {}, ...lines), make('p', { class: 'actions' }));
+}
+
+function keyActions(key: string, encodedKey: string, isHeld: boolean): Action[] {
+  const run = taskAction('Run now', `run?key=${encodedKey}`, {
+    title: `Run ${key} now?`,
+    text: 'The task runs now instead of at its due time. An attempt that an earlier leader began is repeated.',
+    confirmLabel: 'Run now',
+  });
+  const cancel = taskAction('Cancel', `cancel?key=${encodedKey}`, {
+    title: `Cancel ${key}?`,
+    text: 'The task is deleted permanently. A repeating task skips this occurrence.',
+    confirmLabel: 'Cancel the task',
+  });
+  return isHeld ? [cancel] : [run, cancel];
+}
+
+function taskAction(label: string, path: string, dialog: Omit<DialogSpec, 'act'>): Action {
+  const act = () => sendChange(`admin/tasks/${path}`, { method: 'POST' });
+  return { label, act: () => openDialog({ ...dialog, act }) };
 }

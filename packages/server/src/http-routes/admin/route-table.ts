@@ -6,6 +6,7 @@ import { type HttpEnv, rawPath } from '../../http-requests/raw-path.ts';
 import type { AdminDeps, AdminRoute } from './admin-route.ts';
 import { BACKUP_ROUTE } from './backup-route.ts';
 import { CLUSTER_ROUTES } from './cluster-routes.ts';
+import { INDEX_ROUTES } from './index-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 import { SERVICE_ROUTES } from './service-routes.ts';
 import { TASK_ROUTES } from './task-routes.ts';
@@ -15,6 +16,7 @@ export const ADMIN_ROUTES = [
   ...CLUSTER_ROUTES,
   ...JOB_ROUTES,
   ...SERVICE_ROUTES,
+  ...INDEX_ROUTES,
   ...TASK_ROUTES,
   BACKUP_ROUTE,
 ];
@@ -43,6 +45,7 @@ export function adminRoutes(service: NodeService, token: string | null, deps: Ad
     [
       ...CLUSTER_ROUTES.filter((route) => !readable.includes(route)),
       ...SERVICE_ROUTES,
+      ...INDEX_ROUTES,
       ...TASK_ROUTES,
       BACKUP_ROUTE,
     ],

@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
+import type { ServiceHooks } from '@smalti/core/internal';
 import { fromTagged, toTagged } from '@smalti/machine/internal';
-import type { NodeService } from '@smalti/node/internal';
+import { type NodeService, toIndexReport } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/view';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
@@ -23,11 +24,12 @@ export const SERVICE_ROUTES: readonly AdminRoute[] = [
     method: 'GET',
     path: '/admin/service',
     answer:
-      'The `maps` of a service with their `name` and number of `keys`, and the names of its `commands` and `queries`.',
+      'The `maps` of a service with their `name` and number of `keys`, the names of its `commands` and `queries`, and its [`indexes`](status.md#indexes).',
     async handle(context, service) {
       const hooks = requireService(service);
       await passReadBarrier(context, service);
-      return context.json(hooks.describe() satisfies ServiceOutline);
+      const indexes = hooks.stats().indexes.map((index) => toIndexReport(index, true));
+      return context.json({ ...hooks.describe(), indexes } satisfies ServiceOutline);
     },
   },
   {
@@ -49,26 +51,42 @@ async function sendRows(context: Context<HttpEnv>, service: NodeService): Promis
   const hooks = requireService(service);
   const [map, prefix = '', after] = ['map', 'prefix', 'after'].map((name) => parseTextKey(context, name));
   if (map === undefined) throw badRequest('the parameter map is missing: add ?map=NAME');
+  if (context.req.query('index') !== undefined)
+    throw badRequest('this route reads in the order of the keys: use /admin/indexes/rows for an index');
   const limit = parseLimit(context, 'rows');
   await passReadBarrier(context, service);
+  requireMap(hooks, map);
+  const { rows, hasMore } = hooks.rows(map, { prefix, limit, after });
+  const [last] = rows.at(-1) ?? [];
+  return sendRowListing(context, service, rows, hasMore && last !== undefined ? encodeTextKey(last) : null);
+}
+
+/** @throws HttpError 404 unless the service declares or stores the map. */
+export function requireMap(hooks: ServiceHooks, map: string): void {
   const maps = hooks.describe().maps.map(({ name }) => name);
   if (!maps.includes(map)) {
     const text = `map ${JSON.stringify(map.slice(0, 100))} not found: the service has ${maps.join(', ') || 'no maps'}`;
     throw new HttpError(404, 'NOT_FOUND', text, 'none', null, 'no-map');
   }
-  const page = hooks.rows(map, { prefix, limit, ...(after === undefined ? {} : { after }) });
-  const rows = page.rows.map(([key, value]) => ({
+}
+
+export function sendRowListing(
+  context: Context<HttpEnv>,
+  service: NodeService,
+  page: readonly (readonly [key: string, value: unknown])[],
+  next: string | null,
+): Response {
+  const rows = page.map(([key, value]) => ({
     key,
     encodedKey: encodeTextKey(key),
     value: toTagged(value),
   }));
-  const next = page.hasMore ? (rows.at(-1)?.encodedKey ?? null) : null;
   const time = service.group?.time ?? Date.now();
   return context.json({ node: service.node.id, time, notices: [], next, rows } satisfies RowListing);
 }
 
 /** Waits until a read of the local state is linearizable. */
-async function passReadBarrier(context: Context<HttpEnv>, service: NodeService): Promise<void> {
+export async function passReadBarrier(context: Context<HttpEnv>, service: NodeService): Promise<void> {
   const options = { timeoutMs: parseTimeout(context), signal: context.req.raw.signal };
   await handleOf(context, await awaitGroup(service)).query(READ_BARRIER, 'strong', options);
 }

@@ -84,7 +84,7 @@ function holdRoute(verb: 'hold' | 'release', answer: string): AdminRoute {
 }
 
 /** Gives a refusal the status 409, because proxies and clients repeat a request after 503. */
-function throwRefusal(error: unknown): never {
+export function throwRefusal(error: unknown): never {
   if (!(error instanceof SmaltiError) || (error.code !== 'REJECTED' && error.code !== 'VERSION_MISMATCH'))
     throw error;
   const reason = error.cause instanceof RejectCommand ? error.cause.reason : null;
