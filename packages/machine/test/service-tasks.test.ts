@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { RejectCommand } from '@smalti/core';
-import type { ServiceHost } from '@smalti/core/internal';
+import type { ServiceHost, TaskFilter } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { CallFlag } from '../src/formats/raw-call.ts';
 import { decodeCommand, type LoggedWrites, NO_INPUT, serviceCall } from '../src/formats/service-codecs.ts';
@@ -442,5 +442,81 @@ describe('tasks without a handler', () => {
       expect.stringContaining('2 pending tasks of mail cannot run'),
       expect.stringContaining('1 pending task of spin cannot run'),
     ]);
+  });
+});
+
+describe('the tasks that a filter selects', () => {
+  function select(leader: Leader, filter: TaskFilter) {
+    const group = {
+      execute: async (call: unknown) => ({ result: leader.round(call)[0] }),
+      query: async (call: unknown) => ({ result: leader.machine.query(call as MachineCommand) }),
+    };
+    const selected = leader.hooks.selectTasks(group, filter);
+    const all = async <T>(call: (after: string | null) => Promise<T & { next: string | null }>) => {
+      const results = [await call(null)];
+      for (let next = results[0]?.next; next != null; next = results.at(-1)?.next)
+        results.push(await call(next));
+      return results;
+    };
+    return {
+      keys: async (limit = 2) =>
+        (await all((after) => selected.page(after, limit))).map(({ tasks }) => tasks.map(({ key }) => key)),
+      change: async (verb: 'retry' | 'cancel') =>
+        (await all((after) => selected.change(verb, after))).map(({ changed }) => changed),
+    };
+  }
+
+  function mixed(): Leader {
+    const leader = new Leader();
+    for (const key of ['', 'a/1', 'a/2', 'a/3', 'b/1']) {
+      const task = leader.plan(key, 9, key === 'a/2' ? 'note' : 'mail');
+      if (key !== 'a/3') leader.send('@done', task, failure, null);
+    }
+    return leader;
+  }
+
+  it.each<[TaskFilter, string[]]>([
+    [{}, ['', 'a/1', 'a/2', 'a/3', 'b/1']],
+    [{ prefix: 'a/' }, ['a/1', 'a/2', 'a/3']],
+    [{ name: 'mail' }, ['', 'a/1', 'a/3', 'b/1']],
+    [{ state: 'pending' }, ['a/3']],
+    [{ state: 'failed', prefix: 'a' }, ['a/1', 'a/2']],
+    [{ state: 'failed', name: 'mail', prefix: 'a' }, ['a/1']],
+    [{ state: 'failed', name: 'mai' }, []],
+  ])('for %j are listed, cancelled and retried', async (filter, keys) => {
+    const [cancelled, retried] = [mixed(), mixed()];
+    expect((await select(cancelled, filter).keys(1)).flat()).toEqual(keys);
+    await select(cancelled, filter).change('cancel');
+    await select(retried, filter).change('retry');
+    const others = ['', 'a/1', 'a/2', 'a/3', 'b/1'].filter((key) => !keys.includes(key));
+    expect((await select(cancelled, {}).keys()).flat()).toEqual(others);
+    expect((await select(retried, { state: 'failed' }).keys()).flat()).toEqual(
+      others.filter((key) => key !== 'a/3'),
+    );
+  });
+
+  it('are visited and changed in batches that fit into a command', async () => {
+    const leader = new Leader({ maxCommandBytes: 2 ** 22 });
+    for (let i = 1_000; i < 3_100; i++) leader.plan(String(i), 9, i < 3_000 ? 'mail' : 'note');
+    expect((await select(leader, { name: 'note' }).keys(100)).map(({ length }) => length)).toEqual([0, 100]);
+    expect(await select(leader, { prefix: '1' }).change('cancel')).toEqual([250, 250, 250, 250]);
+    const small = new Leader();
+    for (const key of 'abc')
+      small.send('@done', small.plan(key, 9, 'mail', 'x'.repeat(6_000)), failure, null);
+    expect(await select(small, {}).change('retry')).toEqual([1, 1, 1]);
+  });
+
+  it('include the next occurrence of a repetition, which no bulk command changes', async () => {
+    const leader = new Leader(
+      {},
+      defineService({ ...base, commands: { note() {} }, repeat: { note: '0 3 * * *' } }) as never,
+    );
+    leader.send('@plan', 'note');
+    const occurrence = [['@repeat/note/1970-01-01T03:00:00.000Z']];
+    expect(await select(leader, { name: 'note' }).change('cancel')).toEqual([0]);
+    expect([
+      await select(leader, { name: 'note' }).keys(),
+      await select(leader, { name: 'x' }).keys(),
+    ]).toEqual([occurrence, [[]]]);
   });
 });

@@ -43,6 +43,7 @@ import {
   taskFunctions,
   updateTask,
 } from '../tasks/task-calls.ts';
+import { changeTasks } from '../tasks/task-selection.ts';
 import { Tasks } from '../tasks/tasks.ts';
 import type { Source } from '../time-limits/flows.ts';
 import type { Batch, LimitedRuns } from '../time-limits/limited-runs.ts';
@@ -194,9 +195,11 @@ export class CommandRunner implements Batch<Uint8Array> {
         builtIn[0] === '@plan'
           ? repetitions.plan(builtIn[1], context)
           : controlTasks(this.#deps, tasks, repetitions, builtIn[2], builtIn[3], context);
-      const command = encodeWrites(builtIn[0], 0, encodeResult(result), scope.writes);
-      scope.checkSize(command.length);
-      return command;
+      return encodeBuiltIn(builtIn[0], result, scope);
+    }
+    if (builtIn[0] === '@bulk') {
+      const [name, ...input] = builtIn;
+      return encodeBuiltIn(name, changeTasks(scope, input, context.time), scope);
     }
     if (builtIn[0] === '@fire') {
       const task = takeTask(tasks, builtIn[1], context.time);
@@ -219,8 +222,7 @@ export class CommandRunner implements Batch<Uint8Array> {
     const limits = { freeBytes: this.#freeBytes.limited - this.#usedMemoryBytes, maxCommandBytes };
     const indexing = scope instanceof IndexingWriteSet ? scope : null;
     const result = runIndexCall(indexing, call, limits, () => clock.now());
-    const command = encodeWrites(INDEX_CALL, 0, encodeResult(result), scope.writes);
-    scope.checkSize(command.length);
+    const command = encodeBuiltIn(INDEX_CALL, result, scope);
     this.#usedMemoryBytes += COPIES_IN_MEMORY * scope.maxGrowth;
     return command;
   }
@@ -299,6 +301,12 @@ export function createCommandTurns(runs: LimitedRuns): CommandTurns {
     due: () => flows.due(),
     nextMs: () => flows.nextMs(),
   };
+}
+
+function encodeBuiltIn(name: string, result: unknown, scope: WriteSet): Uint8Array {
+  const command = encodeWrites(name, 0, encodeResult(result), scope.writes);
+  scope.checkSize(command.length);
+  return command;
 }
 
 /** The task runner defers a task that was not run, or that must wait for an index. */

@@ -64,6 +64,7 @@ import { createRateLimiters, type RateLimiter } from '../tasks/rate-limits.ts';
 import { Repetitions, type ServiceTable } from '../tasks/repetitions.ts';
 import { decodeTaskCall, scheduledTasks } from '../tasks/task-calls.ts';
 import { TaskRunner } from '../tasks/task-runner.ts';
+import { readPage, selectTasks } from '../tasks/task-selection.ts';
 import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
 import { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
@@ -192,6 +193,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   }
 
   readonly scheduled = scheduledTasks;
+  readonly selectTasks = selectTasks;
   readonly dropIndex = dropIndex;
 
   nextTaskAt(): number {
@@ -433,6 +435,10 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list')
       return new Repetitions(this.#table, scope, this.#attachment?.host).listWithTasks(builtIn[1]);
+    if (builtIn?.[0] === '@page') {
+      const [, ...input] = builtIn;
+      return readPage(new Tasks(scope), new Repetitions(this.#table, scope, this.#attachment?.host), input);
+    }
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);

@@ -212,10 +212,17 @@ export class Repetitions {
     const { state, after = '', limit = DEFAULT_LISTED_TASKS } = options;
     const listed = this.#tasks.list(options);
     if (state === 'failed') return listed;
+    listed.push(...this.nextOccurrences().filter(({ key }) => encodeText(key) > encodeText(after)));
+    return listed.sort((a, b) => (encodeText(a.key) < encodeText(b.key) ? -1 : 1)).slice(0, limit);
+  }
+
+  /** Describes the next occurrence of each repetition, unless it is stored as a task. */
+  nextOccurrences(): ScheduledTask[] {
+    const listed: ScheduledTask[] = [];
     for (const [name, { next, input }] of this.#rows.scan() as Iterable<[string, RepetitionRow]>) {
       if (next === null) continue;
       const [key, dueAt] = [occurrenceKey(name, next), next[0] + this.#leadMs];
-      if (encodeText(key) <= encodeText(after) || this.#tasks.get(key) !== undefined) continue;
+      if (this.#tasks.get(key) !== undefined) continue;
       listed.push({
         key,
         id: '',
@@ -229,7 +236,7 @@ export class Repetitions {
         state: 'pending',
       });
     }
-    return listed.sort((a, b) => (encodeText(a.key) < encodeText(b.key) ? -1 : 1)).slice(0, limit);
+    return listed;
   }
 
   /**

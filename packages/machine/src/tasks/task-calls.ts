@@ -3,7 +3,7 @@
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
 import { MIN_TIMESTAMP_MS } from '@smalti/collections/internal';
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
-import { checkOptions } from '@smalti/core/internal';
+import { checkOptions, type TaskFilter } from '@smalti/core/internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
 import type { Failure } from '../calls/failures.ts';
 import type { WriteSet } from '../calls/write-set.ts';
@@ -37,16 +37,14 @@ const CONTROL_REFUSALS = {
     'its repetition is still declared: cancel the listed key of one occurrence, hold the tasks, or remove the declaration first',
   'piled-up': 'too many occurrences of its repetition are pending: run or cancel those first',
 };
-/**
- * A leader of release 0.6.0 takes the first input of `@control` for a task, finds none, and returns false.
- */
-const NO_TASK = { key: '', id: '' };
+/** A leader that does not know a call takes its first input for a task, finds none, and returns false. */
+export const NO_TASK = { key: '', id: '' };
 
 type ControlVerb = 'hold' | 'release' | 'cancel' | 'run';
 type ControlResult = 'done' | 'missing' | keyof typeof CONTROL_REFUSALS;
 
 /**
- * Each built-in call has this input. All but `@list` and `@control` return false, and write nothing, if their
+ * Each built-in call has this input. Those that name one task return false, and write nothing, if that
  * task is not in the expected state.
  */
 export interface TaskInputs {
@@ -66,6 +64,8 @@ export interface TaskInputs {
   '@plan': [name: string];
   '@control': [task: typeof NO_TASK, verb: ControlVerb, key: string];
   '@list': [options: TaskListOptions];
+  '@page': [filter: TaskFilter, after: string | null, limit: number];
+  '@bulk': [task: typeof NO_TASK, verb: 'retry' | 'cancel', filter: TaskFilter, after: string | null];
 }
 
 export type TaskCall = { [Name in keyof TaskInputs]: [Name, ...TaskInputs[Name]] }[keyof TaskInputs];

@@ -2,7 +2,7 @@
 // later time. Tasks are rows of maps that handlers cannot see, so they are replicated with the rest of the
 // state. Logs and checkpoints hold these rows, so released nodes must be able to read them.
 import type { ApplyContext } from '@smalti/core';
-import type { ServiceStats } from '@smalti/core/internal';
+import type { ServiceStats, TaskFilter } from '@smalti/core/internal';
 import { OTHER_NAME } from '../calls/call-counts.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { ScheduledTask, TaskListOptions } from '../declaration/service-types.ts';
@@ -164,18 +164,32 @@ export class Tasks {
   }
 
   list({ state, after, limit = DEFAULT_LISTED_TASKS }: TaskListOptions): ScheduledTask[] {
-    const [map, prefix] = state === 'failed' ? [this.#index, 'f'] : [this.#rows, ''];
-    const from = after === undefined ? prefix : `${prefix}${after}\0`;
-    return Array.from(map.scan({ prefix, from, limit }), ([key]) => {
-      const task = this.get(key.slice(prefix.length)) as Task;
-      const isPending = task.nextAt !== null;
-      return {
-        ...task,
-        input: inputCodec.decode(task.input),
-        state: isPending ? 'pending' : 'failed',
-        hasOpenAttempt: isPending && this.openClaims(task) > 0,
-      };
-    });
+    const listed: ScheduledTask[] = [];
+    for (const task of limit === 0 ? [] : this.candidates({ state }, after ?? null))
+      if (listed.push(this.describe(task)) === limit) break;
+    return listed;
+  }
+
+  /**
+   * Iterates over the tasks after a key, in the order of their keys. It yields at least those that match the
+   * filter. The index has no pending tasks in that order.
+   */
+  *candidates({ name, state, prefix = '' }: TaskFilter, after: string | null): Generator<Task, undefined> {
+    const failedPrefix = name === undefined ? 'f' : `g${name}\0`;
+    const [map, start] = state === 'failed' ? [this.#index, failedPrefix] : [this.#rows, ''];
+    const from = after === null ? start : `${start}${after}\0`;
+    for (const key of map.keys({ prefix: start + prefix, from }))
+      yield this.get(key.slice(start.length)) as Task;
+  }
+
+  describe(task: Task): ScheduledTask {
+    const isPending = task.nextAt !== null;
+    return {
+      ...task,
+      input: inputCodec.decode(task.input),
+      state: isPending ? 'pending' : 'failed',
+      hasOpenAttempt: isPending && this.openClaims(task) > 0,
+    };
   }
 }
 

@@ -302,7 +302,36 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
   readonly dueAt: number;
   readonly nextAt?: number | null;
   readonly hasOpenAttempt?: boolean;
+  readonly input: unknown;
 };
+
+/** Selects the tasks that have all the given properties. */
+export interface TaskFilter {
+  readonly name?: string | undefined;
+  readonly state?: 'pending' | 'failed' | undefined;
+  /** The start of a task's key. */
+  readonly prefix?: string | undefined;
+}
+
+/**
+ * Each call visits a limited number of tasks after the key `after`, so it may find none although more follow.
+ * `next` is the `after` of the following call, or null at the end.
+ */
+export interface SelectedTasks {
+  /** Reads up to `limit` tasks, which is at least 1. The read is linearizable. */
+  page(after: string | null, limit: number): Promise<{ tasks: readonly TaskFacts[]; next: string | null }>;
+  /**
+   * Retries the failed tasks, or cancels the tasks, in one entry. It leaves the next occurrence of a
+   * repetition.
+   * @throws SmaltiError `VERSION_MISMATCH` if the leader runs release 0.7.0 or older.
+   */
+  change(verb: 'retry' | 'cancel', after: string | null): Promise<{ changed: number; next: string | null }>;
+}
+
+interface TaskGroup {
+  execute(command: unknown): Promise<{ readonly result: unknown }>;
+  query(query: unknown, consistency: 'strong'): Promise<{ readonly result: unknown }>;
+}
 
 /** The node that holds a replica sets it up and observes it through these hooks. */
 export interface HostHooks {
@@ -408,10 +437,7 @@ export interface TaskHooks {
   /** Returns true if the service declares repeating tasks, which need calendar time. */
   hasRepetitions(): boolean;
   /** Lists and controls tasks through a handle of the group, as the service's definition does. */
-  scheduled(group: {
-    execute(command: unknown): Promise<{ readonly result: unknown }>;
-    query(query: unknown, consistency: 'strong'): Promise<{ readonly result: unknown }>;
-  }): {
+  scheduled(group: TaskGroup): {
     list(options: {
       state: 'failed' | undefined;
       after: string | undefined;
@@ -423,6 +449,7 @@ export interface TaskHooks {
     hold(): Promise<void>;
     release(): Promise<void>;
   };
+  selectTasks(group: TaskGroup, filter: TaskFilter): SelectedTasks;
 }
 
 /**
