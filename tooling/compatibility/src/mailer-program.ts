@@ -31,7 +31,7 @@ const api = {
   },
 };
 
-export type Api = typeof api;
+type Api = typeof api;
 
 process.on('message', ({ id, args }: { id: number; args: Parameters<Api['open']> }) => {
   api.open(...args).then(

@@ -31,7 +31,8 @@ const OPERATOR_READ = {
 } as const;
 
 /**
- * Reads the rows of a service, drops an index or calls a handler, and prints the outcome. Returns the exit code.
+ * Reads the rows of a service, drops an index or calls a handler, and prints the outcome. Returns the exit
+ * code.
  */
 export function runServiceCommand(
   command: ServiceCommand,

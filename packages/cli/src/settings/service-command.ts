@@ -1,6 +1,6 @@
 /*
- * This file parses the arguments of `smalti rows`, `smalti drop-index`, `smalti command` and `smalti query`. It checks only their
- * form: the node validates the names of maps and handlers, and the input.
+ * This file parses the arguments of `smalti rows`, `smalti drop-index`, `smalti command` and `smalti query`.
+ * It checks only their form: the node validates the names of maps and handlers, and the input.
  */
 import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 import { MAX_LIST_LIMIT } from './job-command.ts';

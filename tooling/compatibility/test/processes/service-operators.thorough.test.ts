@@ -1,47 +1,13 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort, PROGRAM } from '@smalti/integration-tests/processes';
 import { expect, it } from 'vitest';
-import { LibraryProcess } from '../../src/library-process.ts';
-import type { Api } from '../../src/mailer-program.ts';
 import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import { findRelease, releasedPackage, scratchFolder } from '../../src/released.ts';
-import { run } from '../../src/surface/run.ts';
+import { createMember } from '../../src/service-member.ts';
 
 const TODAY = join(import.meta.dirname, '../../src/mailer-program.ts');
-const SECRETS = { key: 'k'.repeat(32), adminToken: 't'.repeat(32) };
 
-const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: WAIT_TIMEOUT_MS });
-
-/** Returns a member that can be restarted with either program. */
-async function createMember(folder: string) {
-  const [listen, http] = [await freeAddress(), await freeAddress()];
-  const id = listen.replace(':', '-');
-  let child: LibraryProcess<Api> | undefined;
-  return {
-    id,
-    listen,
-    http,
-    async start(path: string, peers: string[]) {
-      await child?.kill();
-      child = new LibraryProcess<Api>({ path });
-      await child.call('open', { ...SECRETS, listen, http, peers, data: join(folder, id) }, path === TODAY);
-    },
-    /** Runs today's command against this member, and returns all of its output. */
-    async smalti(...words: string[]) {
-      const { out, error } = await run(PROGRAM, [...words, '--http', http], {
-        SMALTI_TOKEN: SECRETS.adminToken,
-      });
-      return out + error;
-    },
-    async post(path: string, input: unknown = null) {
-      const response = await fetch(`http://${http}${path}`, { method: 'POST', body: JSON.stringify(input) });
-      return (await response.json()) as Record<string, unknown>;
-    },
-    [Symbol.asyncDispose]: async () => await child?.kill(),
-  };
-}
 
 it('an operator controls a service beside 0.6.0, through a rollback and another upgrade', {
   timeout: 300_000,
@@ -49,8 +15,8 @@ it('an operator controls a service beside 0.6.0, through a rollback and another 
   using scratch = scratchFolder();
   const old = join(releasedPackage(findRelease('0.6.0'), scratch.path), 'mailer-program.ts');
   cpSync(TODAY, old);
-  await using a = await createMember(scratch.path);
-  await using b = await createMember(scratch.path);
+  await using a = await createMember(scratch.path, TODAY);
+  await using b = await createMember(scratch.path, TODAY);
   const peers = [a.listen, b.listen];
   const lead = (id: string) => eventually(() => a.smalti('transfer', id)).toContain(`${id} is the leader`);
   const sent = async () => (await b.post('/queries/sent')).result;
