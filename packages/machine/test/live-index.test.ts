@@ -17,11 +17,11 @@ function open(index: LiveReads, share?: ReadSetShare) {
     ...tracked,
     marks: 0,
     reads: [] as Read[],
-    run(reads: Read[]): void {
+    run(reads: Read[], changeCount?: number): void {
+      Object.assign(viewer, { reads, marks: 0 });
       const set = new ReadSet();
       for (const read of reads) typeof read === 'string' ? set.addKey(read) : set.addRange(...read);
-      (tracked.query as TrackedCall)[KEEP_READS]?.(set);
-      Object.assign(viewer, { reads, marks: 0 });
+      (tracked.query as TrackedCall)[KEEP_READS]?.(set, changeCount);
     },
   };
   return viewer;
@@ -46,6 +46,34 @@ function createSampler(seed: number, stems: string[]) {
   };
   return { below, map, key, read };
 }
+
+describe('a run on a snapshot', () => {
+  const unrelated = (index: LiveReads) => write(index, 'n\0a');
+  it.each<[string, Read[], (index: LiveReads) => void, number]>([
+    ['stays fresh within its previous reads', ['m\0c', ['m\0g', 'm\0h']], unrelated, 0],
+    ['is stale if it reads before them', [['m\0a', 'm\0c']], unrelated, 1],
+    ['is stale if it reads between them', [['m\0c', 'm\0g']], unrelated, 1],
+    ['is stale if it reads after them', ['m\0c', 'm\0h'], unrelated, 1],
+    [
+      'is stale after a clear',
+      ['m\0c'],
+      (index) => index.markWrites({ ranges: [['m\0', 'm\x01']], keys: [] }),
+      1,
+    ],
+    ['is stale after all queries were marked', ['m\0c'], (index) => index.markAll(), 1],
+  ])('%s', (_name, reads, change, marks) => {
+    const index = new LiveReads();
+    const viewer = open(index);
+    viewer.run([
+      ['m\0b', 'm\0d'],
+      ['m\0f', 'm\0h'],
+    ]);
+    const { changeCount } = index;
+    change(index);
+    viewer.run(reads, changeCount);
+    expect(viewer.marks).toBe(marks);
+  });
+});
 
 describe('compared with a list of all reads', () => {
   it.each([

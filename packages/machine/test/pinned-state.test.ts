@@ -9,11 +9,16 @@ function setUp(mode: string) {
     name: 'example.com/counter',
     ...(mode === 'before the switch' && { version: 2, logWritesSince: 2 }),
     state: { values: mapOf<number>() },
-    commands: { set: ({ values }, value: number) => values.set('', value) },
-    queries: { get: ({ values }) => values.get('') },
+    commands: {
+      set: ({ values }, value: number) => values.set('', value),
+      setKey: ({ values }, key: string) => values.set(key, 0),
+    },
+    // The first value selects the second key that the query reads.
+    queries: { get: ({ values }) => (values.get('') ?? 0) + (values.get(`${values.get('')}`) ?? 0) },
   });
   const replica = new ServiceReplica(service);
   const set = (value: number) => replica.round(replica.hooks.outgoing(service.command('set', value)));
+  const setKey = (key: string) => replica.round(replica.hooks.outgoing(service.command('setKey', key)));
   set(1);
   if (mode === 'paged') replica.page();
   const onStale = vi.fn();
@@ -27,7 +32,18 @@ function setUp(mode: string) {
       );
     replica.hooks.ask(query, done, { source: replica, state });
   };
-  return { replica, set, ask, onStale, pin: replica.hooks.pin() };
+  /** Runs the query on a new pin, and returns true if it is then stale again. */
+  const step = ({ beforeAsk = (): unknown => null, beforeRun = (): unknown => null }): boolean => {
+    const pin = replica.hooks.pin();
+    onStale.mockClear();
+    beforeAsk();
+    ask(pin);
+    beforeRun();
+    replica.settle();
+    pin.release();
+    return onStale.mock.calls.length > 0;
+  };
+  return { replica, set, setKey, step, ask, onStale, pin: replica.hooks.pin() };
 }
 
 describe.each(['unpaged', 'paged', 'before the switch'])('a live query on a pinned state, %s', (mode) => {
@@ -48,6 +64,33 @@ describe.each(['unpaged', 'paged', 'before the switch'])('a live query on a pinn
     expect(onStale).not.toHaveBeenCalled();
     set(2);
     expect(onStale).toHaveBeenCalledOnce();
+  });
+
+  it.each(['beforeAsk', 'beforeRun'])(
+    'comes to rest although each step has an unrelated write %s',
+    (when) => {
+      const { set, setKey, step } = setUp(mode);
+      const stepWithWrite = () => step({ [when]: () => setKey('unrelated') });
+      expect([stepWithWrite(), stepWithWrite()]).toEqual([true, false]);
+      set(1);
+      // A stale query's reads are watched again only from when it is asked.
+      expect([stepWithWrite(), stepWithWrite()]).toEqual([when === 'beforeAsk', false]);
+    },
+  );
+
+  it.each(['beforeAsk', 'beforeRun'])('is stale after a write %s to a key that it reads', (when) => {
+    const { set, setKey, step } = setUp(mode);
+    step({});
+    // The write goes to a key that has made the query stale, to one that has not, and to a newly read one.
+    for (const [value, write] of [
+      [1, () => set(1)],
+      [1, () => setKey('1')],
+      [2, () => setKey('2')],
+    ] as const) {
+      set(value);
+      expect(step({ [when]: write })).toBe(true);
+      expect(step({})).toBe(false);
+    }
   });
 
   it('fails after an install, whether it was queued or not', () => {

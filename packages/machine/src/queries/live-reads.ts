@@ -14,13 +14,17 @@ const DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024;
 
 /**
  * The call of a live query has a function under this key, which takes the reads of a successful or rejected
- * run before the state changes again.
+ * run before the state changes again. If the run has read a snapshot, the function also takes the
+ * {@link LiveReads.changeCount} of that snapshot.
  */
 export const KEEP_READS = Symbol('keep reads');
 /** The queue calls this member when a live query that it has deferred should be asked again. */
 export const MARK_STALE = Symbol('mark stale');
+/** The queue calls this member when a live query starts to wait for a run on a pinned state. */
+export const WATCH_READS = Symbol('watch reads');
 export type TrackedCall = ServiceCall & {
-  readonly [KEEP_READS]?: (reads: ReadSet) => void;
+  readonly [KEEP_READS]?: (reads: ReadSet, changeCount?: number) => void;
+  readonly [WATCH_READS]?: () => void;
   readonly [MARK_STALE]?: () => void;
 };
 
@@ -33,6 +37,11 @@ interface LiveQuery {
   /** True if the last run has enlarged the read set. */
   hasGrown: boolean;
   isStale: boolean;
+  /**
+   * The index has had all of `ranges` since this change count, and no change has touched them. It is null
+   * after a change that has.
+   */
+  untouchedSince: number | null;
 }
 
 /**
@@ -47,6 +56,12 @@ export class LiveReads {
   readonly #queries = new Set<LiveQuery>();
   readonly #index = new RangeIndex<LiveQuery>();
   #bytes = 0;
+  #changeCount = 0;
+
+  /** The number of changes that were reported so far. It tells which of them a snapshot lacks. */
+  get changeCount(): number {
+    return this.#changeCount;
+  }
 
   /** The number of open live queries. */
   get size(): number {
@@ -54,16 +69,27 @@ export class LiveReads {
   }
 
   track(call: ServiceCall, onStale: () => void, share?: ReadSetShare): TrackedQuery {
-    const live: LiveQuery = { onStale, share, ranges: [], bytes: 0, hasGrown: false, isStale: true };
+    const live: LiveQuery = {
+      onStale,
+      share,
+      ranges: [],
+      bytes: 0,
+      hasGrown: false,
+      isStale: true,
+      untouchedSince: null,
+    };
     this.#queries.add(live);
     const query: TrackedCall = {
       ...call,
-      [KEEP_READS]: (reads) => {
-        if (!this.#queries.has(live)) return;
-        const keep = (): void => this.#replaceRanges(live, reads.fit(this.#allowedBytes(live)));
-        if (share === undefined) keep();
-        else share.timed(keep);
-        live.isStale = false;
+      [KEEP_READS]: (reads, changeCount = this.#changeCount) => {
+        if (this.#queries.has(live)) timed(live, () => this.#keepReads(live, reads, changeCount));
+      },
+      [WATCH_READS]: () => {
+        if (live.untouchedSince !== null) return;
+        live.untouchedSince = this.#changeCount;
+        timed(live, () => {
+          for (const range of live.ranges) this.#index.add(range);
+        });
       },
       [MARK_STALE]: () => {
         if (this.#queries.has(live)) markStale(live);
@@ -77,19 +103,37 @@ export class LiveReads {
   }
 
   markWrites({ ranges, keys }: Writes): void {
+    this.#changeCount++;
     if (this.#queries.size === 0) return;
     for (const [from, to] of ranges) this.#markReaders(from, to);
     for (const [key] of keys) this.#markReaders(key, key);
   }
 
   markAll(): void {
-    for (const live of this.#queries) if (!live.isStale) markStale(live);
+    this.#changeCount++;
+    for (const live of this.#queries) markTouched(live);
+  }
+
+  /**
+   * The changes after a snapshot could not mark the reads of a run on it. So the query stays fresh only if
+   * its previous read set covers the new one, and none of those changes has touched it. Otherwise it runs
+   * once more, and the new read set then serves as the previous one.
+   */
+  #keepReads(live: LiveQuery, reads: ReadSet, changeCount: number): void {
+    const { untouchedSince, ranges } = live;
+    const isCurrent =
+      changeCount === this.#changeCount ||
+      (untouchedSince !== null && untouchedSince <= changeCount && reads.isCoveredBy(ranges));
+    this.#replaceRanges(live, reads.fit(this.#allowedBytes(live)));
+    live.untouchedSince = this.#changeCount;
+    live.isStale = false;
+    if (/* mark: moved-pin */ !isCurrent) markStale(live);
   }
 
   #markReaders(first: string, last: string): void {
     for (const range of this.#index.overlapping(first, last)) {
       this.#index.delete(range);
-      if (!range.owner.isStale) markStale(range.owner);
+      markTouched(range.owner);
     }
   }
 
@@ -133,6 +177,16 @@ export class LiveReads {
     this.#bytes += growth;
     live.share?.add(growth);
   }
+}
+
+function timed({ share }: LiveQuery, work: () => void): void {
+  if (share === undefined) work();
+  else share.timed(work);
+}
+
+function markTouched(live: LiveQuery): void {
+  live.untouchedSince = null;
+  if (!live.isStale) markStale(live);
 }
 
 function markStale(live: LiveQuery): void {

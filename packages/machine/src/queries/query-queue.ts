@@ -16,7 +16,7 @@ import { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import type { Flows, Waiter } from '../time-limits/flows.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
-import { KEEP_READS, MARK_STALE, type TrackedCall } from './live-reads.ts';
+import { KEEP_READS, MARK_STALE, type TrackedCall, WATCH_READS } from './live-reads.ts';
 import { ReadSet } from './read-set.ts';
 
 type Done = Parameters<QueryHooks['ask']>[1];
@@ -40,6 +40,8 @@ export function isDeferred(outcome: Outcome): boolean {
 interface SharedState {
   /** Null while the replica still has this state. */
   snapshot: AnyStore | null;
+  /** The replica's change count when the snapshot was taken. */
+  changeCount?: number;
   readers: number;
 }
 
@@ -60,6 +62,8 @@ interface QueuedQuery {
 interface QuerySource {
   current(): AnyStore;
   capture(): AnyStore;
+  /** Returns the number of changes that have been checked against the read sets of live queries. */
+  changeCount(): number;
   /** Runs the schema and the handler, and returns a copy of the result. */
   run(call: ServiceCall, scope: HandlerScope): unknown;
 }
@@ -108,6 +112,7 @@ export class QueryQueue {
       const at = pin?.at ?? this.#runs.host.applied();
       const queued: QueuedQuery = { call, at, done, asker, state, waiter: null, unwatch: null, runningMs: 0 };
       if (state !== null) state.readers += 1;
+      if (pin) queued.call[WATCH_READS]?.();
       queued.waiter = this.#flows.add(queued, call, asker?.source);
       this.#unwatched.push(queued);
     } catch (error) {
@@ -131,6 +136,7 @@ export class QueryQueue {
   beforeWrite(): void {
     if (this.#currentState.readers === 0) return;
     this.#currentState.snapshot = this.#source.capture();
+    this.#currentState.changeCount = this.#source.changeCount();
     this.#currentState = { snapshot: null, readers: 0 };
   }
 
@@ -245,11 +251,8 @@ export class QueryQueue {
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {
       const query = queries[index] as QueuedQuery;
-      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED') {
-        query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet());
-        // The writes since a pinned state could not mark the query.
-        if (/* mark: moved-pin */ query.state?.snapshot != null) query.call[MARK_STALE]?.();
-      }
+      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED')
+        query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet(), query.state?.changeCount);
       if (isDeferred(outcome)) this.#deferred.add(query.call);
       this.#settle(query, outcome);
     }

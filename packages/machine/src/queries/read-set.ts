@@ -49,6 +49,15 @@ export class ReadSet implements ReadRecorder {
     return totalBytes(ranges) <= limit ? ranges : widen(ranges, limit);
   }
 
+  /** Returns true if each range that was read lies within one of these, which must be sorted. */
+  isCoveredBy(ranges: readonly KeyRange[]): boolean {
+    let at = 0;
+    return mergeOverlapping(this.#ranges).every(({ from, to }) => {
+      while (at < ranges.length && (ranges[at] as KeyRange).to < to) at++;
+      return at < ranges.length && (ranges[at] as KeyRange).from <= from;
+    });
+  }
+
   #add(range: KeyRange): void {
     this.#ranges.push(range);
     this.#bytes += rangeBytes(range);

@@ -122,6 +122,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const queries = new QueryQueue(runs, {
       current: () => this.store,
       capture: () => this.#indexes.captured(this.createSnapshot()),
+      changeCount: () => this.#liveReads.changeCount,
       run: (call, scope) => this.#runQuery(call, scope),
     });
     this.#attachment = {

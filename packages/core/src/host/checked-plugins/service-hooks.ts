@@ -121,7 +121,8 @@ export interface Asker {
   readonly deadline?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
-   * The query reads this state. If a write has followed the pin, a live query is stale again after its run.
+   * The query reads this state. A live query is stale again after its run if a write since the pin may
+   * have changed its result.
    */
   readonly state?: PinnedState | undefined;
 }
