@@ -336,6 +336,7 @@ export class ClientViews {
         ...this.#liveDeps,
         clock,
         rights: this.#rights,
+        isShortOfMemory: () => gatewayOf<unknown>(service).isShortOfMemory,
         onHoldTimeout: () => service.metrics?.meter.count('service.store.timeouts'),
       });
     return this.stores;

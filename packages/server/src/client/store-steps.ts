@@ -14,6 +14,7 @@ import { valueCodec } from '@smalti/machine/internal';
 import { readBriefStatus } from '@smalti/raft/internal';
 import { hideException } from '../shares/holder-privacy.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
+import { overloaded } from './client-rights.ts';
 import {
   hashOf,
   type LiveDeps,
@@ -27,16 +28,21 @@ import type { ServiceOutcome } from './service-queries.ts';
 
 /** The reply to a command waits at most this long for the stores, so that a slow query blocks no caller. */
 const MAX_HOLD_MS = 1_000;
+/** A ticket holder's step may keep an old state for this long before it must have started all its runs. */
+const MAX_PIN_MS = 30_000;
 
 export interface StoreStepsDeps extends LiveDeps {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly rights: { readonly hasTicket: boolean };
+  isShortOfMemory(): boolean;
   /** Is called for each reply that is released before the stores show its command. */
   onHoldTimeout(): void;
 }
 
 interface Store {
   readonly id: number;
+  /** The number of stores that the connection has opened before this one. */
+  readonly ordinal: number;
   readonly tracked: TrackedQuery;
   /** Aborts when the store closes, which withdraws its run. */
   readonly closing: AbortController;
@@ -48,8 +54,8 @@ interface Store {
 
 interface Step {
   readonly state: PinnedState;
-  /** False if a new store was left out. Such a step releases no reply. */
-  readonly isComplete: boolean;
+  /** The ordinal of the first new store that was left out, or infinity. */
+  readonly firstNewOrdinal: number;
   /** These stores have yet to start their runs. */
   readonly waiting: Set<Store>;
   runsInFlight: number;
@@ -65,6 +71,8 @@ type Change = Uint8Array | SmaltiError;
 
 interface HeldReply {
   readonly index: number;
+  /** The reply waits for the stores with lower ordinals. The others were requested after it was held. */
+  readonly storeCount: number;
   readonly deadline: number;
   readonly release: () => void;
 }
@@ -82,6 +90,8 @@ export class StoreSteps {
   readonly #heldReplies = new Fifo<HeldReply>();
   #holdTimer: Timer | null = null;
   #step: Step | null = null;
+  #pinTimer: Timer | null = null;
+  #openedCount = 0;
   /** The sum over all stores. */
   #owedCredits = 0;
   #isAtBarrier = false;
@@ -100,18 +110,31 @@ export class StoreSteps {
     return this.#step?.bytes ?? 0;
   }
 
-  /** True if a run waits for nothing but the ticket holder's time. */
+  /** True if a run waits for nothing but the ticket holder's share of time or of snapshots. */
   get isWaiting(): boolean {
     const step = this.#step;
     // Congestion delays only the start. Otherwise a client that stops reading could keep an old state for
     // ever.
     if (step !== null) return step.waiting.size > 0 && step.runsInFlight < MAX_RUNS_IN_FLIGHT;
-    const isWanted = this.#owedCredits === 0 || (this.#heldReplies.size > 0 && !this.#hasNewStores);
+    const reply = this.#heldReplies.at(0);
+    const isWanted =
+      this.#owedCredits === 0 || (reply !== undefined && reply.storeCount <= this.#firstNewOrdinal);
     return isWanted && this.#stale.size > 0 && !this.#deps.outbox.isCongested;
   }
 
-  get #hasNewStores(): boolean {
-    return /* mark: new-stores */ this.#new.size + this.deferredCount > 0;
+  /** Is infinite if no store is new. Deferred requests are served in order, so they get the next ordinals. */
+  get #firstNewOrdinal(): number {
+    if (/* mark: new-stores */ this.#new.size + this.deferredCount === 0) return Number.POSITIVE_INFINITY;
+    return this.#new.values().next().value?.ordinal ?? this.#openedCount;
+  }
+
+  /**
+   * Old states count as used memory, so a ticket holder may keep only one while memory is short. A step waits
+   * for its turn, because a claim could evict the connections of ordinary pages.
+   */
+  get #mayPin(): boolean {
+    const { tenant, isShortOfMemory } = this.#deps;
+    return tenant.hasCapacity('snapshots') && !(tenant.uses('snapshots') && isShortOfMemory());
   }
 
   get #appliedIndex(): number {
@@ -125,7 +148,14 @@ export class StoreSteps {
       if (this.isWaiting) outbox.wake();
     };
     const tracked = service.track(query, onStale, this.#share);
-    const store: Store = { id, tracked, closing: new AbortController(), digest: '', owedCredits: 0 };
+    const store: Store = {
+      id,
+      ordinal: this.#openedCount++,
+      tracked,
+      closing: new AbortController(),
+      digest: '',
+      owedCredits: 0,
+    };
     this.#new.add(store);
     return {
       grant: () => this.#addOwedCredits(store, -Math.min(1, store.owedCredits)),
@@ -139,7 +169,8 @@ export class StoreSteps {
    */
   holdReply(index: number, release: () => void): void {
     const { clock, outbox } = this.#deps;
-    this.#heldReplies.add({ index, deadline: clock.now() + MAX_HOLD_MS, release });
+    const storeCount = this.#openedCount + this.deferredCount;
+    this.#heldReplies.add({ index, storeCount, deadline: clock.now() + MAX_HOLD_MS, release });
     if (this.#isClosed) this.#releaseThrough(Number.POSITIVE_INFINITY);
     else outbox.wake();
   }
@@ -149,23 +180,24 @@ export class StoreSteps {
     const { tenant, outbox } = this.#deps;
     // A client sends all its stores at once when it reconnects. They must pass one barrier, to share a step.
     const mayPass = !this.#isAtBarrier && (this.#hasPassedBarrier || this.deferredCount === 0);
-    if (this.#new.size > 0 && mayPass)
+    if (this.#new.size > 0 && /* mark: store-barrier */ mayPass)
       this.#passBarrier().catch((error: unknown) => outbox.end(toCallError(error)));
     if (this.#step?.runsInFlight === 0 && this.#step.waiting.size === 0) this.#sendStep(this.#step);
-    if (this.#step === null && this.#stale.size === 0 && !this.#hasNewStores && this.#heldReplies.size > 0)
-      this.#releaseThrough(this.#appliedIndex);
+    if (this.#step === null && this.#stale.size === 0 && this.#heldReplies.size > 0)
+      this.#releaseThrough(this.#appliedIndex, this.#firstNewOrdinal);
     while (this.isWaiting && tenant.hasTime) {
-      if (this.#step === null) this.#startStep();
-      else this.#startRun(this.#step);
+      if (this.#step !== null) this.#startRun(this.#step);
+      else if (this.#mayPin) this.#startStep();
+      else break;
     }
+    this.#watchPin();
     this.#watchHeldReplies();
   }
 
   /** Must be called when the connection has ended, after its stores were closed. */
   close(): void {
     this.#isClosed = true;
-    this.#step?.state.release();
-    this.#step = null;
+    this.#endStep();
     this.#releaseThrough(Number.POSITIVE_INFINITY);
   }
 
@@ -203,9 +235,10 @@ export class StoreSteps {
 
   #startStep(): void {
     const state = this.#deps.service.pin();
+    this.#deps.tenant.add('snapshots', 1);
     this.#step = {
       state,
-      isComplete: !this.#hasNewStores,
+      firstNewOrdinal: this.#firstNewOrdinal,
       waiting: /* mark: step-stores */ new Set(this.#stale),
       runsInFlight: 0,
       changes: new Map(),
@@ -215,6 +248,27 @@ export class StoreSteps {
     this.#stale.clear();
     if (state.at.index < this.#minIndex) this.#deps.outbox.end(repairError());
     else this.#minIndex = state.at.index;
+  }
+
+  #endStep(): void {
+    if (this.#step === null) return;
+    this.#step.state.release();
+    this.#step = null;
+    this.#deps.tenant.add('snapshots', -1);
+    this.#pinTimer?.cancel();
+    this.#pinTimer = null;
+  }
+
+  /** Ends the connection of a ticket holder whose step keeps an old state for too long. */
+  #watchPin(): void {
+    const { clock, tenant, outbox } = this.#deps;
+    const step = this.#step;
+    if (step === null || step.waiting.size === 0 || !tenant.isLimited) return;
+    this.#pinTimer ??= clock.setTimer(MAX_PIN_MS, () => {
+      this.#pinTimer = null;
+      if (step.waiting.size > 0 && this.#appliedIndex > step.state.at.index) outbox.end(slowStepError());
+      else this.#watchPin();
+    });
   }
 
   #startRun(step: Step): void {
@@ -258,10 +312,9 @@ export class StoreSteps {
     return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
   }
 
-  #sendStep({ state, isComplete, changes, endings }: Step): void {
+  #sendStep({ state, firstNewOrdinal, changes, endings }: Step): void {
     const { outbox } = this.#deps;
-    this.#step = null;
-    state.release();
+    this.#endStep();
     if (this.#appliedIndex < state.at.index) {
       outbox.end(repairError());
       return;
@@ -276,12 +329,13 @@ export class StoreSteps {
       }
       for (const [id, error] of endings) outbox.fail(id, error);
     });
-    if (isComplete) this.#releaseThrough(state.at.index);
+    this.#releaseThrough(state.at.index, firstNewOrdinal);
   }
 
-  #releaseThrough(index: number): void {
+  #releaseThrough(index: number, firstNewOrdinal = Number.POSITIVE_INFINITY): void {
     const held = this.#heldReplies;
-    while (held.size > 0 && (held.at(0) as HeldReply).index <= index) held.shift()?.release();
+    const isShown = (reply: HeldReply) => reply.index <= index && reply.storeCount <= firstNewOrdinal;
+    while (held.size > 0 && isShown(held.at(0) as HeldReply)) held.shift()?.release();
     if (held.size > 0) return;
     this.#holdTimer?.cancel();
     this.#holdTimer = null;
@@ -308,6 +362,12 @@ function endingOf({ tracked }: Store, change: Change): SmaltiError | null {
   if (change instanceof Uint8Array || change.cause instanceof RejectCommand) return tracked.checkBudget();
   // The query is barred. The service will mark it as stale.
   return change.details?.reason === ServiceReason.notRun ? null : change;
+}
+
+function slowStepError(): SmaltiError {
+  return overloaded(
+    `one update of this client's stores timed out after ${MAX_PIN_MS / 1_000} s, because the ticket's subject has used up its share of this node's time: open fewer stores, or make their queries cheaper`,
+  );
 }
 
 function sizeOf(change: Change | undefined): number {

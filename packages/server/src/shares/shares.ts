@@ -16,7 +16,7 @@ const POOL_LIMITS = {
   subscriptionBytes: 12 * MIB,
   /** The keys and ranges that live queries have read. It is half of what a node allows for them. */
   readSetBytes: processHeap.limit / 16,
-  /** Paged reads and transfers of a collection's content. Each keeps a version of a collection in memory. */
+  /** Paged reads, transfers of a collection's content, and steps of stores. Each keeps old data in memory. */
   snapshots: 2_048,
   /** Calls that were started and have not settled. They are ahead of every other caller in the log. */
   calls: 2_048,

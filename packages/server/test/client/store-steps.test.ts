@@ -4,6 +4,7 @@ import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core/inte
 import { defineService, mapOf } from '@smalti/machine';
 import { encodeCall, valueCodec } from '@smalti/machine/internal';
 import { openMember } from '@smalti/node';
+import { gatewayOf } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createClientContext } from '../../src/client/client-context.ts';
 import { Tenant } from '../../src/shares/tenant.ts';
@@ -90,6 +91,7 @@ async function connect(credential: { ticket: string } | { password: string } = {
   };
   const page = {
     client,
+    context,
     hooks,
     timers,
     /** The runs that were asked for during a pause. */
@@ -270,6 +272,62 @@ describe('a step', () => {
     await vi.waitUntil(() => page.runs.length === 1, WAIT);
   });
 
+  it('is not repeated for ever for writes that none of its stores reads', async () => {
+    const page = await connect();
+    await page.show('a');
+    page.pause();
+    await page.setElsewhere({ a: 0 });
+    await page.settle();
+    for (const unrelated of [1, 2]) {
+      await page.setElsewhere({ unrelated });
+      page.runNext();
+      await page.settle();
+    }
+    expect(page.runs).toEqual([]);
+  });
+
+  it.each([
+    ['ends', 'a ticket holder', TICKET, [['closing OVERLOADED']]],
+    ['keeps', 'a trusted client', { password: PASSWORD }, []],
+  ])('%s the connection of %s after 30 s on an old state', async (verb, _who, credential, frames) => {
+    const page = await connect(credential);
+    const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+    page.pause();
+    page.open(...keys);
+    await vi.waitUntil(() => page.runs.length === 16, WAIT);
+    const release = vi.spyOn(page.runs[0]?.[2]?.state as { release(): void }, 'release');
+    // The current state costs no memory.
+    page.advance(30_000);
+    await page.setElsewhere({ k0: 1 });
+    page.advance(29_999);
+    expect(await page.settle()).toEqual([]);
+    page.advance(1);
+    expect(await page.settle()).toEqual(frames);
+    expect(release).toHaveBeenCalledTimes(verb === 'ends' ? 1 : 0);
+  });
+
+  it.each(['the share is used up', 'memory is short'])('waits for a snapshot while %s', async (cause) => {
+    const page = await connect(TICKET);
+    const add = vi.spyOn(Tenant.prototype, 'add');
+    onTestFinished(() => add.mockRestore());
+    await page.show('a');
+    const tenant = add.mock.contexts.at(-1) as Tenant;
+    const others = cause === 'memory is short' ? 1 : (tenant.budgets('snapshots')[0]?.limit as number);
+    if (cause === 'memory is short')
+      vi.spyOn(gatewayOf<unknown>(page.context.service), 'isShortOfMemory', 'get').mockReturnValue(true);
+    tenant.add('snapshots', others);
+    page.pause();
+    await page.setElsewhere({ a: 1 });
+    expect(await page.settle()).toEqual([]);
+    expect(page.runs).toEqual([]);
+    tenant.add('snapshots', -others);
+    await vi.waitUntil(() => page.runs.length === 1, WAIT);
+    expect(tenant.used.snapshots).toBe(1);
+    page.resume();
+    expect(await page.settle()).toEqual([['a=1']]);
+    expect(tenant.used.snapshots).toBe(0);
+  });
+
   it('sends nothing if the node fails during it', async () => {
     const page = await connect();
     await page.show('a', 'b');
@@ -330,6 +388,25 @@ describe('the reply to a command', () => {
     expect(await page.settle()).toEqual([]);
     page.resume();
     expect((await page.settle()).flat()).toEqual(['a=0', 'set']);
+  });
+
+  it('does not wait for a store that is opened while it is held', async () => {
+    const page = await connect();
+    await page.show('a');
+    page.pause();
+    await page.setElsewhere({ a: 1 });
+    await page.settle();
+    page.set({ a: 2 });
+    await page.settle();
+    // The read barrier of the new store never ends.
+    const { group } = page.context;
+    vi.spyOn(group, 'handle').mockReturnValueOnce({ query: () => new Promise(() => {}) } as never);
+    page.open('b');
+    await page.settle();
+    page.resume();
+    expect(await page.settle()).toEqual([['a=1'], ['a=2', 'set']]);
+    page.set({ a: 3 }, 'later');
+    expect(await page.settle()).toEqual([]);
   });
 
   it("waits for a store whose request waits for the ticket holder's time, as does the first step", async () => {
