@@ -194,7 +194,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'A store misses the writes between the pin of its step and its run',
       seed: 30,
       maxSeeds: 200,
-      marks: { 'moved-pin': 'null' },
+      marks: { 'moved-pin': 'false' },
     },
     'step-leaves-in-parts': {
       what: 'A step takes only as many stale stores as may run at once',
@@ -208,6 +208,18 @@ export const SERVICE_BUGS: readonly Bug[] = [
       ],
     },
   }),
+  ...bugsFor(withPages, /^pages-agree.*has no data/, {
+    'later-stores-never-load': {
+      what: 'A connection passes only one read barrier, so the stores that it opens later never load',
+      marks: { 'store-barrier': 'mayPass && !this.#hasPassedBarrier' },
+    },
+  }),
+  ...bugsFor(withPages, /^pages-show-own-writes.*is late/, {
+    'every-reply-is-late': {
+      what: 'No step releases the reply to a command, so each waits for a second',
+      marks: { 'holds-reply': 'stores.holdReply(Infinity, () => reply(send))' },
+    },
+  }),
   ...bugsFor(withPages, /^pages-show-own-writes/, {
     'reply-is-not-held': {
       what: "The reply to a command does not wait for the client's stores",
@@ -216,7 +228,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     'new-store-holds-no-reply': {
       what: 'The reply to a resent command overtakes the stores, which still show the results of the last connection',
       seed: 4,
-      marks: { 'new-stores': '0' },
+      marks: { 'new-stores': 'true' },
     },
   }),
   ...bugsFor(

@@ -11,8 +11,15 @@ import type { Ledger } from './ledger.ts';
 
 /** A node may release a reply after one second. Its clock may run a little fast. */
 const MAX_HOLD_MS = 950;
-/** The largest page needs more runs than a node starts at once. */
-const STORE_COUNTS = [3, 6, 20];
+/**
+ * Each store of a page selects {@link LAST} with the probability `lastChance`. A low one leaves most stores
+ * out of each step. A step of the largest page needs more runs than a node starts at once.
+ */
+const PAGE_KINDS = [
+  { storeCount: 3, lastChance: 0.4 },
+  { storeCount: 12, lastChance: 0.1 },
+  { storeCount: 20, lastChance: 0.9 },
+];
 /** Every run of a handler replaces this key with its own value. */
 const LAST: Selection = { map: 'recent', key: 'last' };
 
@@ -55,6 +62,18 @@ export class Pages {
     ]);
   }
 
+  /**
+   * Checks after the faults that all stores load, and that replies stop being late. A late reply is excused
+   * until then. The commands of this check may schedule tasks.
+   */
+  async checkRecovery(): Promise<void> {
+    const { world } = this.#cluster;
+    for (const page of this.#pages) {
+      await world.eventually('pages-agree', MAX_RECOVERY_MS, () => page.describeEmptyStore());
+      await world.eventually('pages-show-own-writes', MAX_RECOVERY_MS, () => page.tryTimelyCommand());
+    }
+  }
+
   /** Waits until every page shows the newest revision. */
   waitForFinalViews(): Promise<void> {
     return this.#cluster.world.eventually(
@@ -76,6 +95,7 @@ class Page {
   /** The store whose first listener is being added. */
   #opening: OpenStore | null = null;
   #openedCount = 0;
+  readonly #lastChance: number;
   /** The page has shown at least this revision. */
   #revision = 0;
   #epoch = -1;
@@ -86,8 +106,10 @@ class Page {
     this.#ledger = ledger;
     this.#app = app;
     this.#connection = (cluster.hostOf(app) as TestClient).process?.connection as Connection;
+    const { storeCount, lastChance } = app.random.pick(PAGE_KINDS);
+    this.#lastChance = lastChance;
     this.#observeSubscriptions();
-    for (let left = app.random.pick(STORE_COUNTS); left > 0; left--) this.#openStore();
+    for (let left = storeCount; left > 0; left--) this.#openStore();
     app.signal.addEventListener('abort', () => {
       for (const { close } of this.#stores) close();
     });
@@ -98,8 +120,11 @@ class Page {
     this.#openStore();
   }
 
-  /** Sends a command, and checks that the page shows it when the call resolves. */
-  async sendCommand(): Promise<void> {
+  /**
+   * Sends a command, and checks that the page shows it when the call resolves. Returns false if the command
+   * was rejected, or if its reply may be late.
+   */
+  async sendCommand(): Promise<boolean> {
     const [{ world, deployment }, ledger, app] = [this.#cluster, this.#ledger, this.#app];
     const call = ledger.beginCall(identityOf(this.#cluster, app).caller, deployment?.hasSwitched !== true);
     const [earlierStores, calledAt, first, epoch] = [
@@ -113,16 +138,22 @@ class Page {
       value = (await apiOf(app).commands.change(call.id)) as string;
     } catch (error) {
       // The other callers check rejections.
-      if ((error as { code?: string }).code === 'REJECTED') return;
+      if ((error as { code?: string }).code === 'REJECTED') return false;
       throw error;
     }
     const own = ledger.findRevision(LAST, value, first);
-    if (own === null) return world.fail('one-run-takes-effect', `no committed run has returned "${value}"`);
+    if (own === null) {
+      world.fail('one-run-takes-effect', `no committed run has returned "${value}"`);
+      return false;
+    }
     // A node starts to hold the reply after the command was applied, and after this connection began.
     const heldSince = world.sim.now - MAX_HOLD_MS;
     const mayBeLate =
       Math.max(calledAt, this.#connectedAt) <= heldSince && ledger.revisionAt(heldSince) >= own;
-    if (mayBeLate) return world.count('service page with a late reply');
+    if (mayBeLate) {
+      world.count('service page with a late reply');
+      return false;
+    }
     const loading = earlierStores.find(
       (each) => this.#stores.has(each) && !each.isExcused && each.store.getSnapshot().isLoading,
     );
@@ -132,17 +163,34 @@ class Page {
         `call ${call.id} has returned "${value}", but ${loading ? `a store of ${app.id} is loading` : this.#describe()}`,
       );
     world.count(`service page that shows its ${epoch === this.#connection.epoch ? 'own' : 'resent'} command`);
+    return true;
   }
 
-  /** Returns null if the page is closed, or shows the newest revision. */
+  /** Opens a store and sends a command. Returns null if the page is closed, or the reply is not late. */
+  async tryTimelyCommand(): Promise<string | null> {
+    const app = this.#app;
+    if (!app.isOpen) return null;
+    this.replaceStore();
+    return (await app.attempt(this.sendCommand())) ? null : `each reply to ${app.id} is late or a failure`;
+  }
+
+  /** Returns null if the page is closed, or has data in every store. */
+  describeEmptyStore(): string | null {
+    const empty = [...this.#stores].find(({ store }) => store.getSnapshot().data === undefined);
+    if (!this.#app.isOpen || empty === undefined) return null;
+    return `the store ${JSON.stringify(empty.selection)} of ${this.#app.id} has no data`;
+  }
+
+  /** Returns null if the page is closed, or shows the newest revision in every store. */
   describeLag(): string | null {
-    if (!this.#app.isOpen || this.#findRevision(this.#ledger.newest) !== null) return null;
+    if (!this.#app.isOpen || this.#findRevision(this.#ledger.newest) !== null)
+      return this.describeEmptyStore();
     return `${this.#describe()}, and misses a change`;
   }
 
   #openStore(): void {
     // The number makes the query differ from all others, with which it would share a store or a backoff.
-    const selection = { ...drawSelection(this.#app), number: ++this.#openedCount };
+    const selection = { ...drawSelection(this.#app, this.#lastChance), number: ++this.#openedCount };
     const { stores } = this.#app.smalti as unknown as { stores: { select(input: Selection): SelectStore } };
     const close = (): void => {
       this.#stores.delete(open);
@@ -232,10 +280,13 @@ class Page {
   }
 }
 
-/** Most selections change with every command, so that any two states tell them apart. */
-function drawSelection({ random }: App): Selection {
-  if (random.chance(0.9)) return LAST;
+function drawSelection({ random }: App, lastChance: number): Selection {
+  if (random.chance(lastChance)) return LAST;
   const place = random.below(RECORD_KEYS.length - 32);
   const range = { from: RECORD_KEYS[place] as string, to: RECORD_KEYS[place + 32] as string };
-  return random.pick<Selection>([{ map: 'records', range }, { map: 'recent' }]);
+  return random.pick<Selection>([
+    { map: 'records', range },
+    { map: 'records', key: range.from },
+    { map: 'recent' },
+  ]);
 }

@@ -73,6 +73,7 @@ export const SERVICE_WORKLOAD: Workload = {
         ]);
       },
       async check(app) {
+        await pages.checkRecovery();
         await finishTasks(cluster, deployment, app);
         await deployment.ledger.occurrences.waitForNext(apiOf(app), () => deployment.leaderRepeats);
         await readers.waitForFinalResults();
