@@ -329,7 +329,8 @@ export interface SelectedTasks {
   change(verb: 'retry' | 'cancel', after: string | null): Promise<{ changed: number; next: string | null }>;
 }
 
-interface TaskGroup {
+/** The calls on tasks need this part of a handle. */
+export interface TaskGroup {
   execute(command: unknown): Promise<{ readonly result: unknown }>;
   query(query: unknown, consistency: 'strong'): Promise<{ readonly result: unknown }>;
 }
