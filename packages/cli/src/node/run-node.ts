@@ -16,6 +16,7 @@ import { adaptLogger, nodeClock } from '@smalti/platform-node';
 import { DEFAULT_ACTION_DRAIN_MS } from '@smalti/raft/internal';
 import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
+import { fatalErrorLine } from '../settings/config-module.ts';
 import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
 import { ExitCode, errorLine, exitCodeOf } from '../terminal/output.ts';
 import { openStatusLine } from '../terminal/status-line.ts';
@@ -204,7 +205,7 @@ function reportWaitReason(node: KvNode<AnyStateMachine>): void {
 }
 
 function reportFailure(error: unknown, output: LineWriter): number {
-  const line = errorLine(error);
+  const line = fatalErrorLine(error);
   output.write(line);
   sendToParent({ type: 'failed', line: line.trim() });
   return exitCodeOf(error);

@@ -24,12 +24,17 @@ import {
   verifySettings,
 } from '../settings/backup-settings.ts';
 import { type BenchSettings, benchSettings } from '../settings/bench-settings.ts';
-import { configModuleOf, withConfigModule, withNodeConfig } from '../settings/config-module.ts';
+import {
+  configModuleOf,
+  fatalErrorLine,
+  withConfigModule,
+  withNodeConfig,
+} from '../settings/config-module.ts';
 import { type CopySettings, copySettings } from '../settings/copy-settings.ts';
 import { type DoctorSettings, doctorSettings } from '../settings/doctor-settings.ts';
 import { newNodeFlags } from '../settings/new-node-flags.ts';
 import { startSettings } from '../settings/start-settings.ts';
-import { ExitCode, errorLine, exitCodeOf, type Output } from '../terminal/output.ts';
+import { ExitCode, exitCodeOf, type Output } from '../terminal/output.ts';
 import type { BackupCommand } from './backup-commands.ts';
 import { build } from './build-program.ts';
 
@@ -94,7 +99,7 @@ export async function runProgram(
   } catch (error) {
     // Commander throws after printing the help or the version, and after reporting a usage error.
     if (error instanceof CommanderError) return error.exitCode === 0 ? ExitCode.done : ExitCode.usage;
-    output.error(errorLine(error));
+    output.error(fatalErrorLine(error));
     return exitCodeOf(error);
   }
 }

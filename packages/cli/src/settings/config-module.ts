@@ -1,6 +1,7 @@
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import {
   CONFIG_MODULE,
   type Environment,
@@ -11,8 +12,15 @@ import {
   SettingsSource,
   UsageError,
 } from '@smalti/node/internal';
+import { errorLine } from '../terminal/output.ts';
+import { importErrorLocation, stackLocation } from './error-location.ts';
 
 const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
+/** The frames that a stack keeps during the import. A library's own frames can fill the default of 10. */
+const IMPORT_STACK_FRAMES = 100;
+
+/** True once this process runs code of an application. */
+let hasConfigModule = false;
 
 /** Returns the path of the config module that `--config` or `SMALTI_CONFIG` names, or null. */
 export function configModuleOf(flags: Flags, environment: Environment = process.env): string | null {
@@ -30,15 +38,9 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
   if (file === null) return flags;
   const where = flags.config === undefined ? 'SMALTI_CONFIG' : '--config';
   if (!existsSync(file)) throw new UsageError(where, file, `is not found in ${process.cwd()}`);
-  let config: unknown;
-  try {
-    config = await (await import(pathToFileURL(resolve(file)).href)).default;
-  } catch (error) {
-    const advice = /Cannot find (package|module) '[@a-z][^':]*'/.test(String(error))
-      ? '. Install the package in the project of that module; docs/toolkit/services.md has the recipe for an image'
-      : '';
-    throw new UsageError(where, file, `cannot be imported: ${String(error)}${advice}`);
-  }
+  const config = await importDefault(file).catch((error: unknown) => {
+    throw new UsageError(where, file, `cannot be imported: ${describeImportError(error, file)}`);
+  });
   if (typeof config !== 'object' || config === null || Array.isArray(config)) {
     const rule = 'must have an object as its default export: export default { machine, plugins }';
     throw new UsageError(where, file, rule);
@@ -47,6 +49,38 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
   const entries = Object.entries(config).filter(([, value]) => value !== undefined);
   const values = Object.fromEntries(entries.map(([key, value]) => [toKebabCase(key), value]));
   return { ...flags, config: file, [CONFIG_MODULE]: values };
+}
+
+async function importDefault(file: string): Promise<unknown> {
+  hasConfigModule = true;
+  const { stackTraceLimit } = Error;
+  // `Reflect.set` does not throw under `--frozen-intrinsics`.
+  Reflect.set(Error, 'stackTraceLimit', Math.max(stackTraceLimit, IMPORT_STACK_FRAMES));
+  try {
+    return await (await import(pathToFileURL(resolve(file)).href)).default;
+  } finally {
+    // Keep a limit that the application has set.
+    if (Error.stackTraceLimit === IMPORT_STACK_FRAMES) Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  }
+}
+
+function describeImportError(error: unknown, file: string): string {
+  if (!(error instanceof Error))
+    return `the application threw ${inspect(error)}. Throw an Error instead, which records its file and line`;
+  const location = importErrorLocation(error, realpathSync(file));
+  const advice = /Cannot find (package|module) '[@a-z][^':]*'/.test(error.message)
+    ? '. Install the package in the project of that module; docs/toolkit/services.md has the recipe for an image'
+    : '';
+  return `${String(error)}${location === null ? '' : ` (at ${location})`}${advice}`;
+}
+
+/**
+ * Formats a command's fatal error. If a function of the config module has thrown it, such as that of a machine
+ * or a plugin, the line ends with its file and line.
+ */
+export function fatalErrorLine(error: unknown): string {
+  const location = hasConfigModule ? stackLocation(error) : null;
+  return location === null ? errorLine(error) : `${errorLine(error).trimEnd()} (at ${location})\n`;
 }
 
 type NodeKey = 'id' | 'data' | 'listen' | 'advertise' | 'keyFile' | 'network' | 'group' | 'http' | 'archive';

@@ -24,7 +24,8 @@ export function checked<T>(where: string, value: unknown, check: checks.Check<T>
     return check(value);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw new UsageError(where, isSecret ? undefined : value, error.message);
+    const options = error.cause === undefined ? {} : { cause: error.cause };
+    throw new UsageError(where, isSecret ? undefined : value, error.message, options);
   }
 }
 

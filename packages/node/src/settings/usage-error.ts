@@ -15,11 +15,11 @@ export class UsageError extends SmaltiError {
    * @param where the flag, or the key and its file.
    * @param rule what the value must be, or what to do.
    */
-  constructor(where: string, value: unknown, rule: string) {
+  constructor(where: string, value: unknown, rule: string, options: ErrorOptions = {}) {
     const shown = value === undefined ? '' : ` ${formatRedacted(value)}`;
     const unseen = typeof value === 'string' ? findShellTypo(value) : null;
     const hint = unseen === null || rule.includes(unseen) ? '' : ` (${unseen})`;
-    super('BAD_OPTION', `${where}${shown}: ${rule}${hint}`, { details: { flag: where } });
+    super('BAD_OPTION', `${where}${shown}: ${rule}${hint}`, { ...options, details: { flag: where } });
   }
 }
 
