@@ -8,11 +8,14 @@ import { runRestore } from './backup/run-restore.ts';
 import { runBench } from './bench/run-bench.ts';
 import { forNodeUser } from './data-directory/file-ownership.ts';
 import { runDoctor } from './doctor/run-doctor.ts';
+import { reportImportsIfWatched } from './local-cluster/import-reports.ts';
 import { runNodeProcess } from './node/run-node.ts';
 import { runProgram } from './program/program.ts';
 import { runRecover, terminalPrompt } from './recover/run-recover.ts';
 import type { NodeConfig } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
+import { runWatch } from './start/run-watch.ts';
+import { reportTrial } from './start/trial-load.ts';
 import { ExitCode } from './terminal/output.ts';
 import { ResultStream } from './terminal/result-stream.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
@@ -33,6 +36,7 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
  */
 export async function runCommand(deps: NodeDeps): Promise<void> {
   guardStartup();
+  const isWatched = reportImportsIfWatched();
   const stdout = new ResultStream();
   const output = standardStreams(stdout);
   const [, script = '', ...args] = process.argv;
@@ -45,7 +49,9 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
     args,
     {
       node: (settings, keys) => runNodeProcess(settings, keys, deps),
-      start: (settings) => runStart(settings, program, bufferedStreams()),
+      start: (settings) =>
+        isWatched ? reportTrial(settings) : runStart(settings, program, bufferedStreams()),
+      watch: (settings) => runWatch(settings, program, args, bufferedStreams()),
       admin: (settings) => runAdmin(settings, output),
       bench: (settings) => runBench(settings, output, interruptSignal()),
       copy: async (settings) =>

@@ -21,6 +21,8 @@ export type NodeMessage =
   | { readonly type: 'failed'; readonly line: string }
   /** The node is exiting because the group has removed it. */
   | { readonly type: 'removed'; readonly line: string }
+  /** Under `--watch`, the application depends on this file. */
+  | { readonly type: 'imported'; readonly path: string; readonly stamp: string }
   | DemoRequest;
 
 /** A request from a user of the node's dashboard. */
@@ -46,6 +48,7 @@ const TYPES: readonly string[] = [
   'warning',
   'failed',
   'removed',
+  'imported',
   'strike',
   'write',
 ] satisfies NodeMessage['type'][];

@@ -95,6 +95,10 @@ export function build(args: readonly string[], output: Output, run: CommandHandl
     .option(
       '--fresh',
       'start over: first delete the files that an earlier smalti start created in the directory, and no others',
+    )
+    .option(
+      '--watch',
+      "restart the nodes after each edit of the config module or its imports, and print the application's output",
     );
   addSettingFlags(start, START_SETTINGS).action((options: Flags) => run.start(toFlagNames(options)));
   addAdminCommands(program, (name, words, options) => run.admin(name, words, toFlagNames(options)));

@@ -33,7 +33,7 @@ import {
 import { type CopySettings, copySettings } from '../settings/copy-settings.ts';
 import { type DoctorSettings, doctorSettings } from '../settings/doctor-settings.ts';
 import { newNodeFlags } from '../settings/new-node-flags.ts';
-import { startSettings } from '../settings/start-settings.ts';
+import { startSettings, type WatchSettings, watchSettings } from '../settings/start-settings.ts';
 import { ExitCode, exitCodeOf, type Output } from '../terminal/output.ts';
 import type { BackupCommand } from './backup-commands.ts';
 import { build } from './build-program.ts';
@@ -42,6 +42,8 @@ import { build } from './build-program.ts';
 export interface Actions {
   node(settings: ProcessSettings, keys: GroupKeys): Promise<number>;
   start(settings: StartSettings): Promise<number>;
+  /** Runs `start --watch`. */
+  watch(settings: WatchSettings): Promise<number>;
   /** Runs an operator's command against a running group. */
   admin(settings: AdminSettings): Promise<number>;
   bench(settings: BenchSettings): Promise<number>;
@@ -73,7 +75,8 @@ export async function runProgram(
       code = await actions.node(settings, readKeyFile(settings.keyFile));
     },
     start: async (flags) => {
-      code = await actions.start(startSettings(await withConfigModule(flags)));
+      if (flags.watch === true) code = await actions.watch(watchSettings(flags));
+      else code = await actions.start(startSettings(await withConfigModule(flags)));
     },
     admin: async (name, words, flags) => {
       code = await actions.admin(adminSettings(name, words, flags));

@@ -75,11 +75,11 @@ function describeImportError(error: unknown, file: string): string {
 }
 
 /**
- * Formats a command's fatal error. If a function of the config module has thrown it, such as that of a machine
- * or a plugin, the line ends with its file and line.
+ * Formats a command's fatal error. If a function of the config module has thrown it, such as that of a
+ * machine or a plugin, the line ends with its file and line.
  */
 export function fatalErrorLine(error: unknown): string {
-  const location = hasConfigModule ? stackLocation(error) : null;
+  const location = hasConfigModule ? stackLocation(error instanceof UsageError ? error.cause : error) : null;
   return location === null ? errorLine(error) : `${errorLine(error).trimEnd()} (at ${location})\n`;
 }
 

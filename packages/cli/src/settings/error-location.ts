@@ -1,14 +1,16 @@
 /** Finds the file and the line of an error in the application that a config module imports. */
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { runInNewContext } from 'node:vm';
+import { isInstalled } from '../local-cluster/import-reports.ts';
 
 /** How many callers are listed, since the mistake is often in the caller of the function that throws. */
 const MAX_FRAMES = 3;
-/** The folder of Smalti's packages, if they are linked from a checkout and so are outside `node_modules`. */
-const CHECKOUT_URL = /^.*\/packages\/(?=(?:cli|server)\/(?:src|dist)\/)/.exec(import.meta.url)?.[0];
+/**
+ * The folder of Smalti's own code, which a linked checkout or a bundled command has outside `node_modules`.
+ */
+const OWN_URL = /^.*\/packages\/(?=(?:cli|server)\/(?:src|dist)\/)|^.*\/dist\/|.*/.exec(import.meta.url)?.[0];
 /** Node.js starts the stack of an error in compiling or linking a module with its file and line. */
 const STACK_HEADING_PATTERN = /^(.+):(\d+)\n/;
 
@@ -33,14 +35,9 @@ export function importErrorLocation(error: Error, entry: string): string | null 
   return location ?? stackLocation(error);
 }
 
-/** Returns true if the path lies in an installed package. A linked workspace package has its real path. */
-export function isInstalled(path: string): boolean {
-  return /[\\/]node_modules[\\/]/.test(path);
-}
-
 /** Returns true if the file or frame belongs to a library, or to Smalti and the script that runs it. */
 function isLibrary(path: string): boolean {
-  if (CHECKOUT_URL !== undefined && path.startsWith(toPath(CHECKOUT_URL))) return true;
+  if (OWN_URL !== undefined && path.startsWith(toPath(OWN_URL))) return true;
   return isInstalled(path) || path.startsWith(`${process.argv[1]}:`);
 }
 
@@ -112,7 +109,7 @@ function importsOf(file: string): { specifier: string; line: number }[] {
 
 function resolveApplicationFile(specifier: string, importer: string): string | null {
   try {
-    const file = createRequire(importer).resolve(specifier);
+    const file = process.getBuiltinModule('node:module').createRequire(importer).resolve(specifier);
     return isAbsolute(file) && !isLibrary(file) ? file : null;
   } catch {
     return null;

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import {
+  CONFIG_MODULE,
   checkEnvironment,
   checks,
   type Flags,
@@ -7,8 +8,10 @@ import {
   SettingsSource,
   type StartSettings,
   tlsFiles,
+  UsageError,
 } from '@smalti/node/internal';
 import { START_BASE_PORT, START_DATA_DIR } from '../local-cluster/layout.ts';
+import { configModuleOf } from './config-module.ts';
 
 /** More nodes on one host would demonstrate nothing new. */
 const MAX_NODES = 25;
@@ -27,9 +30,7 @@ export const START_SETTINGS = [
 
 /** @throws UsageError naming the flag, what was given, and what to do. */
 export function startSettings(flags: Flags): StartSettings {
-  const nodes = readFlag<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
-  const highest = 65_535 - HIGHEST_PORT_OFFSET - (nodes ?? MAX_NODES);
-  const basePort = readFlag(flags, 'base-port', checks.wholeNumber(1, highest), START_BASE_PORT);
+  const layout = layoutSettings(flags);
   const source = SettingsSource.fromCommand(flags, process.env);
   const passwordFile = source.get('passwordFile');
   const config = source.get('config');
@@ -39,14 +40,43 @@ export function startSettings(flags: Flags): StartSettings {
   // Each node logs the warnings itself.
   checkEnvironment(process.env, passwordFile !== null || source.get('password') !== undefined);
   return {
-    nodes,
-    basePort,
-    data: resolve(readFlag(flags, 'data', checks.path, START_DATA_DIR)),
-    fresh: readFlag(flags, 'fresh', checks.flag, false),
+    ...layout,
     logLevel: source.get('logLevel'),
     ...(config === undefined ? {} : { config: resolve(config) }),
     ...(machine === undefined ? {} : { machine }),
     passwordFile,
     tls: tlsFiles(source),
+  };
+}
+
+/** The settings of `smalti start --watch`. The process that loads the config module reads all others. */
+export interface WatchSettings {
+  /** The absolute path of the config module. */
+  readonly config: string;
+}
+
+/** @throws UsageError, also for a flag of `start` that no edit of the application can correct. */
+export function watchSettings(flags: Flags): WatchSettings {
+  const config = configModuleOf(flags);
+  if (config === null) {
+    const rule = 'needs a JavaScript or TypeScript module to watch: add one, as in --config smalti.config.ts';
+    throw new UsageError('--watch', undefined, rule);
+  }
+  if (typeof process.getBuiltinModule('node:module').registerHooks !== 'function')
+    throw new UsageError('--watch', undefined, 'needs Node.js 22.15 or newer: upgrade, or omit the flag');
+  layoutSettings(flags);
+  SettingsSource.fromCommand({ ...flags, [CONFIG_MODULE]: {} }, process.env).get('logLevel');
+  return { config: resolve(config) };
+}
+
+function layoutSettings(flags: Flags): Pick<StartSettings, 'nodes' | 'basePort' | 'data' | 'fresh'> {
+  const nodes = readFlag<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
+  const highest = 65_535 - HIGHEST_PORT_OFFSET - (nodes ?? MAX_NODES);
+  const basePort = readFlag(flags, 'base-port', checks.wholeNumber(1, highest), START_BASE_PORT);
+  return {
+    nodes,
+    basePort,
+    data: resolve(readFlag(flags, 'data', checks.path, START_DATA_DIR)),
+    fresh: readFlag(flags, 'fresh', checks.flag, false),
   };
 }

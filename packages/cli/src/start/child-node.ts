@@ -1,6 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, createWriteStream, openSync } from 'node:fs';
+import { createInterface } from 'node:readline';
 import type { StartStage } from '@smalti/node/internal';
+import { type ImportedFile, watchedEnvironment } from '../local-cluster/import-reports.ts';
 import {
   type DemoRequest,
   isNodeMessage,
@@ -19,6 +21,15 @@ export interface NodeListener {
   warned(text: string): void;
   /** A user of the node's dashboard has sent a request for `start`. */
   requested(request: DemoRequest): void;
+  /** Receives the events that a node has only under `--watch`. */
+  readonly watch?:
+    | {
+        /** The application depends on this file. */
+        imported(file: ImportedFile): void;
+        /** The node has written this line, which is in its log file too. */
+        printed(line: string): void;
+      }
+    | undefined;
 }
 
 /**
@@ -50,21 +61,26 @@ export class ChildNode {
 
   constructor(place: NodeLayout, command: readonly string[], listener: NodeListener) {
     this.place = place;
+    const { watch } = listener;
     const log = openSync(place.log, 'a', 0o600);
     try {
       const [program = process.execPath, ...args] = command;
+      const output = watch ? 'pipe' : log;
       this.#process = spawn(program, args, {
-        stdio: [this.#supportsSignals ? 'ignore' : 'pipe', log, log, 'ipc'],
+        env: watch ? watchedEnvironment() : process.env,
+        stdio: [this.#supportsSignals ? 'ignore' : 'pipe', output, output, 'ipc'],
       });
     } finally {
       closeSync(log);
     }
+    if (watch) this.#copyOutput(watch.printed);
     // Ignore write errors. A write fails if the node has just exited, and `ended` reports that exit.
     this.#process.stdin?.on('error', () => {});
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;
       if (message.type === 'strike' || message.type === 'write') listener.requested(message);
       else if (message.type === 'warning') listener.warned(message.text);
+      else if (message.type === 'imported') watch?.imported(message);
       else if (message.type === 'stage') {
         this.stage = message.stage;
         listener.advanced();
@@ -116,7 +132,22 @@ export class ChildNode {
     else this.#process.stdin?.write('\n');
   }
 
-  #receive(message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'warning' }>): void {
+  #copyOutput(onLine: (line: string) => void): void {
+    // A full disk loses lines of the log file, as it does when the node writes them itself.
+    const log = createWriteStream(this.place.log, { flags: 'a' }).on('error', () => {});
+    this.#process.once('close', () => log.end());
+    for (const input of [this.#process.stdout, this.#process.stderr]) {
+      if (!input) continue;
+      createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY }).on('line', (line) => {
+        log.write(`${line}\n`);
+        onLine(line);
+      });
+    }
+  }
+
+  #receive(
+    message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'warning' | 'imported' }>,
+  ): void {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;

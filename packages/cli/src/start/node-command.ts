@@ -15,8 +15,10 @@ export function nodeCommand(
     passwordFile,
     tls,
     config,
-    machine,
-  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config' | 'machine'>,
+    machineName,
+  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config'> & {
+    readonly machineName?: string | undefined;
+  },
   cluster: string | null,
 ): string[] {
   const peers = layout.nodes.map(({ id, listen }) => `${id}=${listen}`).join(',');
@@ -24,7 +26,7 @@ export function nodeCommand(
     id: place.id,
     listen: place.listen,
     peers,
-    ...(machine === undefined ? { resp: place.resp } : {}),
+    ...(machineName === undefined ? { resp: place.resp } : {}),
     http: place.http,
     data: place.data,
     'key-file': layout.keyFile,

@@ -9,12 +9,12 @@ import {
   lockDirectory,
   makeDirectory,
   RestoreMarker,
-  type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
 import { createLayout, isNonEmptyFile, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
 import { removeCreatedFiles } from './fresh.ts';
+import type { ClusterSettings } from './supervisor.ts';
 
 const DEFAULT_NODES = 3;
 
@@ -44,14 +44,14 @@ export interface PreparedDirectory {
  * Runs all checks before changing anything, and then creates the missing files.
  * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`.
  */
-export async function prepare(settings: StartSettings): Promise<PreparedDirectory> {
+export async function prepare(settings: ClusterSettings): Promise<PreparedDirectory> {
   const { data, basePort, fresh } = settings;
   await checkDirectory(data);
   const marker = await readMarker(data);
   const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
   const layout = createLayout(data, nodes, basePort);
   if (!fresh) await checkMarker(marker, layout, nodes);
-  await checkPorts(layout, basePort, settings.machine === undefined);
+  await checkPorts(layout, basePort, settings.machineName === undefined);
 
   await makeDirectory(data);
   // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running

@@ -1,12 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { type StartSettings, showCommand } from '@smalti/node/internal';
+import type { ImportedFile } from '../local-cluster/import-reports.ts';
 import type { Layout, NodeLayout } from '../local-cluster/layout.ts';
 import { Bar } from '../terminal/bar.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { ChildNode } from './child-node.ts';
 import { FaultInjector } from './fault-injector.ts';
 import { nodeCommand } from './node-command.ts';
+import { formatNodeOutput } from './node-output.ts';
 
 /** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
 const STOP_GRACE_MS = 10_000;
@@ -17,8 +19,16 @@ const STOP_GRACE_MS = 10_000;
 const SIGNAL_DEBOUNCE_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
+/** The usual cause under `--watch` is an edit of the service's name. */
+const FOREIGN_DATA_ADVICE = '. Undo the edit, or press Ctrl-C and start with --fresh, which deletes the data';
 
-type ClusterSettings = StartSettings & { readonly machineName?: string | undefined };
+/** The settings of a cluster, without the application's code. */
+export interface ClusterSettings extends Omit<StartSettings, 'machine'> {
+  /** The name of the custom machine, if there is one. Its nodes open no Redis port. */
+  readonly machineName?: string | undefined;
+  /** Set under `--watch`. The nodes then report their imports, and their output is printed. */
+  readonly onImport?: (file: ImportedFile) => void;
+}
 
 /** Supervises the nodes of `smalti start`, and prints their status. */
 export class Supervisor {
@@ -74,8 +84,11 @@ export class Supervisor {
     return code;
   }
 
-  /** Stops every node. A later call kills the nodes that are still shutting down. */
-  stop(): void {
+  /**
+   * Stops every node, and kills it after `graceMs`. A later call kills the nodes that are still shutting
+   * down.
+   */
+  stop(graceMs = STOP_GRACE_MS): void {
     if (this.#isStopping) {
       if (performance.now() - this.#stoppedAt < SIGNAL_DEBOUNCE_MS) return;
       for (const node of this.#nodes) node.kill('SIGKILL');
@@ -88,7 +101,7 @@ export class Supervisor {
     for (const node of this.#nodes) node.stop();
     const late = setTimeout(() => {
       for (const node of this.#nodes) node.kill('SIGKILL');
-    }, STOP_GRACE_MS);
+    }, graceMs);
     void Promise.all(this.#nodes.map((node) => node.ended)).then(() => {
       clearTimeout(late);
       this.#resolveExitCode(ExitCode.done);
@@ -97,6 +110,7 @@ export class Supervisor {
 
   /** Launches a node, replacing any earlier process of the same node. */
   #launch(place: NodeLayout): void {
+    const { onImport } = this.#settings;
     const node = new ChildNode(place, this.#commandFor(place), {
       changed: () => this.#onNodeChange(),
       advanced: () => this.#showStage(),
@@ -104,6 +118,7 @@ export class Supervisor {
       requested: (request) => {
         if (!this.#isStopping) this.#faults.handle(request);
       },
+      watch: onImport && { imported: onImport, printed: (line) => this.#printNodeOutput(place, line) },
     });
     const before = this.#nodes.findIndex((each) => each.place === place);
     this.#nodes.splice(before < 0 ? this.#nodes.length : before, 1, node);
@@ -146,7 +161,7 @@ export class Supervisor {
       if (!node.online || this.#announcedNodes.has(node)) continue;
       this.#announcedNodes.add(node);
       const { id, resp, http } = node.place;
-      const redis = this.#settings.machine === undefined ? `  redis ${resp}` : '';
+      const redis = this.#settings.machineName === undefined ? `  redis ${resp}` : '';
       this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
     const living = this.#aliveNodes;
@@ -192,7 +207,9 @@ export class Supervisor {
       this.#checkNodes();
       return;
     }
-    this.#printError(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
+    const isWatched = this.#settings.onImport !== undefined;
+    const advice = isWatched && /\bSTORAGE_FOREIGN\b/.test(reason) ? FOREIGN_DATA_ADVICE : '';
+    this.#printError(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}${advice}`);
     if (living.length === 0) {
       this.#printError('no node is left');
       this.#resolveExitCode(ExitCode.failed);
@@ -204,7 +221,10 @@ export class Supervisor {
       living.length >= majority
         ? 'the other nodes keep running'
         : `only ${living.length} of ${members.length} are left`;
-    this.#printError(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
+    const restart = isWatched
+      ? 'the next edit restarts all'
+      : `to restart ${id} on its own: ${showCommand(command)}`;
+    this.#printError(`${rest}; ${restart}`);
     if (!this.#isReady && living.length < majority) {
       this.#printError(`${majority} nodes are needed to start`);
       this.#fail();
@@ -225,6 +245,11 @@ export class Supervisor {
     for (const node of this.#nodes) {
       if (node.alive && !node.online) this.#print(`${node.place.id}  waiting  ${whyWaiting(node)}`);
     }
+  }
+
+  #printNodeOutput({ id }: NodeLayout, line: string): void {
+    const text = formatNodeOutput(id, line, this.#isStopping);
+    if (text !== null) this.#output.out(text);
   }
 
   #print(line: string): void {

@@ -60,6 +60,7 @@ async function run(...args: string[]): Promise<RunResult> {
       bench: other,
       copy: other,
       doctor: other,
+      watch: other,
       backup: took,
       verify: took,
       restore: took,

@@ -1,4 +1,6 @@
-/** Runs commands in a real process, because Vitest replaces the module loader whose errors are tested here. */
+/**
+ * Runs commands in a real process, because Vitest replaces the module loader whose errors are tested here.
+ */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -48,6 +48,7 @@ async function parseSettings(words: readonly string[]): Promise<NodeSettings> {
     bench: never,
     copy: never,
     doctor: never,
+    watch: never,
   };
   const reported: string[] = [];
   const node = async (settings: NodeSettings): Promise<number> => {

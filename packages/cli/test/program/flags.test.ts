@@ -87,6 +87,7 @@ async function run(...args: string[]): Promise<RunResult> {
       bench: async () => 0,
       copy: async () => 0,
       doctor: async () => 0,
+      watch: async () => 0,
     },
     { out: () => {}, error: (text) => (error += text) },
   );

@@ -116,6 +116,7 @@ describe('a command-line argument', () => {
     bench: none,
     copy: none,
     doctor: none,
+    watch: none,
   };
 
   async function refusal(...args: string[]): Promise<string> {
