@@ -108,7 +108,7 @@ export const zones: readonly Zone[] = [
   { folder: 'tooling/docs-examples/src/database', portsOnly: false, mayImport: [node] },
   { folder: 'tooling/docs-examples/src/text-dump', portsOnly: true, mayImport: [core, syncKit] },
   { folder: 'tooling/docs-examples/src/sqlite', portsOnly: false, mayImport: ['smalti', node] },
-  { folder: 'tooling/docs-examples/src/service', portsOnly: false, mayImport: ['smalti', 'zod'] },
+  { folder: 'tooling/docs-examples/src/service', portsOnly: false, mayImport: ['smalti', 'react', 'zod'] },
   { folder: 'tooling/docs-examples/src/react', portsOnly: false, mayImport: ['smalti', 'react', 'zod'] },
   { folder: 'tooling/docs-examples/src', portsOnly: true, mayImport: [core] },
 
