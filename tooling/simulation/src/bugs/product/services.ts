@@ -88,7 +88,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'calls-run-in-arrival-order': {
       what: 'Other callers wait for the whole burst of a greedy one',
-      seed: 2,
+      seed: 4,
       marks: { 'call-may-park': 'false' },
       symptom: /^slow-calls-take-turns/,
     },
@@ -179,7 +179,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'install-marks-no-query': {
       what: 'Live queries do not run again when a snapshot replaces the state',
-      seed: 33,
+      seed: 38,
       marks: { 'install-marks-all': 'undefined' },
     },
   }),
@@ -237,7 +237,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     {
       'live-query-goes-back': {
         what: "A client's live query resumes with an outdated result on a node that lags behind",
-        seed: 63,
+        seed: 69,
         marks: { 'live-barrier': "'weak'" },
         also: [
           { file: LINK_FILE, find: 'seen: this.seen', replace: 'seen: 0' },

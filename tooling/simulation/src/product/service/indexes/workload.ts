@@ -1,6 +1,6 @@
 import { type RejectCommand, SmaltiError } from '@smalti/core';
 import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
-import { type App, isNotApplied } from '../../app.ts';
+import { App, isNotApplied } from '../../app.ts';
 import { type Cluster, memberOf } from '../../cluster.ts';
 import type { Fault, RunningWorkload, Workload } from '../../plan.ts';
 import { waitForAllMembers } from '../../recovery.ts';
@@ -126,6 +126,7 @@ class CardUsers implements RunningWorkload {
   async checkProgress(): Promise<void> {
     const cluster = this.#cluster;
     this.#indexes.isUpgraded = true;
+    await this.#endLostSessions();
     if (this.#indexes.olderNodes.length === 0) return;
     await cluster.calm.suspend(() => upgradeAll(cluster, this.#indexes));
     await waitForAllMembers(cluster);
@@ -153,6 +154,19 @@ class CardUsers implements RunningWorkload {
         ? null
         : `${describe('live query', stale.read)} of ${stale.app.id} ends with ${stale.answer}`;
     });
+  }
+
+  /**
+   * The operator's drops open a client session on members without an application. If a fault has ended that
+   * session, the member's next write fails, and it must not be one of the final checks.
+   */
+  async #endLostSessions(): Promise<void> {
+    const cluster = this.#cluster;
+    if (!cluster.world.plan.faults.some((name) => name.startsWith('session-'))) return;
+    for (const { host, process } of cluster.shape.isEmbedded ? [] : cluster.durable) {
+      const app = new App(cluster, host, process?.api as never, true);
+      await app.attempt(app.probes.cell('probe').set(app.id));
+    }
   }
 
   #mayCall(app: App): boolean {
