@@ -111,6 +111,7 @@ export {
 } from './service/node-service.ts';
 export { whyNotServing } from './service/serving.ts';
 export { readTaskHold } from './service/task-hold.ts';
+export { readUnhandledTasks } from './service/unhandled-tasks.ts';
 export { VERSION } from './service/version.ts';
 export { adminToken, parseTokenArgument } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';

@@ -1,11 +1,11 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import type { IndexReport, TaskHold } from '@smalti/node/view';
+import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, printable, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { showIndexes } from './index-views.ts';
-import { showTaskHold } from './job-views.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
+import { showTaskHold, showUnhandledTasks } from './task-views.ts';
 
 /** Formats the members as the queried node sees them. */
 export function showMembers(body: Body): string {
@@ -61,8 +61,9 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const hold = bestInformedStatus(bodies.filter((body) => 'taskHold' in body))?.taskHold as
     | TaskHold
     | undefined;
-  // A leader of release 0.7.0 reports no indexes.
+  // A leader of release 0.7.0 reports neither indexes nor tasks without a handler.
   const indexed = bestInformedStatus(bodies.filter(({ indexes }) => indexes != null));
+  const unhandled = bestInformedStatus(bodies.filter(({ unhandledTasks }) => unhandledTasks != null));
   return (
     table(head, rows) +
     showResources(bodies) +
@@ -70,6 +71,7 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
     bodies.map(showProcessWarning).join('') +
     (best === undefined ? '' : memberWarnings(best)) +
     showIndexes(indexed?.indexes as IndexReport[] | undefined, cell(indexed?.id)) +
+    showUnhandledTasks(unhandled?.unhandledTasks as UnhandledTasks[] | undefined) +
     showTaskHold(hold)
   );
 }

@@ -13,8 +13,6 @@ import type {
   ScheduleFacts,
   ScheduleListing,
   StoredScheduleListing,
-  TaskHold,
-  TaskListing,
 } from '@smalti/node/view';
 import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
 import {
@@ -36,7 +34,7 @@ export interface MeasuredQueue extends QueueSummary {
   readonly perSecond?: { readonly completed: number; readonly failed: number };
 }
 
-export function showListing(command: ListCommand, listing: Listing): string {
+export function showListing(command: Exclude<ListCommand, { name: 'tasks' }>, listing: Listing): string {
   switch (command.name) {
     case 'queues':
       return showQueues(listing as QueueListing);
@@ -47,8 +45,6 @@ export function showListing(command: ListCommand, listing: Listing): string {
       return command.queue === null
         ? showSchedules(listing as ScheduleListing)
         : showStoredSchedules(listing as StoredScheduleListing);
-    case 'tasks':
-      return showTasks(listing as TaskListing, command.state);
     case 'locks':
       return showLocks(listing as LockListing);
     default:
@@ -85,6 +81,11 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       return `task ${printableKey(command.key)} is due now`;
     case 'cancel-task':
       return `cancelled task ${printableKey(command.key)}`;
+    case 'retry-tasks':
+    case 'cancel-tasks': {
+      const verb = command.name === 'retry-tasks' ? 'retried' : 'cancelled';
+      return `${verb} ${changed} ${changed === 1 ? 'task' : 'tasks'}${done ? '' : timedOut}`;
+    }
     case 'hold-tasks':
       return 'tasks are held until smalti release-tasks; running actions finish';
     case 'release-tasks':
@@ -315,30 +316,6 @@ function formatOutcome({ outcome, count, isAtLeast }: RunSummary): string {
   return count > 1 ? `${outcome} ${count}${isAtLeast ? '+' : ''} times` : outcome;
 }
 
-function showTasks({ tasks, taskHold }: TaskListing, selected: string | null): string {
-  const rows = tasks.map(({ key, name, state, dueAt, nextAt, mayBeRunning, attempts, error }) => [
-    printableKey(key),
-    name,
-    mayBeRunning ? `${state}, may be running` : state,
-    timeCell(dueAt),
-    String(attempts),
-    nextAt == null ? NONE : timeCell(nextAt),
-    error ?? NONE,
-  ]);
-  const subject = selected === null ? 'tasks' : `${selected} tasks`;
-  return (
-    formatTable(subject, ['KEY', 'NAME', 'STATE', 'DUE', 'ATTEMPTS', 'NEXT ATTEMPT', 'ERROR'], rows) +
-    showTaskHold(taskHold)
-  );
-}
-
-/** Returns an empty string if there is no hold. */
-export function showTaskHold(hold: TaskHold | null = null): string {
-  if (hold === null) return '';
-  const warnings = hold.warnings.map((warning) => `warning: ${printable(warning)}\n`);
-  return `\ntasks have been held since ${timeCell(hold.since)}: smalti release-tasks lets them run\n${warnings.join('')}`;
-}
-
 function showLocks({ locks, time }: LockListing): string {
   const rows = locks.flatMap(({ name, holders, holderCount, waiterCount, waitingSince }) => {
     const [first = [NONE, NONE, NONE], ...others] = holders.map(({ token, note, expiresAt }) => [
@@ -398,7 +375,7 @@ function formatExcerpt(excerpt: Excerpt | null): string {
   return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${showBytes(bytes)})` : ''}`;
 }
 
-function truncateCell(text: string): string {
+export function truncateCell(text: string): string {
   const characters = [...text];
   return characters.length > MAX_CELL_LENGTH ? `${characters.slice(0, MAX_CELL_LENGTH - 1).join('')}…` : text;
 }

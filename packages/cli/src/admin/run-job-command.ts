@@ -14,9 +14,9 @@ import type { ChangeCommand, JobCommand, ListCommand } from '../settings/job-com
 import { jsonText, printable, printableLines } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type MeasuredQueue, showChange, showListing } from './job-views.ts';
+import { listTasks } from './list-tasks.ts';
+import { encodeQuery, MAX_ROWS_PER_REQUEST } from './listing-requests.ts';
 import { sendToAny } from './send-to-any.ts';
-
-export const MAX_ROWS_PER_REQUEST = 100;
 
 class RequestFailed extends Error {
   readonly failure: Failure;
@@ -36,6 +36,7 @@ export async function runJobCommand(
   settings: AdminSettings,
   output: Output,
 ): Promise<number> {
+  if (command.name === 'tasks') return await listTasks(command, settings, output);
   try {
     return 'limit' in command
       ? await list(command, settings, output)
@@ -46,7 +47,11 @@ export async function runJobCommand(
   }
 }
 
-async function list(command: ListCommand, settings: AdminSettings, output: Output): Promise<number> {
+async function list(
+  command: Exclude<ListCommand, { name: 'tasks' }>,
+  settings: AdminSettings,
+  output: Output,
+): Promise<number> {
   let listing = await readPages(command, settings);
   if (command.name === 'queues' && command.sampleMs > 0) {
     await sleep(command.sampleMs);
@@ -91,8 +96,6 @@ async function readPages(command: ListCommand, settings: AdminSettings): Promise
     const isStored = command.name === 'schedules' && command.queue !== null;
     if (command.name === 'jobs')
       parameters.push(encodeQuery({ queue: command.queue, state: command.state, id: command.id, limit }));
-    if (command.name === 'tasks')
-      parameters.push(encodeQuery({ state: command.state, limit, timeout: settings.timeoutMs }));
     if (command.name === 'batches') parameters.push(encodeQuery({ batch: command.batch, limit }));
     if (command.name === 'schedules')
       parameters.push(
@@ -135,10 +138,11 @@ async function change(command: ChangeCommand, settings: AdminSettings, output: O
     key: 'key' in command ? command.key : null,
     for: 'forMs' in command ? command.forMs : null,
     ...('ids' in command ? { id: command.ids.join() || null, state: command.state } : {}),
+    ...('filter' in command ? command.filter : {}),
     timeout: settings.timeoutMs,
   });
   const path = `${buildPath(command)}?${query}`;
-  const isAdditive = command.name === 'run-schedule' || 'key' in command;
+  const isAdditive = command.name === 'run-schedule' || 'key' in command || 'filter' in command;
   const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
   output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
   for (const warning of answer.warnings ?? []) output.error(`warning: ${printable(warning)}\n`);
@@ -148,16 +152,10 @@ async function change(command: ChangeCommand, settings: AdminSettings, output: O
 
 function buildPath(command: ChangeCommand): string {
   const [action, subject] = command.name.split('-');
+  if ('filter' in command) return `/admin/tasks/${action}-all`;
   if ('forMs' in command && command.forMs !== null) return '/admin/queues/pause-for';
   if ('schedule' in command && command.queue !== null) return `/admin/stored-schedules/${action}`;
   return `/admin/${subject?.replace(/s?$/, 's')}/${action}`;
-}
-
-/** `URLSearchParams` would write a space as `+`, which the node reads as a plus sign. */
-export function encodeQuery(parameters: Readonly<Record<string, string | number | null>>): string {
-  return Object.entries(parameters)
-    .flatMap(([name, value]) => (value === null ? [] : [`${name}=${encodeURIComponent(value)}`]))
-    .join('&');
 }
 
 async function send(settings: AdminSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {

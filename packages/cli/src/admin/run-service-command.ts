@@ -14,21 +14,14 @@ import { jsonText, NONE, printable, printableKey } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { showIndexes } from './index-views.ts';
 import { formatTable } from './job-views.ts';
-import { encodeQuery, MAX_ROWS_PER_REQUEST } from './run-job-command.ts';
+import {
+  encodeQuery,
+  MAX_LISTING_CHARACTERS,
+  MAX_ROWS_PER_REQUEST,
+  MAX_TAGGED_BYTES,
+  OPERATOR_READ,
+} from './listing-requests.ts';
 import { sendToAny } from './send-to-any.ts';
-
-/**
- * A listing ends with the page that takes its JSON beyond this length, because all of it is held in memory.
- */
-const MAX_LISTING_CHARACTERS = 32 * 1024 * 1024;
-/** Tags and escapes can make a value 20 times as large as it is stored. */
-const MAX_TAGGED_BYTES = 128 * 1024 * 1024;
-const OPERATOR_READ = {
-  method: 'GET',
-  body: null,
-  isForOperator: true,
-  maxAnswerBytes: MAX_TAGGED_BYTES,
-} as const;
 
 /**
  * Reads the rows of a service, drops an index or calls a handler, and prints the outcome. Returns the exit

@@ -20,7 +20,7 @@ import { printable, timeCell } from '../terminal/format.ts';
 const HOLD_ADVICE =
   'To look at the data before any task runs, empty the data directory, and restore again with --hold-tasks';
 const RELEASE_ADVICE =
-  'tasks are held: list them with smalti tasks, remove one with smalti cancel-task, and let the rest run with smalti release-tasks';
+  'tasks are held: list them with smalti tasks, remove unwanted ones with smalti cancel-tasks, and let the rest run with smalti release-tasks';
 
 export interface RestoredTasks {
   /** Null if the state is no service's, or its tasks cannot be read. */

@@ -117,9 +117,35 @@ export function addAdminCommands(program: Command, run: RunAdminCommand): void {
     ' <name>',
     'Delete a stored schedule, or a declared schedule that no process declares any more.',
   ).option(...stored);
-  list('tasks', '', 'List the scheduled tasks of a service, with their attempts and last errors.').option(
-    '--state <state>',
-    'with the value failed, list only the tasks that get no further attempt',
+  const filtered = (command: Command, states: string): Command =>
+    command
+      .option('--name <name>', 'only the tasks of this command or action')
+      .option('--state <state>', states)
+      .option('--prefix <text>', 'only the tasks whose keys start with this text');
+  const anyState = 'only the tasks that are pending, or only those that have failed: pending or failed';
+  filtered(
+    list(
+      'tasks',
+      '',
+      'List the scheduled tasks of a service, with their attempts, last errors and, given the admin token, inputs.',
+    ),
+    anyState,
+  );
+  filtered(
+    change(
+      'retry-tasks',
+      '',
+      'Run the failed tasks of a service again that match all given filters. At least one filter is required.',
+    ),
+    'with the value failed and no other filter, retry all failed tasks',
+  );
+  filtered(
+    change(
+      'cancel-tasks',
+      '',
+      'Delete the tasks of a service that match all given filters, permanently. At least one filter is required.',
+    ),
+    anyState,
   );
   change('retry-task', ' <key>', 'Run a failed task of a service again.');
   change('run-task', ' <key>', 'Run a task of a service now, instead of at its due time.');

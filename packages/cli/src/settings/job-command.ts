@@ -1,9 +1,16 @@
 import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 
+/** Selects the tasks that have all the properties that are not null. */
+export type TaskFilter = {
+  readonly name: string | null;
+  readonly state: 'pending' | 'failed' | null;
+  readonly prefix: string | null;
+};
+
 /** A command that lists queues, jobs, batches, schedules, tasks or locks. It prints at most `limit` rows. */
 export type ListCommand = { readonly limit: number } & (
   | { readonly name: 'locks' }
-  | { readonly name: 'tasks'; readonly state: string | null }
+  | { readonly name: 'tasks'; readonly filter: TaskFilter }
   /** With `batch`, it shows only the newest run of that name. */
   | { readonly name: 'batches'; readonly batch: string | null }
   /**
@@ -16,10 +23,11 @@ export type ListCommand = { readonly limit: number } & (
   | { readonly name: 'jobs'; readonly queue: string; readonly state: string; readonly id: string | null }
 );
 
-/** A command that changes a queue, its jobs, a schedule or a task. */
+/** A command that changes a queue, its jobs, a schedule or tasks. */
 export type ChangeCommand =
   | { readonly name: 'hold-tasks' | 'release-tasks'; readonly queue: null }
   | { readonly name: 'retry-task' | 'run-task' | 'cancel-task'; readonly key: string; readonly queue: null }
+  | { readonly name: 'retry-tasks' | 'cancel-tasks'; readonly filter: TaskFilter; readonly queue: null }
   | { readonly name: 'resume-queue' | 'drain-queue' | 'delete-queue'; readonly queue: string }
   /** Without `forMs`, the queue is paused until it is resumed. */
   | { readonly name: 'pause-queue'; readonly queue: string; readonly forMs: number | null }
@@ -61,6 +69,8 @@ const JOB_COMMAND_NAMES: readonly string[] = [
   'retry-task',
   'run-task',
   'cancel-task',
+  'retry-tasks',
+  'cancel-tasks',
   'hold-tasks',
   'release-tasks',
 ] satisfies JobCommand['name'][];
@@ -79,7 +89,7 @@ export function isJobCommand(command: { readonly name: string }): command is Job
 }
 
 /**
- * The node validates states and job ids.
+ * The node validates the states and ids of jobs.
  * @throws UsageError
  */
 export function parseJobCommand(
@@ -100,7 +110,17 @@ export function parseJobCommand(
     case 'batches':
       return { name, limit, batch: words[0] ?? null };
     case 'tasks':
-      return { name, limit, state };
+      return { name, limit, filter: parseTaskFilter(flags, state) };
+    case 'retry-tasks':
+    case 'cancel-tasks': {
+      const filter = parseTaskFilter(flags, state);
+      if (Object.values(filter).some((value) => value !== null)) return { name, filter, queue: null };
+      throw new UsageError(
+        '--name, --state or --prefix',
+        undefined,
+        'is required; smalti tasks with the same filters lists the tasks that they select',
+      );
+    }
     case 'hold-tasks':
     case 'release-tasks':
       return { name, queue: null };
@@ -138,4 +158,11 @@ export function parseJobCommand(
         );
       return { name, queue: first, ids, state };
   }
+}
+
+function parseTaskFilter(flags: Flags, state: string | null): TaskFilter {
+  if (state !== null && state !== 'pending' && state !== 'failed')
+    throw new UsageError('--state', state, 'must be pending or failed');
+  const read = (flag: string): string | null => readFlag<string | null>(flags, flag, checks.text, null);
+  return { name: read('name'), state, prefix: read('prefix') };
 }

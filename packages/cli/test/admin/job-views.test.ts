@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { showListing } from '../../src/admin/job-views.ts';
+import { showChange, showListing } from '../../src/admin/job-views.ts';
 
 function limitsLine(limits: object) {
   const queue = { name: 'mails', rateLimit: null, keyConcurrency: 1, ...limits };
@@ -26,28 +26,8 @@ it('a listing of jobs has no line of limits if they are null, or absent as on a 
   expect(limitsLine({})).toBeUndefined();
 });
 
-const showTasks = (tasks: object[]) =>
-  showListing(
-    { name: 'tasks', state: null } as never,
-    {
-      tasks: tasks.map((task) => ({ name: 'mail', state: 'pending', dueAt: 0, attempts: 1, ...task })),
-    } as never,
+it('a change of several tasks reports that it ended at the timeout', () => {
+  expect(showChange({ name: 'cancel-tasks' } as never, { changed: 250, done: false })).toBe(
+    'cancelled 250 tasks before the timeout: run the command again, or raise --timeout',
   );
-
-it('a listing of tasks shows an open attempt and the next one, unless the node omits them', () => {
-  expect(showTasks([{ key: 'a', mayBeRunning: true, nextAt: 7_200_000 }, { key: 'b' }])).toMatch(
-    /pending, may be running .*T02:00:00Z +-\nb +mail +pending +\S+ +1 +- +-/,
-  );
-});
-
-it('a listing keeps similar keys apart', () => {
-  const keys = ['a\n', 'a\\n', 'a', 'a ', '\ud800'];
-  expect(showTasks(keys.map((key) => ({ key }))).match(/^\S+/gm)).toEqual([
-    'KEY',
-    'a\\n',
-    'a\\\\n',
-    'a',
-    'a\\u0020',
-    '\\ud800',
-  ]);
 });

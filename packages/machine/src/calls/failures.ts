@@ -234,7 +234,7 @@ export class FaultLog {
         : '';
     this.#log(
       'warn',
-      `a task of ${name} has failed, and gets no further attempt: fix the cause, and then use smalti retry-task KEY or scheduled.retry(key)${omission}`,
+      `a task of ${name} has failed, and gets no further attempt: fix the cause, and then use smalti retry-tasks --name ${name} or scheduled.retry(key)${omission}`,
       // A command's first attempt needs no claim, so its reference may count none.
       { task: key, handler: name, attempts: Math.max(1, attempts), reason, detail: message },
     );

@@ -11,6 +11,7 @@ import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS_REQUEST, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
 import { readTaskHold } from '../service/task-hold.ts';
+import { readUnhandledTasks } from '../service/unhandled-tasks.ts';
 import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
 import { describeAdminOperation } from './event-descriptions.ts';
@@ -160,6 +161,7 @@ function clusterView(service: NodeService, status: Status, reports: Reports): Cl
           machine: { name: service.machine.descriptor.name, version: status.machineVersion.inForce },
           isService: serviceOf(service.machine) !== undefined,
           taskHold: readTaskHold(service),
+          unhandledTasks: readUnhandledTasks(service),
         }),
     backups: backupReport(
       leader,

@@ -4,7 +4,7 @@
  * {@link REPORT}.
  */
 
-import type { TaskHold } from './work-view.ts';
+import type { TaskHold, UnhandledTasks } from './work-view.ts';
 
 export type * from './work-view.ts';
 
@@ -25,6 +25,7 @@ export interface ClusterView {
   /** True if that machine is a service from `defineService`. */
   readonly isService?: boolean;
   readonly taskHold?: TaskHold | null;
+  readonly unhandledTasks?: readonly UnhandledTasks[] | null;
   /** Null or absent if no node is known to have an archive. */
   readonly backups?: BackupReport | null;
   /** Null unless `smalti start` runs this node. */

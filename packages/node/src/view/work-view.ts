@@ -116,10 +116,10 @@ export interface BatchListing extends Listing {
   readonly batches: readonly BatchSummary[];
 }
 
-/** The response to a request that changes a queue, its jobs or a schedule. */
+/** The response to a request that changes a queue, its jobs, a schedule or tasks. */
 export interface JobsChanged {
   readonly changed: number;
-  /** False if the request timed out before it had processed all jobs in the requested state. */
+  /** False if the request timed out before it had processed all selected jobs or tasks. */
   readonly done: boolean;
   /** The job that running a schedule has added. */
   readonly id?: string;
@@ -196,6 +196,7 @@ export interface LockListing extends Listing {
 
 export interface TaskListing extends Listing {
   readonly taskHold?: TaskHold | null;
+  readonly unhandledTasks?: readonly UnhandledTasks[] | null;
   readonly tasks: readonly {
     readonly key: string;
     /** The exact key, percent-encoded for a URL. */
@@ -216,7 +217,17 @@ export interface TaskListing extends Listing {
     readonly mayBeRunning?: boolean | undefined;
     readonly attempts: number;
     readonly error: string | null;
+    /** The input has the tags of a dump. Only a request with the admin token gets this field. */
+    readonly input?: unknown;
   }[];
+}
+
+/** The pending tasks with a name that one node's code does not declare. They wait while that node leads. */
+export interface UnhandledTasks {
+  readonly name: string;
+  readonly pending: number;
+  /** The warning names the node and the handler, and says what to do. */
+  readonly warning: string;
 }
 
 /** While a service has this hold, none of its tasks starts. */

@@ -5,6 +5,7 @@ import {
   type KvService,
   type NodeService,
   readTaskHold,
+  readUnhandledTasks,
   timeOf,
   toIndexReport,
   usesKeyspace,
@@ -65,7 +66,8 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
     const outline = isOperator ? hooks.describe() : {};
     const stats = hooks.stats(MAX_FAILED_TASKS);
     const indexes = stats.indexes.map((index) => toIndexReport(index, isOperator));
-    const facts = { ...stats, ...outline, indexes, taskHold: readTaskHold(service) };
+    const warnings = { taskHold: readTaskHold(service), unhandledTasks: readUnhandledTasks(service) };
+    const facts = { ...stats, ...outline, indexes, ...warnings };
     return sendJson(context, JSON.stringify({ time, online: service.online, ...facts }));
   });
 

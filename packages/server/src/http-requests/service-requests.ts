@@ -1,9 +1,10 @@
-import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { type SelectedTasks, type ServiceHooks, serviceOf, type TaskFilter } from '@smalti/core/internal';
 import { decodeText, encodeText } from '@smalti/machine/internal';
 import { type NodeService, percentEncoded } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { awaitGroup, handleOf } from './group-handles.ts';
 import { HttpError } from './http-error.ts';
+import { parseState } from './job-parameters.ts';
 import { binaryParameter, invalidParameter, parseTimeout } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
 
@@ -19,12 +20,35 @@ export function openTasks(
   context: Context<HttpEnv>,
   service: NodeService,
 ): ReturnType<ServiceHooks['scheduled']> {
+  return requireService(service).scheduled(taskGroup(context, service));
+}
+
+export function selectTasks(
+  context: Context<HttpEnv>,
+  service: NodeService,
+  filter: TaskFilter,
+): SelectedTasks {
+  return requireService(service).selectTasks(taskGroup(context, service), filter);
+}
+
+function taskGroup(
+  context: Context<HttpEnv>,
+  service: NodeService,
+): Parameters<ServiceHooks['scheduled']>[0] {
   const options = { timeoutMs: parseTimeout(context) };
   const handle = async () => handleOf(context, await awaitGroup(service));
-  return requireService(service).scheduled({
+  return {
     execute: async (command) => (await handle()).execute(command, options),
     query: async (query, consistency) => (await handle()).query(query, consistency, options),
-  });
+  };
+}
+
+export function parseTaskFilter(context: Context<HttpEnv>): TaskFilter {
+  return {
+    name: parseTextKey(context, 'name'),
+    state: parseState(context, ['pending', 'failed'] as const) ?? undefined,
+    prefix: parseTextKey(context, 'prefix'),
+  };
 }
 
 /** Percent-encodes the key of a task or a row, which may have lone surrogates. */

@@ -146,7 +146,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/tasks',
     needs: 'password',
     answer:
-      "A page of a service's scheduled tasks in the order of their keys, or only those in `?state=failed`, up to `&limit=N` (default 20, at most 100). The read is linearizable.",
+      "A [page of a service's scheduled tasks](#tasks) in the order of their keys, up to `?limit=N` (default 20, at most 100). `&name=NAME`, `&state=pending` or `failed`, and `&prefix=TEXT` select tasks. With the admin token, each task has its `input`.",
   },
   {
     method: 'GET',

@@ -9,9 +9,10 @@ import {
   type PluginStatus,
   readIndexReports,
   readTaskHold,
+  readUnhandledTasks,
   whyNotServing,
 } from '@smalti/node/internal';
-import type { IndexReport, TaskHold } from '@smalti/node/view';
+import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { ancestryOf } from '@smalti/raft/internal';
 import { type Context, Hono } from 'hono';
@@ -132,6 +133,11 @@ interface NodeFacts {
    * leader.
    */
   readonly taskHold: TaskHold | null;
+  /**
+   * The pending tasks of a service for which this node's code has no command or action; null for any other
+   * state machine. Each item has the `name`, the number of `pending` tasks, and a `warning`.
+   */
+  readonly unhandledTasks: readonly UnhandledTasks[] | null;
   /** The [indexes](#indexes) of a service, as this node sees them; null for any other state machine. */
   readonly indexes: readonly IndexReport[] | null;
   /**
@@ -172,6 +178,7 @@ function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & R
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
     taskHold: readTaskHold(service),
+    unhandledTasks: readUnhandledTasks(service),
     indexes: readIndexReports(service, false),
     calendarLeadMs: readCalendarOffset(group),
     digest,

@@ -270,7 +270,7 @@ describe('changes through /admin', () => {
         'POST /admin/stored-schedules/run, /pause, /resume and /delete, GET /admin/service, GET /admin/rows, ' +
         'POST /admin/commands/{name}, POST /admin/queries/{name}, ' +
         'GET /admin/indexes/rows, POST /admin/indexes/drop, ' +
-        'POST /admin/tasks/retry, /run, /cancel, /hold and /release, or GET /admin/backup',
+        'POST /admin/tasks/retry, /run, /cancel, /retry-all, /cancel-all, /hold and /release, or GET /admin/backup',
     });
   });
 

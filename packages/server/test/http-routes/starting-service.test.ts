@@ -20,6 +20,7 @@ it.each([
   ['GET', '/admin/indexes/rows?map=rolls&index=a'],
   ['POST', '/admin/indexes/drop?map=rolls&index=a'],
   ['POST', '/admin/tasks/hold'],
+  ['POST', '/admin/tasks/cancel-all?name=nightly'],
   ['POST', '/admin/tasks/cancel?key=nightly'],
   ['POST', '/commands/roll'],
   ['POST', '/queries/sides'],

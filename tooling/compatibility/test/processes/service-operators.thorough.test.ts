@@ -59,3 +59,35 @@ it('an operator controls a service beside 0.6.0, through a rollback and another 
   expect(await b.smalti('run-task', occurrence)).toContain('is due now');
   await eventually(sent).toEqual(['digest', 'first', 'second', 'third', 'waiting']);
 });
+
+it('the filters of tasks select no other task beside 0.7.0', { timeout: 300_000 }, async () => {
+  using scratch = scratchFolder();
+  const old = join(releasedPackage(findRelease('0.7.0'), scratch.path), 'mailer-program.ts');
+  cpSync(TODAY, old);
+  await using a = await createMember(scratch.path, TODAY);
+  await using b = await createMember(scratch.path, TODAY);
+  const peers = [a.listen, b.listen];
+  const lead = (id: string) => eventually(() => a.smalti('transfer', id)).toContain(`${id} is the leader`);
+  const keys = async (member: typeof a, ...filter: string[]) =>
+    (await member.smalti('tasks', ...filter)).match(/^\w\/\d/gm) ?? [];
+
+  await Promise.all([a.start(TODAY, peers), b.start(old, peers)]);
+  await lead(b.id);
+  await a.smalti('hold-tasks');
+  for (const key of ['a/1', 'b/1', 'b/2']) await b.post('/commands/plan', key);
+  for (const member of [a, b]) {
+    expect(await keys(member, '--prefix', 'b/', '--state', 'pending')).toEqual(['b/1', 'b/2']);
+    expect(await keys(member, '--prefix', 'b/', '--limit', '1')).toEqual(['b/1']);
+    expect(await keys(member, '--name', 'plan')).toEqual([]);
+  }
+  expect(await b.smalti('tasks')).toContain('Inputs are missing');
+  for (const command of ['retry-tasks', 'cancel-tasks']) {
+    expect(await b.smalti(command, '--prefix', 'b/')).toContain('upgrade it');
+    expect(await a.smalti(command, '--prefix', 'b/')).toContain('VERSION_MISMATCH');
+  }
+  expect(await keys(b)).toEqual(['a/1', 'b/1', 'b/2']);
+
+  await lead(a.id);
+  expect(await a.smalti('cancel-tasks', '--prefix', 'b/', '--http', b.http)).toBe('cancelled 2 tasks\n');
+  expect(await keys(b)).toEqual(['a/1']);
+});

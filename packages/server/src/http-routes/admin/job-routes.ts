@@ -40,6 +40,8 @@ interface JobRoute extends Pick<AdminRoute, 'path' | 'answer'> {
 interface Change {
   /** The kind of its audit entry. The default is `jobs`. */
   readonly order?: 'jobs' | 'calls';
+  /** The audit entry of an unfinished change uses this noun. The default is `jobs`. */
+  readonly items?: 'jobs' | 'tasks';
   /** Describes the change for the audit log, after it has run or failed. */
   detail(): string;
   run(): Promise<JobsChanged>;
@@ -179,7 +181,9 @@ export async function runAudited(
     if (usesKeyspace(service))
       await handleOf(context, await awaitGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
     const answer = await change.run();
-    record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');
+    record(
+      answer.done ? 'done' : `TIMEOUT the request ended before it had reached all ${change.items ?? 'jobs'}`,
+    );
     return context.json(answer);
   } catch (error) {
     const { code, message } = toHttpError(error);
@@ -311,7 +315,7 @@ function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
 }
 
 /** Returns a function that is true once the request has timed out, or its client has disconnected. */
-function stopCondition(context: Context<HttpEnv>): () => boolean {
+export function stopCondition(context: Context<HttpEnv>): () => boolean {
   const deadline = performance.now() + parseTimeout(context);
   return () => performance.now() >= deadline || context.req.raw.signal.aborted;
 }

@@ -1,10 +1,16 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
+import type { TaskFilter } from '@smalti/core/internal';
 import { isRepetitionKey } from '@smalti/machine/internal';
 import { printableKey, readTaskHold } from '@smalti/node/internal';
-import { badRequest, HttpError } from '../../http-requests/http-error.ts';
-import { openTasks, parseTextKey } from '../../http-requests/service-requests.ts';
+import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
+import {
+  openTasks,
+  parseTaskFilter,
+  parseTextKey,
+  selectTasks,
+} from '../../http-requests/service-requests.ts';
 import type { AdminRoute } from './admin-route.ts';
-import { runAudited } from './job-routes.ts';
+import { runAudited, stopCondition } from './job-routes.ts';
 
 /** This limit exceeds the number of pending and failed occurrences that a repetition keeps. */
 const MAX_READ_OCCURRENCES = 100;
@@ -20,6 +26,12 @@ export const TASK_ROUTES: readonly AdminRoute[] = [
     'Makes the task `?key=KEY` due now. Responds with 409 while the task is running, or while all tasks are on hold.',
   ),
   keyRoute('cancel', 'Deletes the task `?key=KEY`, or skips it if it is an occurrence of a repeating task.'),
+  // A node of release 0.7.0 would ignore a filter of `retry` and `cancel`. So these are routes of their own.
+  bulkRoute(
+    'retry',
+    'Runs the failed tasks again that match `?name=NAME`, `&state=failed` and `&prefix=TEXT`, of which at least one is required. `changed` counts the tasks, and `done` is false if the request timed out before it had handled all.',
+  ),
+  bulkRoute('cancel', 'Deletes pending or failed tasks, which are selected and counted in the same way.'),
   holdRoute('hold', 'Keeps all tasks from starting. `warnings` names the members that may ignore the hold.'),
   holdRoute('release', 'Ends the hold, so that overdue tasks start.'),
 ];
@@ -62,6 +74,60 @@ async function explainMissingTask(tasks: ReturnType<typeof openTasks>, key: stri
   const advice =
     next === undefined ? 'smalti tasks lists the keys' : `the next one is ${printableKey(next.key)}`;
   return `each occurrence of a repeating task has its own key; ${advice}`;
+}
+
+function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
+  return {
+    method: 'POST',
+    path: `/admin/tasks/${verb}-all`,
+    answer,
+    async handle(context, service) {
+      const filter = parseTaskFilter(context);
+      const [selected, shouldStop] = [selectTasks(context, service, filter), stopCondition(context)];
+      checkBulkFilter(verb, filter);
+      const selection = Object.entries(filter).flatMap(([field, value]) =>
+        value === undefined ? [] : [`${field} ${printableKey(value)}`],
+      );
+      let changed = 0;
+      const count = (): string => `${changed} ${changed === 1 ? 'task' : 'tasks'}`;
+      return await runAudited(context, service, {
+        order: verb === 'retry' ? 'jobs' : 'calls',
+        items: 'tasks',
+        detail: () => `${verb} ${count()} (${selection.join(', ')})`,
+        async run() {
+          let after: string | null = null;
+          try {
+            do {
+              const batch = await selected.change(verb, after).catch(throwRefusal);
+              changed += batch.changed;
+              after = batch.next as string | null;
+            } while (after !== null && !shouldStop());
+          } catch (error) {
+            if (changed === 0) throw error;
+            // The earlier batches stay applied, whatever the outcome of this one is.
+            const { status, code, message } = toHttpError(error);
+            throw new HttpError(
+              status,
+              code,
+              `${message}; the request had changed ${count()} by then`,
+              'unknown',
+            );
+          }
+          return { changed, done: after === null };
+        },
+      });
+    },
+  };
+}
+
+/** A forgotten filter or an unset shell variable must not select all tasks. */
+function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter): void {
+  if (Object.values(filter).every((value) => value === undefined))
+    throw badRequest('select the tasks with name=NAME, state=STATE or prefix=TEXT');
+  for (const field of ['name', 'prefix'] as const)
+    if (filter[field] === '') throw badRequest(`the parameter ${field} is empty: give a value, or omit it`);
+  if (verb === 'retry' && filter.state === 'pending')
+    throw badRequest('only failed tasks can be retried: smalti run-task runs a pending task now');
 }
 
 function holdRoute(verb: 'hold' | 'release', answer: string): AdminRoute {
