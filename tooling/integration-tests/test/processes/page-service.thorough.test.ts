@@ -122,6 +122,80 @@ it('an operator reads rows, calls handlers and controls tasks', {
   expect(browser.pageErrors.filter((error) => !error.includes('status of 400'))).toEqual([]);
 });
 
+it('an operator finds tasks without a handler, and retries and cancels those of a filter', {
+  ...needs('chromium'),
+  timeout: 120_000,
+}, async () => {
+  let isDown = true;
+  const define = (timer: string) =>
+    defineService({
+      name: 'example.com/timers',
+      state: {},
+      commands: {
+        plan(_state, _input: undefined, { schedule }) {
+          for (const key of ['a/1', 'a/2', KEY]) schedule(key, 0, 'mail', { to: KEY, text: 'x'.repeat(999) });
+          for (const key of ['timer/1', 'timer/2']) schedule(key, 3_600_000, timer);
+        },
+        [timer]: () => {},
+      },
+      actions: {
+        mail: { maxAttempts: 1, run: async () => (isDown ? Promise.reject(new Error('down')) : null) },
+      },
+    });
+  const [adminToken, data] = ['t'.repeat(32), mkdtempSync(join(tmpdir(), 'smalti-page-'))];
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const options = { adminToken, data, http: '127.0.0.1:0', logger: silentLogger };
+  const first = await openSmalti({ ...options, machine: define('escalate') });
+  await first.commands.plan();
+  await expect.poll(() => first.scheduled.list({ state: 'failed' }), { timeout: 20_000 }).toHaveLength(3);
+  await first.close();
+  isDown = false;
+  await using node = await openSmalti({ ...options, machine: define('renamed') });
+  await using browser = await TestBrowser.open();
+  const page = await browser.page(`http://${node.servers.http}/#token=${adminToken}`);
+  const texts = (selector: string) =>
+    expect.poll(() => page.locator(selector).allInnerTexts(), { timeout: 20_000 });
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const find = async (name: string, prefix: string) => {
+    await page.locator('#task-name').fill(name);
+    await page.locator('#task-prefix').fill(prefix);
+    await click('Find');
+  };
+
+  await texts('#unhandled-tasks').toEqual([expect.stringContaining('2 pending tasks of escalate')]);
+  await page.getByRole('link', { name: 'Service', exact: true }).click();
+  await page.getByRole('link', { name: 'List, run or cancel tasks' }).click();
+  await texts('#tasks-bulk button').toEqual(['Retry all']);
+  await texts('#tasks li:first-child .input').toEqual([expect.stringMatching(/^Input: .{200}…$/)]);
+  await find('mail', 'a/');
+  await texts('#tasks .key').toEqual(['a/1', 'a/2']);
+  for (const width of [375, 1_280]) {
+    await page.setViewportSize({ width, height: 800 });
+    await saveScreenshot(page, `service-task-filters-${width}`, { fullPage: true });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+  }
+  expect(await page.locator('img').count()).toBe(0);
+  expect(await axeViolations(page)).toEqual([]);
+  await click('Retry all');
+  await texts('#question-title').toEqual(['Retry all failed tasks of "mail" whose keys start with "a/"?']);
+  await click('Retry the tasks');
+  await texts('#tasks-changed').toEqual(['Retried 2 tasks.']);
+
+  await find('escalate', '');
+  await texts('#tasks .key').toEqual(['timer/1', 'timer/2']);
+  await click('Cancel all');
+  await click('Cancel the tasks');
+  await texts('#tasks-changed').toEqual(['Cancelled 2 tasks.']);
+  await texts('#unhandled-tasks:visible').toEqual([]);
+
+  await find('', '');
+  await texts('#tasks .key').toEqual([KEY]);
+  await click('Lock changes');
+  await texts('#tasks .input').toEqual(['']);
+  await texts('#tasks-bulk button').toEqual([]);
+  expect(browser.pageErrors).toEqual([]);
+});
+
 it('an operator sees the indexes, and reads rows through one', {
   ...needs('chromium'),
   timeout: 120_000,

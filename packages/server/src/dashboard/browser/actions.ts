@@ -11,6 +11,9 @@ export interface Action {
 
 /** The timeout of an admin request. It is longer than the node's own timeout. */
 export const CHANGE_TIMEOUT_MS = 12_000;
+/** A bulk action on jobs or tasks stops after this long, and the dialog offers to continue. */
+export const BULK_TIMEOUT_MS = 30_000;
+export const TIMEOUT_MARGIN_MS = 5_000;
 /**
  * The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last
  * resort.

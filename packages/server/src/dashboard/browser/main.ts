@@ -16,7 +16,7 @@ import {
 } from './panels.ts';
 import { fetchJson, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, showCurrentRoute } from './router.ts';
-import { showHold } from './service-view.ts';
+import { showTaskWarnings } from './service-view.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 /** The number of consecutive failed polls after which the page shows a notice. */
@@ -44,7 +44,7 @@ function showCluster(seen: ClusterView): void {
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
   document.title = `${title} – Smalti`;
   showBackups(seen);
-  showHold(seen.taskHold);
+  showTaskWarnings(seen);
   entriesPerSecond = showTraffic(seen);
   showNodes(seen);
   showEvents(seen);

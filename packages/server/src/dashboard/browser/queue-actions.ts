@@ -6,15 +6,11 @@ import type {
   QueueSummary,
   StoredScheduleSummary,
 } from '@smalti/node/view';
-import type { Action } from './actions.ts';
+import { type Action, BULK_TIMEOUT_MS, TIMEOUT_MARGIN_MS } from './actions.ts';
 import { shownName } from './bytes.ts';
 import { type DialogSpec, openDialog } from './confirm-dialog.ts';
 import { pluralize } from './format.ts';
 import { fetchJson, knownToken } from './requests.ts';
-
-/** A bulk action on jobs stops after this long, and the dialog offers to continue. */
-const CHANGE_TIMEOUT_MS = 30_000;
-const TIMEOUT_MARGIN_MS = 5_000;
 
 /**
  * Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has
@@ -140,10 +136,10 @@ export class QueueActions {
 
   /** Returns the number of jobs or settings that have changed. */
   async #sendChange(path: string, selection = ''): Promise<number> {
-    const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${CHANGE_TIMEOUT_MS}`;
+    const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${BULK_TIMEOUT_MS}`;
     const { changed, done } = await fetchJson<JobsChanged>(url, {
       method: 'POST',
-      timeoutMs: CHANGE_TIMEOUT_MS + TIMEOUT_MARGIN_MS,
+      timeoutMs: BULK_TIMEOUT_MS + TIMEOUT_MARGIN_MS,
     });
     // A failed reload must not invite the user to repeat a change that was made. The next poll reports it.
     await this.#reload().catch(() => {});

@@ -4,7 +4,7 @@ import { byId } from './dom.ts';
 import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
 import { loadRows } from './rows-view.ts';
-import { loadService, loadTasks, showHold } from './service-view.ts';
+import { loadService, loadTasks, showTaskWarnings } from './service-view.ts';
 import { loadStoredSchedules } from './stored-schedules-view.ts';
 
 /** A page of the dashboard. */
@@ -31,13 +31,14 @@ export function showCurrentRoute({ machine, isService = false }: ClusterView): R
     link.hidden = !exists(link.hash.slice(1));
     link.ariaCurrent = link.hash === current ? 'page' : null;
   }
-  // The rows do not poll the hold on tasks, so its banner would go out of date.
-  if (found.name === 'rows') showHold(null);
+  // The rows do not poll the warnings about tasks, so their banners would go out of date.
+  if (found.name === 'rows') showTaskWarnings({});
   if (found.name === 'data') void showKeys();
   return found;
 }
 
-function resolveRoute(name: string, [subject, selection = '', index = '']: readonly string[]): Route {
+function resolveRoute(name: string, [subject, ...rest]: readonly string[]): Route {
+  const [selection = '', index = ''] = rest;
   switch (name) {
     case 'queues':
       if (subject === undefined) return { name, poll: () => queuePager.load('queues?') };
@@ -53,7 +54,7 @@ function resolveRoute(name: string, [subject, selection = '', index = '']: reado
       return { name, poll: () => lockPager.load('locks?') };
     case 'service':
       if (subject === 'rows') return { name: subject, poll: () => loadRows(selection, index) };
-      if (subject === 'tasks') return { name: subject, poll: () => loadTasks(selection === 'failed') };
+      if (subject === 'tasks') return { name: subject, poll: () => loadTasks(rest) };
       return { name, poll: loadService };
     case 'data':
       return { name };

@@ -93,7 +93,7 @@ byId('find-rows').addEventListener('submit', (event) => {
   void loadRows(target.map, target.index).catch(() => {});
 });
 
-function encode(text: string): string {
+export function encode(text: string): string {
   return percentEncode(toLatin1(text));
 }
 
@@ -186,7 +186,7 @@ function fieldsOf(value: unknown): ReadonlyMap<string, unknown> | null {
 /**
  * Strings keep their quotes, because an index tells `"1"` from `1`. A missing field leaves its cell empty.
  */
-function formatCell(value: unknown): string {
+export function formatCell(value: unknown): string {
   const text = JSON.stringify(value) ?? '';
   const shown = /^\{"\$date":"([^"]+)"\}$/.exec(text)?.[1] ?? text;
   return shown.length > MAX_CELL_CHARACTERS ? `${shown.slice(0, MAX_CELL_CHARACTERS)}…` : shown;
