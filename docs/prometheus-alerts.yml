@@ -147,7 +147,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            Tasks of a service have failed. `smalti tasks --state failed` shows their errors. Fix the cause, and run `smalti retry-task KEY`, or let a handler cancel the task.
+            Tasks of a service have failed. `smalti tasks --state failed` shows their errors. Fix the cause, and run `smalti retry-tasks --name NAME`, or remove them with `smalti cancel-tasks --name NAME --state failed`.
+      # During a rolling deploy, some nodes lack a handler that others have. So all nodes must report such tasks.
+      - alert: SmaltiTasksUnhandled
+        expr: >-
+          min by (job, namespace) (smalti_service_scheduled_tasks{name="(other)", state="pending"} unless on (job, namespace, instance, node) smalti_node_online == 0) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Tasks of a service wait for a command or action that the code does not declare. `smalti status` names it. Deploy code that declares it, or run `smalti cancel-tasks --name NAME`.
       - alert: SmaltiLockWait
         expr: >-
           max by (job, namespace) (smalti_lock_wait_seconds unless on (job, namespace, instance, node) smalti_node_online == 0) > 300

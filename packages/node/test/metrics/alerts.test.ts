@@ -42,6 +42,7 @@ const WAIT = 'smalti_queue_wait_seconds{queue="mails"}';
 const PAUSED = 'smalti_queue_paused{queue="mails"}';
 const BACKLOG = 'smalti_queue_memory_bytes{queue="mails"}';
 const DELAY = 'smalti_schedule_delay_seconds{queue="schedule:nightly"}';
+const UNHANDLED = 'smalti_service_scheduled_tasks{name="(other)",state="pending"}';
 const LAG = 'smalti_member_lag{member="n3"}';
 const REACHABLE = 'smalti_member_reachable{member="n3"}';
 const FAST_SYNCS = 'smalti_disk_sync_duration_seconds_bucket{le="0.05"}';
@@ -70,6 +71,7 @@ const FOLLOWER: Series = {
   [OTHER_DEAD]: 2,
   [BACKLOG]: 30,
   [DELAY]: 0,
+  [UNHANDLED]: 0,
   smalti_lock_wait_seconds: 0,
   smalti_checkpoint_divergence_alarm: 0,
   smalti_checkpoint_distance: 1_000,
@@ -251,6 +253,29 @@ const SCENARIOS: readonly Scenario[] = [
     nodes: inTurns({ smalti_archive_warnings: 2 }),
     fires: ['ArchiveWarnings'],
     steadyFrom: 10,
+  },
+  {
+    name: 'a slow deploy adds a handler, and reaches the leader last',
+    nodes: { n1: { [UNHANDLED]: during(8, 38, 3, 0) }, n2: { [UNHANDLED]: during(8, 25, 3, 0) } },
+    fires: [],
+  },
+  {
+    name: 'a deploy renames a handler, and the old leader runs the old tasks',
+    all: { [UNHANDLED]: during(10, 20, 3, 0) },
+    fires: [],
+  },
+  {
+    name: 'no node has the handler of some tasks',
+    all: { [UNHANDLED]: from(10, 0, 3) },
+    nodes: {
+      n2: {
+        up: during(20, 21, 0, 1),
+        smalti_node_online: during(21, 23, 0, 1),
+        [UNHANDLED]: (minute) => (minute < 10 || minute === 21 ? 0 : 3),
+      },
+    },
+    fires: ['TasksUnhandled'],
+    steadyFrom: 25,
   },
 ];
 
