@@ -62,8 +62,8 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
 
 /**
  * Walks a tree as {@link walkTree} does, but yields only the items whose keys are at least `from` and below
- * `to`. Outside that range, it reads only the chunks of a binary search. The search compares the first keys
- * of subtrees, because the inner nodes of format 1 have no keys.
+ * `to`. Outside that range, it reads only the chunks of a binary search, and the start of the range's first
+ * leaf. The search compares the first keys of subtrees, because the inner nodes of format 1 have no keys.
  */
 export function* walkRange(
   whole: Tree,
@@ -86,22 +86,27 @@ export function* walkRange(
     return chunk.children.map((child) => ({ top: child.name, items: child.items, bytes: child.bytes }));
   }
 
-  /** Passes the requests of a leaf's walk on, and returns its items. */
-  function* itemsOf(leaf: Tree): Walk<SnapshotItem[]> {
-    const items: SnapshotItem[] = [];
-    const walk = walkTree(leaf, format, hasher);
-    for (let step = walk.next(); step.done !== true; ) {
-      if ('items' in step.value) items.push(...step.value.items);
-      step = walk.next('get' in step.value ? yield step.value : undefined);
-    }
-    return items;
-  }
-
   function* startsBefore(tree: Tree, key: Uint8Array): Walk<boolean> {
     const [subtree] = yield* subtreesOf(tree);
     if (subtree !== undefined) return yield* startsBefore(subtree, key);
-    const [first] = yield* itemsOf(tree);
+    const steps = walkTree(tree, format, hasher);
+    let step = steps.next();
+    while (step.done !== true && 'get' in step.value) step = steps.next(yield step.value);
+    const first = step.done !== true && 'items' in step.value ? step.value.items[0] : undefined;
     return first !== undefined && compareBytes(first.key, key) < 0;
+  }
+
+  /** Filters each step as it arrives, because the split items of one leaf may not fit in memory together. */
+  function* walkLeaf(leaf: Tree): Walk {
+    const steps = walkTree(leaf, format, hasher);
+    for (let step = steps.next(); step.done !== true; ) {
+      if ('items' in step.value) {
+        const below = step.value.items.filter(({ key }) => compareBytes(key, to) < 0);
+        yield { items: below.filter(({ key }) => compareBytes(key, from) >= 0) };
+        if (below.length < step.value.items.length) return;
+      }
+      step = steps.next('get' in step.value ? yield step.value : undefined);
+    }
   }
 
   function* countStartingBefore(trees: readonly Tree[], key: Uint8Array): Walk<number> {
@@ -116,11 +121,7 @@ export function* walkRange(
 
   function* walk(tree: Tree): Walk {
     const subtrees = yield* subtreesOf(tree);
-    if (subtrees.length === 0) {
-      const items = yield* itemsOf(tree);
-      yield { items: items.filter(({ key }) => compareBytes(key, from) >= 0 && compareBytes(key, to) < 0) };
-      return;
-    }
+    if (subtrees.length === 0) return yield* walkLeaf(tree);
     const first = Math.max(0, (yield* countStartingBefore(subtrees, from)) - 1);
     const last = (yield* countStartingBefore(subtrees, to)) - 1;
     for (let at = first; at <= last; at++) {
