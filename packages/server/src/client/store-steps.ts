@@ -28,7 +28,9 @@ import type { ServiceOutcome } from './service-queries.ts';
 
 /** The reply to a command waits at most this long for the stores, so that a slow query blocks no caller. */
 const MAX_HOLD_MS = 1_000;
-/** A ticket holder's step may keep an old state for this long before it must have started all its runs. */
+/**
+ * A ticket holder's step may keep an old state for this long without starting a run, or if memory is short.
+ */
 const MAX_PIN_MS = 30_000;
 
 export interface StoreStepsDeps extends LiveDeps {
@@ -59,6 +61,8 @@ interface Step {
   /** These stores have yet to start their runs. */
   readonly waiting: Set<Store>;
   runsInFlight: number;
+  /** The time at which the step or its latest run started. */
+  progressAt: number;
   /** The results and errors that have changed. Their stores stay open. */
   readonly changes: Map<Store, Change>;
   /** The errors that have ended a subscription, by its id. */
@@ -241,6 +245,7 @@ export class StoreSteps {
       firstNewOrdinal: this.#firstNewOrdinal,
       waiting: /* mark: step-stores */ new Set(this.#stale),
       runsInFlight: 0,
+      progressAt: this.#deps.clock.now(),
       changes: new Map(),
       endings: new Map(),
       bytes: 0,
@@ -259,24 +264,32 @@ export class StoreSteps {
     this.#pinTimer = null;
   }
 
-  /** Ends the connection of a ticket holder whose step keeps an old state for too long. */
+  /**
+   * Ends the connection of a ticket holder whose step keeps an old state, if the step has stalled or memory
+   * is short. A step that is only slow continues, because it would be just as slow after a reconnect.
+   */
   #watchPin(): void {
-    const { clock, tenant, outbox } = this.#deps;
+    const { clock, tenant, outbox, isShortOfMemory } = this.#deps;
     const step = this.#step;
     if (step === null || step.waiting.size === 0 || !tenant.isLimited) return;
-    this.#pinTimer ??= clock.setTimer(MAX_PIN_MS, () => {
+    const idleMs = (): number => clock.now() - step.progressAt;
+    this.#pinTimer ??= clock.setTimer(Math.ceil(MAX_PIN_MS - (idleMs() % MAX_PIN_MS)), () => {
       this.#pinTimer = null;
-      if (step.waiting.size > 0 && this.#appliedIndex > step.state.at.index) outbox.end(slowStepError());
+      const keepsOldState = step.waiting.size > 0 && this.#appliedIndex > step.state.at.index;
+      if (keepsOldState && idleMs() >= MAX_PIN_MS)
+        outbox.end(stalledStepError(this.isWaiting && tenant.isInDebt));
+      else if (keepsOldState && isShortOfMemory()) outbox.end(shortOfMemoryError());
       else this.#watchPin();
     });
   }
 
   #startRun(step: Step): void {
-    const { service, tenant, outbox, source } = this.#deps;
+    const { service, tenant, outbox, source, clock } = this.#deps;
     const store = step.waiting.values().next().value as Store;
     const { signal } = store.closing;
     step.waiting.delete(store);
     step.runsInFlight++;
+    step.progressAt = clock.now();
     service.ask(
       store.tracked.query,
       (outcome, ms) => {
@@ -364,9 +377,18 @@ function endingOf({ tracked }: Store, change: Change): SmaltiError | null {
   return change.details?.reason === ServiceReason.notRun ? null : change;
 }
 
-function slowStepError(): SmaltiError {
+function stalledStepError(isShareUsedUp: boolean): SmaltiError {
+  const cause = isShareUsedUp
+    ? "the ticket's subject has used up its share of this node's time: open fewer stores, or make their queries cheaper"
+    : 'this node is busy: try again later';
   return overloaded(
-    `one update of this client's stores timed out after ${MAX_PIN_MS / 1_000} s, because the ticket's subject has used up its share of this node's time: open fewer stores, or make their queries cheaper`,
+    `one update of this client's stores timed out after starting no query for ${MAX_PIN_MS / 1_000} s, because ${cause}`,
+  );
+}
+
+function shortOfMemoryError(): SmaltiError {
+  return overloaded(
+    `one update of this client's stores timed out after ${MAX_PIN_MS / 1_000} s, because this node is short of memory: open fewer stores, or try again later`,
   );
 }
 

@@ -66,8 +66,12 @@ async function connect(credential: { ticket: string } | { password: string } = {
   const queryOf = (key: string) => encodeCall(machine.query('get', key));
   const write = (name: string, command: Uint8Array, fill = false) =>
     send(name, { write: { sequence: ++client.sequence, first: true, command, fill } });
+  const closingMessages: string[] = [];
   const describeReply = ({ id, answer, failure, closing }: Reply): string => {
-    if (closing != null) return `closing ${closing.code}`;
+    if (closing != null) {
+      closingMessages.push(closing.message);
+      return `closing ${closing.code}`;
+    }
     if (failure != null) return `${names.get(id)} ${failure.isOpen ? 'shows' : 'fails with'} ${failure.code}`;
     const value = valueCodec.decode(new Uint8Array(answer?.results[0] as Uint8Array));
     if (value instanceof Uint8Array) return `${names.get(id)} has ${value.length} bytes`;
@@ -94,6 +98,7 @@ async function connect(credential: { ticket: string } | { password: string } = {
     context,
     hooks,
     timers,
+    closingMessages,
     /** The runs that were asked for during a pause. */
     runs,
     settle,
@@ -289,21 +294,71 @@ describe('a step', () => {
   it.each([
     ['ends', 'a ticket holder', TICKET, [['closing OVERLOADED']]],
     ['keeps', 'a trusted client', { password: PASSWORD }, []],
-  ])('%s the connection of %s after 30 s on an old state', async (verb, _who, credential, frames) => {
-    const page = await connect(credential);
-    const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+  ])(
+    '%s the connection of %s after 30 s without a new run on an old state',
+    async (verb, _who, credential, frames) => {
+      const page = await connect(credential);
+      const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+      page.pause();
+      page.open(...keys);
+      await vi.waitUntil(() => page.runs.length === 16, WAIT);
+      const release = vi.spyOn(page.runs[0]?.[2]?.state as { release(): void }, 'release');
+      // The current state costs no memory.
+      page.advance(30_000);
+      await page.setElsewhere({ k0: 1 });
+      page.advance(29_999);
+      expect(await page.settle()).toEqual([]);
+      page.advance(1);
+      expect(await page.settle()).toEqual(frames);
+      expect(release).toHaveBeenCalledTimes(verb === 'ends' ? 1 : 0);
+    },
+  );
+
+  /** Returns a ticket holder's page whose first step has an old state, and has started a run after 20 s. */
+  async function slowPage() {
+    const page = await connect(TICKET);
     page.pause();
-    page.open(...keys);
+    page.open(...Array.from({ length: 20 }, (_, at) => `k${at}`));
     await vi.waitUntil(() => page.runs.length === 16, WAIT);
-    const release = vi.spyOn(page.runs[0]?.[2]?.state as { release(): void }, 'release');
-    // The current state costs no memory.
-    page.advance(30_000);
-    await page.setElsewhere({ k0: 1 });
+    await page.setElsewhere({ unrelated: 1 });
+    page.advance(20_000);
+    page.runNext();
+    await vi.waitUntil(() => page.runs.length === 16, WAIT);
+    return page;
+  }
+
+  it('may take more than 30 s while it starts runs', async () => {
+    const page = await slowPage();
+    page.advance(29_999);
+    expect(await page.settle()).toEqual([]);
+    page.resume();
+    expect((await page.settle())[0]).toHaveLength(20);
+    expect(page.closingMessages).toEqual([]);
+  });
+
+  it('ends its connection after 30 s if memory is short, although it starts runs', async () => {
+    const page = await slowPage();
+    vi.spyOn(gatewayOf<unknown>(page.context.service), 'isShortOfMemory', 'get').mockReturnValue(true);
+    page.advance(10_000);
+    expect(await page.settle()).toEqual([['closing OVERLOADED']]);
+    expect(page.closingMessages).toEqual([expect.stringContaining('short of memory')]);
+  });
+
+  it.each([
+    [true, 'used up its share'],
+    [false, 'this node is busy'],
+  ])('names the cause 30 s after its last run, if isInDebt is %s', async (isInDebt, cause) => {
+    const page = await slowPage();
+    exhaustTime();
+    const debt = vi.spyOn(Tenant.prototype, 'isInDebt', 'get').mockReturnValue(isInDebt);
+    onTestFinished(() => debt.mockRestore());
+    page.runNext();
+    await page.settle();
     page.advance(29_999);
     expect(await page.settle()).toEqual([]);
     page.advance(1);
-    expect(await page.settle()).toEqual(frames);
-    expect(release).toHaveBeenCalledTimes(verb === 'ends' ? 1 : 0);
+    await page.settle();
+    expect(page.closingMessages).toEqual([expect.stringContaining(cause)]);
   });
 
   it.each(['the share is used up', 'memory is short'])('waits for a snapshot while %s', async (cause) => {
