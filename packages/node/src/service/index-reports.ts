@@ -71,10 +71,11 @@ function declarationWarning(index: IndexStatus): string | null {
 
 function duplicateWarning({ duplicates, duplicateKeys }: IndexStatus, showsKeys: boolean): string | null {
   if (duplicates === 0) return null;
-  const example = showsKeys
-    ? `such as ${duplicateKeys.map(quote).join(' and ')}`
-    : 'and smalti rows names the first two';
-  return `is unique, but has ${duplicates} older ${duplicates === 1 ? 'duplicate' : 'duplicates'}, for which get throws: change or delete rows with the same values, ${example}`;
+  const warning = `is unique, but has ${duplicates} older ${duplicates === 1 ? 'duplicate' : 'duplicates'}, for which get throws: change or delete rows with the same values`;
+  if (duplicateKeys.length === 0) return warning;
+  return showsKeys
+    ? `${warning}, such as ${duplicateKeys.map(quote).join(' and ')}`
+    : `${warning}, and smalti rows names the first two`;
 }
 
 function quote(key: string): string {

@@ -26,6 +26,7 @@ it.each<[Partial<IndexStatus>, RegExp]>([
   [{ isUnique: true }, /refuses duplicates.*drop-index .* --unique$/],
   [{ isDeclaredUnique: true }, /allows duplicates until a leader/],
   [{ duplicates: 1, duplicateKeys: ['a', '\u001b'] }, /1 older duplicate,.*"a" and "\\u001b"$/],
+  [{ duplicates: 2 }, /2 older duplicates,.*rows with the same values$/],
 ])('warns of an index with %j', (change, warning) => {
   expect(toIndexReport({ ...READY, ...change }, true).warnings).toEqual([expect.stringMatching(warning)]);
 });
