@@ -255,12 +255,15 @@ async function writeLog(
     tasks = summary;
     const stamp = isDump
       ? null
-      : await indexStampFor({
-          stores: { log, checkpoints: node.store },
-          cluster: node.founder.cluster,
-          signature: old.machine.signature,
-          old: { cluster: old.cluster, checkpointTerm: old.anchor.term },
-        });
+      : await indexStampFor(
+          {
+            stores: { log, checkpoints: node.store },
+            cluster: node.founder.cluster,
+            signature: old.machine.signature,
+            old: { cluster: old.cluster, checkpointTerm: old.anchor.term },
+          },
+          warn,
+        );
     return { leadMs, commands: [hold, stamp].filter((command) => command !== null) };
   });
   return { ...target, tasks };

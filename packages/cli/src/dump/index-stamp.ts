@@ -2,7 +2,7 @@
  * A service trusts its indexes only if its state has the *stamp* of its own cluster. This file decides
  * whether a restored or recovered cluster gets that stamp, which saves it a rebuild.
  */
-import { type ClusterId, type Entry, EntryKind } from '@smalti/core';
+import type { ClusterId } from '@smalti/core';
 import {
   definedNameOf,
   IndexTrust,
@@ -28,15 +28,23 @@ export interface CopiedCluster {
 
 /**
  * Returns the command that stamps the new cluster, if a replica of the old cluster would trust the indexes of
- * this state. The command must be appended in the term of the log's last entry. The result is null if the
- * state cannot be read, because a missing stamp only causes a rebuild.
+ * this state. The command must be appended in the term of the log's last entry. A state that cannot be
+ * read gives a warning and null, because a missing stamp only causes a rebuild.
  */
-export function indexStampFor(copied: CopiedCluster): Promise<Uint8Array | null> {
+export function indexStampFor(
+  copied: CopiedCluster,
+  warn: (message: string) => void,
+): Promise<Uint8Array | null> {
   const { stores, cluster, signature } = copied;
   if (definedNameOf(signature) === null) return Promise.resolve(null);
   return areIndexesTrusted(copied).then(
     (isTrusted) => (isTrusted ? stampCommand(cluster, stores.log.last.term) : null),
-    () => null,
+    (error: Error) => {
+      warn(
+        `cannot check the indexes (${error.message}); if the state has any, the first leader will rebuild them`,
+      );
+      return null;
+    },
   );
 }
 
@@ -61,14 +69,7 @@ async function areIndexesTrusted({
       trust = IndexTrust.NONE;
     },
   );
-  // The replay knows no skips, so it applies a command that replicas leave out.
-  let hasSkip = false;
-  async function* entries(): AsyncGenerator<readonly Entry[]> {
-    for await (const batch of state.entries()) {
-      hasSkip ||= batch.some(({ kind }) => kind === EntryKind.skip);
-      yield batch;
-    }
-  }
-  await replay({ ...state, entries }, machine, { platform });
-  return !hasSkip && trust.holds(stamp, old.cluster);
+  // Skips need no care: only a command in the form of `defineMachine` can be skipped, and it ends the trust.
+  await replay(state, machine, { platform });
+  return trust.holds(stamp, old.cluster);
 }

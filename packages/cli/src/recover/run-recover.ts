@@ -137,12 +137,15 @@ async function makeNode(
       await node.writeLog(origin, survivor.time, async (log) => {
         const stores = { log, checkpoints: node.store };
         await bootstrapFromSurvivor(old, survivor, node.founder, stores, nodeHasher);
-        const stamp = await indexStampFor({
-          stores,
-          cluster: node.founder.cluster,
-          signature: (await declaredMachine(settings.machine)).signature,
-          old: { cluster: survivor.cluster, checkpointTerm: survivor.checkpoint?.anchor.term ?? null },
-        });
+        const stamp = await indexStampFor(
+          {
+            stores,
+            cluster: node.founder.cluster,
+            signature: (await declaredMachine(settings.machine)).signature,
+            old: { cluster: survivor.cluster, checkpointTerm: survivor.checkpoint?.anchor.term ?? null },
+          },
+          warn,
+        );
         return { commands: stamp === null ? [] : [stamp] };
       });
     } finally {

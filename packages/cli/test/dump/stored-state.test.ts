@@ -26,7 +26,7 @@ import {
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { defineMachine, defineService, mapOf } from '@smalti/machine';
 import { Form, valueCodec } from '@smalti/machine/internal';
-import { toJsonRow } from '@smalti/machine/offline';
+import { ENTRY_KEY_RANGE, STAMP_KEY, toJsonRow } from '@smalti/machine/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import {
@@ -55,8 +55,8 @@ const seal = (first: number, drafts: EntryDraft[]) =>
  * Returns a checkpoint at index 10, in which the maps `a` and `b` have the value 0 under `x` and `y`, and the
  * entries after it.
  */
-function stateWith(entries: readonly Entry[], version = 1): StoredState {
-  const items = ['a\0x', 'a\0y', 'b\0x', 'b\0y'].map((key) => ({
+function stateWith(entries: readonly Entry[], version = 1, hiddenKeys: string[] = []): StoredState {
+  const items = [...hiddenKeys, 'a\0x', 'a\0y', 'b\0x', 'b\0y'].sort().map((key) => ({
     key: Buffer.from(key),
     value: valueCodec.encode(0),
   }));
@@ -142,6 +142,13 @@ describe('the replay of a stored state', () => {
       expect((await replayWrites(state, '@', collect)).rows).toEqual(['@service  true']);
     },
   );
+
+  it('keeps the catalog, but not the entries or the stamp, with the handlers of --config', async () => {
+    const add = inSession(1, machine.codecs.commands.encode(machine.command('add', 5)));
+    const state = stateWith(seal(11, [add]), 1, ['@index\0catalog', STAMP_KEY, `${ENTRY_KEY_RANGE[0]}x`]);
+    const { rows } = await collect(await replayHandlers(state, machine()));
+    expect(rows).toEqual(['@index catalog 0', 'a x 5', 'a y 0', 'b x 0', 'b y 0']);
+  });
 
   it('needs the handlers of defineMachine, and honours a skip after the last entry', async () => {
     const add = (amount: number, i: number) =>

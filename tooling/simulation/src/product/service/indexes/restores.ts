@@ -80,7 +80,9 @@ async function carryOver(original: Cluster, next: Cluster, group: GroupId, sourc
   const stores = await openStores(node, group);
   const platform = { ...node.host.ports, hasher, logger: silentLogger };
   const { signature } = deployment.unobserved;
-  const stamp = await indexStampFor({ stores, cluster, signature, old, platform });
+  const stamp = await indexStampFor({ stores, cluster, signature, old, platform }, (message) =>
+    world.note('operator', message),
+  );
   world.note('operator', `${stamp === null ? 'does not stamp' : 'stamps'} the indexes`);
   world.count(`index ${stamp === null ? 'distrusted' : 'stamped'} by a restore`);
   const origin = { cluster: old.cluster, index: source.lastIndex, history: null };
