@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { defineService, mapOf, openSmalti } from '../src/index.ts';
 
 const [adminToken, key] = ['t'.repeat(32), 'k'.repeat(32)];
+const [ORIGINAL_ID, REBUILT_ID] = [1, 2];
 const machine = defineService({
   name: 'example.com/ranks',
   state: { cards: mapOf<{ rank: number }>().index('byRank', ['-rank']) },
@@ -76,7 +77,7 @@ async function inspect(data: string) {
   await node.commands.put(0);
   const rows = await dumpRows(...flagsFor(node));
   return {
-    isRebuilt: rows.find((row) => row.key === 'catalog')?.value.lastId !== 1,
+    indexId: rows.find((row) => row.key === 'catalog')?.value.lastId,
     isHeld: rows.some(({ map }) => map === '@hold'),
     keys: await node.queries.keys(),
   };
@@ -127,21 +128,27 @@ it('rebuilds the indexes of a dump, whatever stamp it has', async () => {
     { end: true, counts: { ...counts, '@index': 2, cards: 2 } },
   ])
     appendFileSync(file, `${JSON.stringify(line)}\n`);
-  expect(await restore(file)).toMatchObject({ isRebuilt: true, keys: ['added', 'card/1', 'card/0'] });
+  expect(await restore(file)).toMatchObject({ indexId: REBUILT_ID, keys: ['added', 'card/1', 'card/0'] });
 });
 
 it('keeps the indexes of a backup, also beside a hold', async () => {
-  const kept = { isRebuilt: false, keys: ['card/1', 'card/0'] };
+  const kept = { indexId: ORIGINAL_ID, keys: ['card/1', 'card/0'] };
   expect(await restore(backup)).toEqual({ ...kept, isHeld: false });
   expect(await restore(backup, '--hold-tasks')).toEqual({ ...kept, isHeld: true });
 });
 
 it('keeps the indexes of an archive with a log', async () => {
-  expect(await restore(archive)).toMatchObject({ isRebuilt: false, keys: ['card/2', 'card/1', 'card/0'] });
+  expect(await restore(archive)).toMatchObject({
+    indexId: ORIGINAL_ID,
+    keys: ['card/2', 'card/1', 'card/0'],
+  });
 });
 
 it('keeps the indexes of a survivor', async () => {
-  expect(await recover(survivor)).toMatchObject({ isRebuilt: false, keys: ['card/2', 'card/1', 'card/0'] });
+  expect(await recover(survivor)).toMatchObject({
+    indexId: ORIGINAL_ID,
+    keys: ['card/2', 'card/1', 'card/0'],
+  });
 });
 
 it('keeps the indexes of a survivor without a checkpoint', async () => {
@@ -150,5 +157,5 @@ it('keeps the indexes of a survivor without a checkpoint', async () => {
   await node.commands.put(1);
   await node.close();
   expect(node.group.status().checkpoints?.kept).toEqual([]);
-  expect(await recover(data)).toMatchObject({ isRebuilt: false, keys: ['card/1', 'card/0'] });
+  expect(await recover(data)).toMatchObject({ indexId: ORIGINAL_ID, keys: ['card/1', 'card/0'] });
 });

@@ -74,7 +74,7 @@ it('indexes give no wrong answer while leaders of 0.7.0 come and go', { timeout:
   const answers = new Set<unknown>();
   let [writes, isRunning] = [0, true];
   const repeat = async (work: () => Promise<unknown>): Promise<void> => {
-    // A request fails while its node restarts.
+    // The work fails while its node restarts. The request to `a` is only a pause between retries.
     while (isRunning) await work().catch(() => a.post('/queries/none').catch(() => {}));
   };
   const load = Promise.all([
