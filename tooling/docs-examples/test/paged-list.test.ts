@@ -5,7 +5,8 @@ import { pagedList } from '../src/react/paged-list.ts';
 
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from - i);
 
-it('keeps the pages touching when one outgrows its bound, and when it shrinks again', async () => {
+/** Shows two pages of 50 cards. A test may change the input of the pages' query through `edit`. */
+async function showTwoPages(edit = (input: { board: string; after: string | null }) => input) {
   const cluster = await testCluster({ machine: boards });
   onTestFinished(() => cluster.close());
   const { commands, stores } = await cluster.connect();
@@ -14,25 +15,56 @@ it('keeps the pages touching when one outgrows its bound, and when it shrinks ag
     await cluster.advance(1_000);
   }
   const save = (rank: number) => commands.save({ id: `${rank}`, board: 'a', title: `${rank}`, rank });
-  const list = pagedList((cursors) => stores.cards({ board: 'a', ...cursors }));
+  const list = pagedList((cursors) => stores.cards(edit({ board: 'a', ...cursors })));
   const ranks = () => list.getSnapshot().data?.rows.map(([, { rank }]) => rank);
   const loadMore = () => settle([list.getSnapshot().data?.loadMore?.()]);
-  list.subscribe(() => {});
-
+  const unsubscribe = list.subscribe(() => {});
   await settle(range(50, 50).map(save));
+  const firstLoadMore = list.getSnapshot().data?.loadMore;
   await loadMore();
-  expect(ranks()).toEqual(range(50, 40));
+  return { list, settle, save, ranks, loadMore, firstLoadMore, unsubscribe };
+}
 
-  // The first page ends after ten times its limit, and the second starts there.
-  await settle(range(300, 250).map(save));
-  expect(ranks()).toEqual(range(300, 220));
+it('keeps the pages touching while one grows, and starts again when it outgrows its bound', async () => {
+  const { settle, save, ranks } = await showTwoPages();
+  await settle(range(230, 180).map(save));
+  expect(ranks()).toEqual(range(230, 220));
+  await settle([save(231)]);
+  expect(ranks()).toEqual(range(231, 20));
+});
+
+it('ignores the loadMore of a shorter list, has none at the end, and forgets its rows when it is unused', async () => {
+  const { list, settle, ranks, loadMore, firstLoadMore, unsubscribe } = await showTwoPages();
   await loadMore();
-  expect(ranks()).toEqual(range(300, 240));
+  await settle([firstLoadMore?.()]);
+  expect([ranks(), list.getSnapshot().data?.loadMore]).toEqual([range(50, 50), null]);
+  unsubscribe();
+  expect(list.getSnapshot().isLoading).toBe(true);
+});
 
-  await settle(range(300, 250).map((rank) => commands.remove(`${rank}`)));
+it('starts again when a cursor has become invalid', async () => {
+  const { ranks } = await showTwoPages((input) => ({ ...input, after: input.after && 'of another index' }));
   expect(ranks()).toEqual(range(50, 20));
-  await loadMore();
-  await loadMore();
-  expect(ranks()).toEqual(range(50, 50));
-  expect(list.getSnapshot().data?.loadMore).toBeNull();
+});
+
+it('drops its rows when a store has failed, and its replacement is loading', () => {
+  let notify = () => {};
+  const storeWith = (snapshot: object) => ({
+    snapshot,
+    getSnapshot() {
+      return this.snapshot as never;
+    },
+    subscribe(listener: () => void) {
+      notify = listener;
+      return () => {};
+    },
+  });
+  let store = storeWith({ data: { rows: ['secret'], next: null } });
+  const list = pagedList(() => store);
+  list.subscribe(() => {});
+  expect(list.getSnapshot().data?.rows).toEqual(['secret']);
+  store.snapshot = { error: new Error('DENIED') };
+  store = storeWith({ isLoading: true });
+  notify();
+  expect(list.getSnapshot().isLoading).toBe(true);
 });

@@ -6,11 +6,14 @@ import { client } from '../../src/react/client.ts';
 
 const views = [];
 const startCursors = new Set();
-Object.assign(globalThis, { views, startCursors });
+/** Has an element for each view since the third page has loaded: true if the view ends with that page. */
+const tailChecks = [];
+let thirdPage;
+Object.assign(globalThis, { views, startCursors, tailChecks });
 
 const { stores } = client;
 function cards(input) {
-  startCursors.add(input.after);
+  if (startCursors.add(input.after).size === 3 && input.until === null) thirdPage ??= stores.cards(input);
   if (!globalThis.ignoresUntil || input.until === null) return stores.cards(input);
   // The page has a fixed number of rows, and the next page still starts at the cursor that it first got.
   const store = stores.cards({ ...input, until: null });
@@ -22,6 +25,11 @@ function cards(input) {
 }
 Object.defineProperty(client, 'stores', { value: { cards } });
 
-const onRender = () => views.push([...document.querySelectorAll('p')].map((line) => line.textContent));
+function onRender() {
+  const view = [...document.querySelectorAll('p')].map((line) => line.textContent);
+  const lastRow = thirdPage?.getSnapshot().data?.rows.at(-1);
+  views.push(view);
+  if (lastRow !== undefined || tailChecks.length > 0) tailChecks.push(view.at(-1) === lastRow?.[1].title);
+}
 const list = createElement(Profiler, { id: 'cards', onRender }, createElement(Cards, { board: 'main' }));
 createRoot(document.querySelector('main')).render(createElement(StrictMode, null, list));

@@ -152,8 +152,9 @@ it(
     const isCurrent = async () => isStartOf(lastState, (await readViews()).at(-1) ?? []);
     await expect.poll(isCurrent, { timeout: TIMEOUT_MS }).toBe(true);
     expect(findWrongViews(await readViews(), writer.states)).toEqual([]);
-    // The last page has asked for the rows after the second cursor.
     expect(await page.evaluate('startCursors.size')).toBe(3);
+    const tailChecks = await page.evaluate<boolean[]>('tailChecks');
+    expect([tailChecks.length > 100, tailChecks.includes(false)]).toEqual([true, false]);
     // Chromium logs each connection that the killed node refuses.
     expect(browser.pageErrors.filter((text) => !text.startsWith('WebSocket connection'))).toEqual([]);
   },
