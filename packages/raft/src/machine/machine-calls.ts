@@ -66,7 +66,7 @@ export function installChecked(
   const { name } = machine.descriptor;
   const install = (): void => {
     machine.installSnapshot(snapshot);
-    if (root !== null) serviceOf(machine.inner)?.onInstalled(root.anchor.term);
+    if (root !== null) serviceOf(machine.inner)?.onInstalled(/* mark: installed-term */ root.anchor.term);
     // Only now, because a machine with a database records the view's root in `stored`.
     if (paged?.isOpened === false) snapshot.stored?.(paged.view);
     machine.checkReads();

@@ -33,6 +33,16 @@ export const INDEX_BUGS: readonly Bug[] = [
       marks: { 'clears-entries': 'null' },
     },
   }),
+  ...bugsFor('packages/smalti/test/service-indexes.rest.test.ts', /keeps its indexes usable/, {
+    'checkpoint-is-never-trusted': {
+      what: 'A replica distrusts the indexes of every checkpoint that it installs',
+      marks: { 'installed-term': '0' },
+    },
+    'every-leader-rebuilds': {
+      what: 'Each new leader rebuilds the indexes',
+      marks: { 'leader-trusts': 'false' },
+    },
+  }),
   ...bugsFor(withOlderLeaders, WRONG_RESULT, {
     'unstamped-write-keeps-trust': {
       what: 'A replica still trusts its indexes after a write of a leader that does not maintain them',

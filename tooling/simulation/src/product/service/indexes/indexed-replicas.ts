@@ -58,6 +58,8 @@ export class IndexedReplicas implements CardObserver {
   /** The code of each node's newest process. */
   readonly #codes = new Map<string, IndexCode>();
   readonly #cardsByStoredValue = new Map<string, Card>();
+  /** True if a read has been refused in the run of the current command. */
+  #hasRefusedRead = false;
 
   constructor(cluster: Cluster, limits: DrawnLimits) {
     this.#cluster = cluster;
@@ -101,7 +103,11 @@ export class IndexedReplicas implements CardObserver {
     const [apply, prepare] = [replica.apply.bind(replica), replica.prepare.bind(replica)];
     const liveResults = observeLiveResults(replica);
     replica.prepare = (calls, maxBytes) => {
-      for (const { context } of calls) this.log.leaders.set(context.at.term, code);
+      this.#hasRefusedRead = false;
+      for (const { at } of calls.map(({ context }) => context)) {
+        this.log.leaders.set(at.term, code);
+        this.log.runsWithUsableIndexes.delete(`${at.term} ${at.index}`);
+      }
       return prepare(calls, maxBytes);
     };
     replica.apply = (command, context) => {
@@ -119,6 +125,7 @@ export class IndexedReplicas implements CardObserver {
     const [rows, index] = [this.scan(store), findIndex(readCatalog(store), read.fields)];
     const isBuilt = index !== undefined && index.phase !== 'building';
     const expected = answerByScan(rows, read);
+    this.#hasRefusedRead ||= answer === Answer.notReady;
     // A leader never distrusts the indexes of its own fork.
     const mayBeUnusable = !isBuilt || reader.endsWith('query');
     if (answer === Answer.notReady && mayBeUnusable && this.#mayRefuseToSort(rows, store))
@@ -140,6 +147,9 @@ export class IndexedReplicas implements CardObserver {
     const isDuplicate = (row: Row) => unique.some(({ fields }) => hasDuplicate(rows, fields, row));
     const hasAny = rows.some((row) => writtenKeys.includes(row[0]) && isDuplicate(row));
     this.log.runsWithDuplicates[hasAny ? 'add' : 'delete'](`${term} ${index}`);
+    const mayWait = unique.some(({ phase }) => phase === 'building') && this.#mayRefuseToSort(rows, store);
+    if (!mayWait && !this.#hasRefusedRead) this.log.runsWithUsableIndexes.add(`${term} ${index}`);
+    this.#hasRefusedRead = false;
   }
 
   /** Returns the rows of the cards in a state. */

@@ -49,6 +49,8 @@ export class LoggedIndexes {
   readonly pendingDrops = new Map<string, number>();
   /** The last run at each of these positions, as `TERM INDEX`, has written a duplicate. */
   readonly runsWithDuplicates = new Set<string>();
+  /** The last run at each of these positions has met no index that may refuse it. */
+  readonly runsWithUsableIndexes = new Set<string>();
   current: Revision = { rows: [], catalog: readCatalog(new Map()), stampedCluster: null };
   readonly #world: World;
   readonly #revisions = new Map<number, Revision>();
@@ -96,6 +98,11 @@ export class LoggedIndexes {
     if (name === 'reviewCards' && !TEMPORARY_REASONS.includes(reason))
       world.fail('indexes-recover', `a scheduled command has used an attempt for ${reason}`);
     if (name !== 'editCards') return;
+    if (reason === 'index-not-ready' && this.runsWithUsableIndexes.has(position))
+      world.fail(
+        'indexes-recover',
+        `the command at ${position} was rejected although its indexes were usable`,
+      );
     if (reason === 'duplicate' && !this.runsWithDuplicates.has(position))
       world.fail('unique-values-stay-unique', `the command at ${position} was rejected without a duplicate`);
     if (reason === 'duplicate') world.count('index rejection of a duplicate');
