@@ -66,12 +66,19 @@ async function importDefault(file: string): Promise<unknown> {
 
 function describeImportError(error: unknown, file: string): string {
   if (!(error instanceof Error))
-    return `the application threw ${inspect(error)}. Throw an Error instead, which records its file and line`;
+    return `the application threw ${describeThrownValue(error)}. Throw an Error instead, which records its file and line`;
   const location = importErrorLocation(error, realpathSync(file));
   const advice = /Cannot find (package|module) '[@a-z][^':]*'/.test(error.message)
     ? '. Install the package in the project of that module; docs/toolkit/services.md has the recipe for an image'
     : '';
   return `${String(error)}${location === null ? '' : ` (at ${location})`}${advice}`;
+}
+
+/** Leaves out the other properties of an object, which can hold secrets such as a request's headers. */
+function describeThrownValue(value: unknown): string {
+  if (Object(value) !== value) return inspect(value);
+  const { message } = Object(value);
+  return typeof message === 'string' ? message : 'an object';
 }
 
 /**

@@ -7,10 +7,14 @@ import { isInstalled } from '../local-cluster/import-reports.ts';
 
 /** How many callers are listed, since the mistake is often in the caller of the function that throws. */
 const MAX_FRAMES = 3;
-/**
- * The folder of Smalti's own code, which a linked checkout or a bundled command has outside `node_modules`.
- */
-const OWN_URL = /^.*\/packages\/(?=(?:cli|server)\/(?:src|dist)\/)|^.*\/dist\/|.*/.exec(import.meta.url)?.[0];
+/** The start of the URLs of Smalti's own code, which can lie outside `node_modules`. */
+const OWN_URL =
+  // A linked checkout has all packages in one folder.
+  /^.*\/packages\/(?=(?:cli|server)\/(?:src|dist)\/)/.exec(import.meta.url)?.[0] ??
+  // A built package has its files in `dist`.
+  /^.*\/dist\//.exec(import.meta.url)?.[0] ??
+  // In any other bundle, only this file is known to be Smalti's.
+  import.meta.url;
 /** Node.js starts the stack of an error in compiling or linking a module with its file and line. */
 const STACK_HEADING_PATTERN = /^(.+):(\d+)\n/;
 
@@ -37,7 +41,7 @@ export function importErrorLocation(error: Error, entry: string): string | null 
 
 /** Returns true if the file or frame belongs to a library, or to Smalti and the script that runs it. */
 function isLibrary(path: string): boolean {
-  if (OWN_URL !== undefined && path.startsWith(toPath(OWN_URL))) return true;
+  if (path.startsWith(toPath(OWN_URL))) return true;
   return isInstalled(path) || path.startsWith(`${process.argv[1]}:`);
 }
 

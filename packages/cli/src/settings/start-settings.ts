@@ -65,6 +65,8 @@ export function watchSettings(flags: Flags): WatchSettings {
   if (typeof process.getBuiltinModule('node:module').registerHooks !== 'function')
     throw new UsageError('--watch', undefined, 'needs Node.js 22.15 or newer: upgrade, or omit the flag');
   layoutSettings(flags);
+  // This only validates `--log-level`. The empty object stands for the module, which this process never
+  // loads.
   SettingsSource.fromCommand({ ...flags, [CONFIG_MODULE]: {} }, process.env).get('logLevel');
   return { config: resolve(config) };
 }

@@ -103,6 +103,8 @@ beforeAll(async () => {
   for (const [name, config] of Object.entries(FUNCTIONS)) add(name, config);
   for (const command of COMMANDS) add(command[0] ?? '', '\nexport default {,};', command);
   add('text', "throw 'no key';");
+  add('object', "throw { headers: { authorization: 'secret' }, message: { token: 'secret' } };");
+  add('message', "throw { headers: { authorization: 'secret' }, message: 'refused' };");
   const args = [
     '--conditions=@smalti/source',
     '--no-warnings',
@@ -128,4 +130,12 @@ it.each(COMMANDS)('%s names the line of a mistake in the config module itself', 
 
 it('shows a thrown value that has no stack', () => {
   expect(lines.text).toContain("threw 'no key'. Throw an Error");
+});
+
+it.each([
+  ['object', 'an object'],
+  ['message', 'refused'],
+])('hides the properties of a thrown object (%s)', (name, text) => {
+  expect(lines[name]).toContain(`threw ${text}. Throw an Error`);
+  expect(lines[name]).not.toContain('secret');
 });
