@@ -1,5 +1,6 @@
 /** Lets a child process of `smalti start --watch` report the files that its application depends on. */
-import { statSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sendToParent } from './ipc-messages.ts';
@@ -16,13 +17,25 @@ export interface ImportedFile {
   readonly stamp: string;
 }
 
-/** Returns a text that changes whenever the file is written, replaced, created or removed. */
+/** The last stamp of each file. A file is read again only when its metadata has changed. */
+const knownStamps = new Map<string, { readonly metadata: string; readonly stamp: string }>();
+
+/**
+ * Returns a text that changes when the file is created, is removed, or gets other content. A write of the
+ * same content does not count, because an application may generate a file each time it loads.
+ */
 export function stampOf(path: string): string {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return MISSING;
-    // The times of a directory change with files that nothing imports.
-    return stats.isDirectory() ? 'directory' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
+    if (!stats.isFile()) return 'no file';
+    const metadata = `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
+    const known = knownStamps.get(path);
+    if (known?.metadata === metadata) return known.stamp;
+    // Behind a link to another folder, the same content imports other files.
+    const stamp = createHash('sha256').update(realpathSync(path)).update(readFileSync(path)).digest('hex');
+    knownStamps.set(path, { metadata, stamp });
+    return stamp;
   } catch {
     return MISSING;
   }

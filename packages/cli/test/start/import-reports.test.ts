@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -49,6 +58,26 @@ it('changes the stamp when a file is created, or replaced by one of the same siz
     stamps.push(stampOf(at('saved')));
   }
   expect(new Set(stamps).size).toBe(3);
+});
+
+it('keeps the stamp of a file that is written again with the same content', () => {
+  writeFileSync(at('generated'), 'a');
+  utimesSync(at('generated'), 1, 1);
+  const before = stampOf(at('generated'));
+  writeFileSync(at('generated'), 'a');
+  expect(stampOf(at('generated'))).toBe(before);
+});
+
+it('changes the stamp when a link leads to the same content in another folder', () => {
+  const stamps = ['v1', 'v2'].map((folder) => {
+    mkdirSync(at(folder));
+    writeFileSync(at(`${folder}/index.js`), "import './other.js';");
+    symlinkSync(at(folder), at('current'), 'junction');
+    const stamp = stampOf(at('current/index.js'));
+    unlinkSync(at('current'));
+    return stamp;
+  });
+  expect(new Set(stamps).size).toBe(2);
 });
 
 it('keeps the stamp of a directory that gets a file', () => {
