@@ -9,14 +9,15 @@ import { runBench } from './bench/run-bench.ts';
 import { forNodeUser } from './data-directory/file-ownership.ts';
 import { runDoctor } from './doctor/run-doctor.ts';
 import { reportImportsIfWatched } from './local-cluster/import-reports.ts';
+import { sendToParent } from './local-cluster/ipc-messages.ts';
 import { runNodeProcess } from './node/run-node.ts';
 import { runProgram } from './program/program.ts';
 import { runRecover, terminalPrompt } from './recover/run-recover.ts';
 import type { NodeConfig } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { runWatch } from './start/run-watch.ts';
-import { reportTrial } from './start/trial-load.ts';
-import { ExitCode } from './terminal/output.ts';
+import { exitWithParent, reportTrial } from './start/trial-load.ts';
+import { ExitCode, type Output } from './terminal/output.ts';
 import { ResultStream } from './terminal/result-stream.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
 import { bufferedStreams, standardStreams } from './terminal/streams.ts';
@@ -40,6 +41,8 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   const stdout = new ResultStream();
   const output = standardStreams(stdout);
   const [, script = '', ...args] = process.argv;
+  const isNode = args[0] === 'node';
+  const stopFollowingParent = isWatched && !isNode ? exitWithParent() : undefined;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
   const withPlugins = <Settings extends NodeConfig>(settings: Settings): Settings => ({
     ...settings,
@@ -73,15 +76,26 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
           : forNodeUser({ data: into.data, keyFile, predecessor }, output, recover);
       },
     },
-    output,
+    isNode ? withFailureReports(output) : output,
     { [INCLUDES_TRANSPORT]: isTransportPlugin(deps.plugins?.transport) },
   );
+  // The error of a failed trial must still be written after this process has closed the channel.
+  stopFollowingParent?.();
   await stdout.flush();
   // Keep an exit code that is already set, which happens if the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
   // Everything has been closed, and a leaked handle must not keep the process alive.
   if (process.connected === true) process.disconnect();
   setTimeout(() => process.exit(), FLUSH_TIMEOUT_MS).unref();
+}
+
+/** Returns an output that also sends a node's fatal error to `smalti start`, as the reason for its exit. */
+function withFailureReports(output: Output): Output {
+  const error = (text: string): void => {
+    output.error(text);
+    sendToParent({ type: 'failed', line: text.trim() });
+  };
+  return { ...output, error };
 }
 
 /**

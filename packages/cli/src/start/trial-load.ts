@@ -12,51 +12,76 @@ import type { ClusterSettings } from './supervisor.ts';
 
 /** How long to wait for the rest of the output of a process that has exited. */
 const OUTPUT_GRACE_MS = 100;
+/** How long the application's `exit` handlers may take before the process is killed. */
+const EXIT_GRACE_MS = 2_000;
 
-/** The settings of an application that loads, or else the text of its error. */
+/** The settings of an application that loads, or else its output and its error. */
 export type TrialResult = ClusterSettings | string;
 
 export interface Trial {
   /** Resolves once the process has exited. */
   readonly result: Promise<TrialResult>;
+  /** Asks the process to exit, and kills it if it does not. */
   kill(): void;
 }
 
 /** @param command `smalti start` with the user's flags. In the child, it ends in {@link reportTrial}. */
 export function startTrial(command: readonly string[], onImport: (file: ImportedFile) => void): Trial {
   const [program = process.execPath, ...args] = command;
-  // The nodes print what the application writes to standard output, when they load it too.
   const child = spawn(program, args, {
     env: watchedEnvironment(),
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
-  const kill = (): void => void child.kill('SIGKILL');
+  const killLater = (): void => void setTimeout(() => child.kill('SIGKILL'), EXIT_GRACE_MS).unref();
+  const kill = (): void => {
+    if (child.kill('SIGTERM')) killLater();
+  };
   let settings: ClusterSettings | undefined;
+  // Only a failed trial prints its output. Otherwise the nodes print the same when they load the application.
+  let printed = '';
   let errors = '';
+  child.stdout?.setEncoding('utf8').on('data', (text) => (printed += text));
   child.stderr?.setEncoding('utf8').on('data', (text) => (errors += text));
   child.on('message', (message) => {
     if (isNodeMessage(message) && message.type === 'imported') onImport(message);
     else if (Object(message).type === 'loaded') {
       settings = Object(message).settings;
-      // The application may have left a timer or a connection open.
-      kill();
+      killLater();
     }
   });
   const result = new Promise<TrialResult>((resolve) => {
     child.once('error', (error) => resolve(`smalti: the config module cannot be loaded: ${error.message}\n`));
-    // A child of the application can hold standard error open, and so prevent the event `close`.
-    child.once('exit', () => setTimeout(() => child.stderr?.destroy(), OUTPUT_GRACE_MS).unref());
+    // A child of the application can hold the pipes open, and so prevent the event `close`.
+    child.once('exit', () => {
+      for (const pipe of [child.stdout, child.stderr])
+        setTimeout(() => pipe?.destroy(), OUTPUT_GRACE_MS).unref();
+    });
     child.once('close', (code, signal) => {
       const end = `smalti: the process ended with ${signal ?? `exit code ${code}`} while it loaded the config module\n`;
-      resolve(settings ?? (/^smalti: /m.test(errors) ? errors : errors + end));
+      if (printed !== '' && !printed.endsWith('\n')) printed += '\n';
+      resolve(settings ?? printed + errors + (/^smalti: /m.test(errors) ? '' : end));
     });
   });
   return { result, kill };
 }
 
-/** Sends the settings to the parent, in place of starting the nodes. */
-export async function reportTrial(settings: StartSettings): Promise<number> {
+/**
+ * Makes this process exit when its parent does, since an application can hang while it loads. Returns a
+ * function that undoes this.
+ */
+export function exitWithParent(): () => void {
+  const exit = (): void => process.exit(ExitCode.failed);
+  if (process.connected === false) exit();
+  process.once('disconnect', exit);
+  // The listener must not keep a process alive whose application awaits a promise that nothing can settle.
+  process.channel?.unref();
+  return () => process.off('disconnect', exit);
+}
+
+/** Sends the settings to the parent in place of starting the nodes, and exits. */
+export async function reportTrial(settings: StartSettings): Promise<never> {
   const message = { type: 'loaded', settings: await clusterSettings(settings) };
   await new Promise((resolve) => process.send?.(message, undefined, undefined, resolve));
-  return ExitCode.done;
+  // The application may have left a timer or a connection open.
+  process.exit(ExitCode.done);
 }
