@@ -11,6 +11,7 @@ import {
   RARE_INDEX_SITUATIONS,
   RESTORED_INDEX_SITUATIONS,
 } from '../src/product/service/indexes/workload.ts';
+import { MAIL_WORKLOAD } from '../src/product/service/mails/workload.ts';
 import { SERVICE_WORKLOAD } from '../src/product/service/workload.ts';
 import { SLOW_LOAD_SITUATIONS } from '../src/product/slow-loads.ts';
 
@@ -37,6 +38,7 @@ const SERVICE_SEEDS = [
   'paged-service-3',
   'service-29',
   'paged-service-7004',
+  'service-467',
 ];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
@@ -44,6 +46,7 @@ const RARE_SERVICE_SEEDS = {
   'paged-service-35': 'fault missed-wake',
   'paged-service-7002': 'service page that shows its resent command',
   'service-104': 'greedy small command with a large write',
+  'paged-service-227': 'mail hook on a later leader',
   // All of its clients still have the old definition after the upgrade.
   'paged-service-211639225': 'fault greedy-caller',
 };
@@ -123,6 +126,7 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
       ...[...Object.keys(SERVICE_FAULTS), 'upgrade'].map((name) => `fault ${name}`),
       ...SERVICE_WORKLOAD.situations,
       ...INDEX_WORKLOAD.situations,
+      ...MAIL_WORKLOAD.situations,
       ...(THOROUGH ? RARE_INDEX_SITUATIONS : []),
       ...SLOW_LOAD_SITUATIONS,
       ...(THOROUGH ? [...Object.values(RARE_SERVICE_SEEDS), 'service outcome too-large'] : []),

@@ -265,7 +265,8 @@ export class TaskRunner {
 
   /** Returns how many more tasks of this action may start. */
   #freeRuns(name: string): number {
-    return (this.#table.actions.get(name) as Action).concurrency - (this.#runningCounts.get(name) ?? 0);
+    const running = /* mark: running-attempts */ this.#runningCounts.get(name) ?? 0;
+    return (this.#table.actions.get(name) as Action).concurrency - running;
   }
 
   /** Checks the limits of an action again, after one of its suspects has started. */

@@ -64,6 +64,8 @@ export interface ServiceShape {
   readonly indexLimits?: DrawnLimits;
   /** True if the clients also have stores. */
   readonly hasPages?: boolean;
+  /** True if the service has an action with a rate, a concurrency and a failure hook. */
+  readonly hasMails?: boolean;
 }
 
 /** What an application does. Each file in `workloads/` exports one as `workload`. */
@@ -253,6 +255,7 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
       isPaged,
       origin,
       hasPages: number % 2 === 0,
+      hasMails: [0, 6, 7, 8].includes(number % 10),
     },
   };
   const fits = ({ suits }: Fault) => suits?.(shape) !== false;

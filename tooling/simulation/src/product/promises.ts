@@ -402,6 +402,18 @@ export const PROMISES = {
     conditions:
       'Each attempt makes its own calls, so a command must tolerate a second call for the same task.',
   },
+  'actions-keep-limits': {
+    subject: 'Services',
+    text: 'At most `limit` attempts of an action start in any `windowMs`, including retries and `runNow`, also across a failover. A leader runs at most `concurrency` attempts of it at a time.',
+    conditions:
+      "The leader's code must declare the limits. Windows count in group time, which jumps ahead if the clocks do. An attempt stops counting towards `concurrency` when its signal aborts.",
+  },
+  'failures-are-reported': {
+    subject: 'Services',
+    text: "An action's `onFailure` command takes effect exactly once for each final failure, including a timeout, a lost last attempt and an `UnrecoverableError`. A cancellation never calls it.",
+    conditions:
+      "The leader's code must declare `onFailure`. The command runs as a task, which can fail or be cancelled. An occurrence, or a task from before that declaration, fails without the command if its input is too large or too deeply nested.",
+  },
   'repeating-tasks-recur': {
     subject: 'Services',
     text: 'A repeating task keeps running after failures, failovers and changes to the code. No occurrence becomes a task twice, or early.',

@@ -22,6 +22,7 @@ import { expectMajorityProgress, healAll, waitForAllMembers } from './recovery.t
 import { SERVICE_FAULTS } from './service/faults.ts';
 import { restoreIndexes } from './service/indexes/restores.ts';
 import { INDEX_WORKLOAD } from './service/indexes/workload.ts';
+import { MAIL_WORKLOAD } from './service/mails/workload.ts';
 import { SERVICE_WORKLOAD, setUpService } from './service/workload.ts';
 import { runSlowLoads } from './slow-loads.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
@@ -63,7 +64,11 @@ async function runClusters(world: World): Promise<void> {
   const { shape, restores, archive } = world.plan;
   if (archive !== undefined) return await runArchivePlan(world, archive);
   const workloads = shape.service
-    ? [SERVICE_WORKLOAD, ...(shape.service.indexLimits ? [INDEX_WORKLOAD] : [])]
+    ? [
+        SERVICE_WORKLOAD,
+        ...(shape.service.indexLimits ? [INDEX_WORKLOAD] : []),
+        ...(shape.service.hasMails ? [MAIL_WORKLOAD] : []),
+      ]
     : world.plan.workloads.map((name) => WORKLOADS.get(name) as Workload);
   const first = new Cluster(world, '', workloads);
   const ids = Array.from(
@@ -83,6 +88,8 @@ async function runClusters(world: World): Promise<void> {
   const second = new Cluster(world, 'r', workloads);
   for (const id of ids) second.addNode(`r${id}`, second.nodes.length === 0 ? [`r${id}`] : []);
   if (first.deployment !== null) second.deployment?.ledger.restore(first.deployment.ledger, point.index);
+  if (first.deployment?.mails)
+    second.deployment?.mails?.failures.restore(first.deployment.mails.failures, point.index);
   await restoreIndexes(first, second, point, await restore(world, point, second.nodes[0] as TestNode));
   await runCluster(second);
   checkReplay(first, second, point);

@@ -20,6 +20,7 @@ const withTickets = withService(
   { clients: 3, credential: 'ticket', maxDelayMs: 40 },
 );
 const withPages = withService(['lost-replies', 'lagging-nodes'], { hasPages: true }, CLIENTS);
+const withMails = withService(['slow-claim'], { hasMails: true }, { tuning: 'default' });
 const withDamage = withService(['unreadable-chunk'], { isPaged: true });
 
 /** Bugs in the rounds, callers, scheduler and live queries of a service. */
@@ -170,6 +171,33 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'A failed action runs again at once',
       marks: { 'action-backoff': '0' },
       symptom: /^actions-run.*early/,
+    },
+  }),
+  ...bugsFor(withMails, /^actions-keep-limits.*in one window/, {
+    'new-leader-counts-from-claims': {
+      what: "A new leader assumes that its predecessor's attempts have started at their claims",
+      marks: { 'inherited-deadline': '(deadline - MIN_START_GRACE_MS)' },
+    },
+    'attempt-starts-after-deadline': {
+      what: 'An attempt starts however long its claim has taken, so the next leader opens the rate too early',
+      marks: { 'start-deadline': '0' },
+    },
+    'concurrency-is-exceeded': {
+      what: "An action's running attempts do not count against its concurrency",
+      marks: { 'running-attempts': '0' },
+      symptom: /^actions-keep-limits.*at once/,
+    },
+  }),
+  ...bugsFor(withMails, /^failures-are-reported.*no final failure/, {
+    'every-failure-calls-the-hook': {
+      what: 'The failure hook is also called for an attempt that will be retried',
+      marks: { 'hook-is-final': 'null' },
+    },
+    'hooks-share-a-key': {
+      what: 'The hook of a failure replaces that of another failure with the same time',
+      seed: 7,
+      marks: { 'hook-key': '0' },
+      symptom: /^failures-are-reported.*never received/,
     },
   }),
   ...bugsFor(withService(['compaction'], {}), /^live-queries-follow.*misses a change/, {

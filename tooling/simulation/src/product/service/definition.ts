@@ -14,6 +14,7 @@ import {
 } from '@smalti/machine';
 import { SimRandom } from '@smalti/simulator';
 import { type CardCode, declareCards } from './indexes/cards.ts';
+import { declareMails, type SendMail } from './mails/declaration.ts';
 import type { LimitedCall } from './watchdog.ts';
 
 const NAME = 'smalti.test/service';
@@ -110,6 +111,7 @@ export interface Code {
   readonly edition: number;
   readonly version: number;
   readonly cards?: CardCode | undefined;
+  readonly sendMail?: SendMail | undefined;
 }
 
 /**
@@ -192,7 +194,7 @@ export function createPredecessor(observer?: HandlerObserver) {
   });
 }
 
-export function createService({ edition, version, cards }: Code, observer?: HandlerObserver) {
+export function createService({ edition, version, cards, sendMail }: Code, observer?: HandlerObserver) {
   const guarded = <T>(read: () => T) => (edition > 1 ? orFallback(read) : read());
   const handler = (name: string) => (state: State, input: unknown, context: ServiceContext) => {
     if (context.version < version) return changeOnReplica(state, input as number, context, observer);
@@ -221,6 +223,7 @@ export function createService({ edition, version, cards }: Code, observer?: Hand
   };
   const added = { sweep: handler('sweep') };
   const ofCards = declareCards(cards);
+  const ofMails = declareMails(sendMail);
   return defineService({
     name: NAME,
     version,
@@ -228,6 +231,7 @@ export function createService({ edition, version, cards }: Code, observer?: Hand
     state: { ...STATE, ...ofCards.state },
     commands: {
       ...ofCards.commands,
+      ...ofMails.commands,
       fill,
       change: { schema: callNumber, run: handler('change') },
       expire: { internal: true, run: handler('expire') },
@@ -278,6 +282,7 @@ export function createService({ edition, version, cards }: Code, observer?: Hand
         ? {}
         : { tick: edition === 2 ? '*/10 * * * * *' : { schedule: '@every 7s', graceMs: 1_000 } },
     actions: {
+      ...ofMails.actions,
       notify: {
         maxAttempts: 3,
         timeoutMs: 2_000,

@@ -22,6 +22,8 @@ import {
 } from './definition.ts';
 import { IndexedReplicas, type Replica } from './indexes/indexed-replicas.ts';
 import { Ledger, type LoggedCommand } from './ledger.ts';
+import { Failures } from './mails/failures.ts';
+import { Provider } from './mails/provider.ts';
 import { type LimitedCall, SimulatedWatchdog } from './watchdog.ts';
 
 const EDITIONS = [1, 2, 3];
@@ -33,7 +35,13 @@ export class Deployment {
   readonly ledger: Ledger;
   /** Null unless the service has indexes. */
   readonly indexes: IndexedReplicas | null;
-  /** This definition has all commands, and reports to no ledger. */
+  /** Null unless the service has the action `mail`. `onClaim` is called when a leader logs a claim of it. */
+  readonly mails: {
+    readonly provider: Provider;
+    readonly failures: Failures;
+    onClaim: ((node: TestNode, attempt: number) => void) | null;
+  } | null;
+  /** This definition has all commands that clients call, and reports to no ledger. */
   readonly unobserved: Service;
   /** The nodes that a fault has made fail a read of a chunk. */
   readonly damagedNodes = new Set<string>();
@@ -69,6 +77,9 @@ export class Deployment {
     this.#shape = shape;
     this.ledger = new Ledger(cluster.world);
     this.indexes = shape.indexLimits ? new IndexedReplicas(cluster, shape.indexLimits) : null;
+    this.mails = shape.hasMails
+      ? { provider: new Provider(cluster.world), failures: new Failures(cluster.world), onClaim: null }
+      : null;
     this.version = shape.origin === 'rolling switch' ? 2 : 1;
     this.unobserved = createService({ edition: 2, version: this.version });
     this.startsPredecessor = shape.origin !== 'new' && cluster.prefix === '';
@@ -133,7 +144,12 @@ export class Deployment {
     if (this.#editions.has(node.id)) world.count('service restart with edited code');
     this.#editions.set(node.id, edition);
     world.note(node.id, `has edition ${edition}, and the paging ${JSON.stringify(paging)}`);
-    const code = { edition, version: this.version, cards: this.indexes?.drawCode(node) };
+    const code = {
+      edition,
+      version: this.version,
+      cards: this.indexes?.drawCode(node),
+      sendMail: this.mails?.provider.connect(node),
+    };
     return { paging, machine: this.#createObserved(node, code, observe) };
   }
 
@@ -144,7 +160,9 @@ export class Deployment {
   expectsError(id: string, message: string, { reason, handler }: Record<string, unknown>): boolean {
     if (reason === 'version') return this.#shape.origin === 'unversioned switch';
     if (reason === 'time-limit')
-      return handler === 'notify' || this.#watchdogs.get(id)?.hasTimedOut(handler) === true;
+      return (
+        handler === 'notify' || handler === 'mail' || this.#watchdogs.get(id)?.hasTimedOut(handler) === true
+      );
     if (reason === 'exception' && message.includes(EXCEPTION_TEXT)) return true;
     return this.damagedNodes.has(id) && MISSING_CHUNK_PATTERN.test(message);
   }
@@ -181,6 +199,7 @@ export class Deployment {
       machine.time = time;
       this.#appliedIndexes.set(node.id, at.index);
       this.ledger.commit(command, context);
+      this.mails?.failures.commit(command, context);
       // After a repair, a replica may repeat its last entry, which the cluster would take for a second
       // command of that entry.
       if (at.index === observedIndex) return;
@@ -207,7 +226,12 @@ export class Deployment {
     return machine;
   }
 
-  #recordOffer({ command, context }: RoundCall, { edition }: Code, watchdog: SimulatedWatchdog): void {
+  #recordOffer(
+    node: TestNode,
+    { command, context }: RoundCall,
+    { edition }: Code,
+    watchdog: SimulatedWatchdog,
+  ): void {
     const { name, input, caller }: MachineCommand & { caller?: string } =
       this.unobserved.codecs.commands.decode(command);
     const id = name === 'change' || name === 'sweep' ? inputCodec.decode(input) : undefined;
@@ -217,6 +241,9 @@ export class Deployment {
     else if (watchdog.mayBar({ name: isTask ? 'expire' : name, caller: caller || null, id }))
       refusal = isTask ? 'not-run' : 'time-limit';
     this.ledger.recordOffer(context.at, { id, refusal });
+    if (name !== '@claim') return;
+    const [task] = inputCodec.decode(input) as [{ name: string; attempts: number }];
+    if (task.name === 'mail') this.mails?.onClaim?.(node, task.attempts + 1);
   }
 
   #createObserved(node: TestNode, code: Code, observe: (entry: Entry) => void): Service {
@@ -236,7 +263,7 @@ export class Deployment {
         attach(watchdog.install(host));
       };
       hooks.prepare = (calls, maxBytes) => {
-        for (const call of calls) if (call.mayRun) this.#recordOffer(call, code, watchdog);
+        for (const call of calls) if (call.mayRun) this.#recordOffer(node, call, code, watchdog);
         return prepare(calls, maxBytes);
       };
       hooks.track = (query, onStale) => {

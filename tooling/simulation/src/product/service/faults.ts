@@ -8,6 +8,7 @@ import { apiOf, hasServiceApi, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 import { runGreedyCaller } from './greedy-caller.ts';
 import { OLDER_LEADER } from './indexes/workload.ts';
+import { SLOW_CLAIM } from './mails/workload.ts';
 import { runTwoBacklogs } from './two-backlogs.ts';
 
 /** Only the runs with a service have these faults. */
@@ -48,6 +49,7 @@ export const SERVICE_FAULTS: Readonly<Record<string, Fault>> = {
    */
   switch: { suits: () => false, inject: switchMembers },
   'older-leader': OLDER_LEADER,
+  'slow-claim': SLOW_CLAIM,
   /** Commands and a query exceed their time limit, among other faults. */
   overrun: { inject: overrunHandlers },
   /**

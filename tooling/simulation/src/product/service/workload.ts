@@ -47,6 +47,9 @@ export const SERVICE_WORKLOAD: Workload = {
     const deployment = cluster.deployment as Deployment;
     const [callers, readers] = [new Callers(cluster, deployment), new Readers(cluster, deployment.ledger)];
     const pages = new Pages(cluster);
+    // The indexes and the mails add calls of their own, and a run must not cost more for that.
+    const pipelinePauseMs =
+      (deployment.indexes === null ? 2_000 : 2_800) * (deployment.mails === null ? 1 : 1.5);
     return {
       async run(app) {
         while (!deployment.isReady) await app.sleep(100);
@@ -58,8 +61,7 @@ export const SERVICE_WORKLOAD: Workload = {
         const repeatOnService = (pauseMs: number, step: () => Promise<unknown>) =>
           repeat(pauseMs, () => (deployment.offersServiceTo(app) ? step() : Promise.resolve()));
         await Promise.all([
-          // The indexes add calls of their own, and a run must not cost more for that.
-          repeat(deployment.indexes === null ? 2_000 : 2_800, () => callers.sendPipeline(app)),
+          repeat(pipelinePauseMs, () => callers.sendPipeline(app)),
           repeatOnService(20_000, () => callers.sendInvalidInput(app)),
           repeatOnService(6_000, () =>
             app.isMember ? retryFailedTasks(cluster, app) : callers.sendForbidden(app),
