@@ -156,7 +156,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            Tasks of a service wait for a command or action that the code does not declare. `smalti status` names it. Deploy code that declares it, or run `smalti cancel-tasks --name NAME`.
+            Tasks of a service wait for a command or action that the code does not declare. `smalti status` names it. Deploy code that declares it, or run `smalti cancel-tasks --name NAME --state pending`.
       - alert: SmaltiLockWait
         expr: >-
           max by (job, namespace) (smalti_lock_wait_seconds unless on (job, namespace, instance, node) smalti_node_online == 0) > 300

@@ -125,8 +125,9 @@ it('changes nothing without a filter, with an empty one, or without the token', 
     code: 2,
     text: expect.stringContaining('run-task'),
   });
-  for (const query of ['', 'key=a/0', 'prefix=', 'name=&state=pending', 'state='])
+  for (const query of ['', 'name=timer&key=a/0', 'prefix=', 'name=&state=pending', 'state='])
     expect(await send(`/admin/tasks/cancel-all?${query}`)).toMatchObject({ code: 'BAD_REQUEST' });
+  expect(await send('/admin/tasks/cancel-all?prefix=a?x')).toMatchObject({ changed: 0 });
   expect(await send('/admin/tasks/cancel-all?name=timer', password)).toMatchObject({ code: 'UNAUTHORIZED' });
   expect(await keys()).toEqual(['a/0']);
 });
@@ -168,7 +169,7 @@ it('warns of tasks without a handler until they are cancelled', async () => {
   await restart('renamed');
   for (const command of ['tasks', 'status'])
     expect((await smalti(command)).text).toMatch(
-      /warning: 3 pending tasks of timer .* smalti cancel-tasks --name timer\n/,
+      /warning: 3 pending tasks of timer .* smalti cancel-tasks --name timer --state pending\n/,
     );
   expect(await send('/status')).toMatchObject({ unhandledTasks: [{ name: 'timer', pending: 3 }] });
   await smalti('cancel-tasks', '--name', 'timer');

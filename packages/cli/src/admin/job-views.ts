@@ -83,8 +83,10 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       return `cancelled task ${printableKey(command.key)}`;
     case 'retry-tasks':
     case 'cancel-tasks': {
+      // Each run starts at the first key.
+      const advice = changed > 0 ? timedOut : ' before the timeout: raise --timeout, or add --prefix';
       const verb = command.name === 'retry-tasks' ? 'retried' : 'cancelled';
-      return `${verb} ${changed} ${changed === 1 ? 'task' : 'tasks'}${done ? '' : timedOut}`;
+      return `${verb} ${changed} ${changed === 1 ? 'task' : 'tasks'}${done ? '' : advice}`;
     }
     case 'hold-tasks':
       return 'tasks are held until smalti release-tasks; running actions finish';

@@ -170,7 +170,7 @@ export class TaskRunner {
     for (const { name, pending } of this.#read((tasks) => tasks.findUnhandled(this.#table))) {
       if (this.#unhandledNames.has(name)) continue;
       this.#unhandledNames.add(name);
-      const text = `${pending} pending ${pending === 1 ? 'task' : 'tasks'} of ${name} cannot run, because this leader's code has no command or action with that name: declare it again, or remove the tasks with smalti cancel-tasks --name ${name}`;
+      const text = `${pending} pending ${pending === 1 ? 'task' : 'tasks'} of ${name} cannot run, because this leader's code has no command or action with that name: declare it again, or remove the tasks with smalti cancel-tasks --name ${name} --state pending`;
       this.#runs.faults.warnOfTasks(`unhandled ${name}`, text);
     }
     this.#unhandledCheckAt = now + UNHANDLED_CHECK_MS;

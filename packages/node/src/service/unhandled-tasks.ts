@@ -21,6 +21,6 @@ export function readUnhandledTasks({ machine, group, node }: NodeService): Unhan
 
 function describe({ name, pending }: Omit<UnhandledTasks, 'warning'>, node: string): string {
   const tasks = `${pending} pending ${pending === 1 ? 'task' : 'tasks'} of ${printableKey(name)}`;
-  const cancel = showCommand(['smalti', 'cancel-tasks', '--name', name]);
+  const cancel = showCommand(['smalti', 'cancel-tasks', '--name', name, '--state', 'pending']);
   return `${tasks} cannot run on ${node}, whose code has no command or action with that name: deploy code that declares it, or remove the tasks with ${cancel}`;
 }

@@ -273,6 +273,7 @@ export class StoreSteps {
     const step = this.#step;
     if (step === null || step.waiting.size === 0 || !tenant.isLimited) return;
     const idleMs = (): number => clock.now() - step.progressAt;
+    // The timer fires at each multiple of the limit since the last progress.
     this.#pinTimer ??= clock.setTimer(Math.ceil(MAX_PIN_MS - (idleMs() % MAX_PIN_MS)), () => {
       this.#pinTimer = null;
       const keepsOldState = step.waiting.size > 0 && this.#appliedIndex > step.state.at.index;

@@ -44,7 +44,8 @@ export function parseLimit(context: Context<HttpEnv>, rows: string): number {
 
 /** Returns a binary query parameter as a latin1 string; null if it is absent. */
 export function binaryParameter(context: Context<HttpEnv>, name: string): string | null {
-  const query = context.env.incoming.url?.split('?')[1] ?? '';
+  // A query may contain further question marks.
+  const query = (context.env.incoming.url ?? '').split('?').slice(1).join('?');
   const found = query.split('&').find((each) => each.startsWith(`${name}=`));
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }

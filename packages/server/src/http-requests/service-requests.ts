@@ -1,4 +1,10 @@
-import { type SelectedTasks, type ServiceHooks, serviceOf, type TaskFilter } from '@smalti/core/internal';
+import {
+  type SelectedTasks,
+  type ServiceHooks,
+  serviceOf,
+  type TaskFilter,
+  type TaskGroup,
+} from '@smalti/core/internal';
 import { decodeText, encodeText } from '@smalti/machine/internal';
 import { type NodeService, percentEncoded } from '@smalti/node/internal';
 import type { Context } from 'hono';
@@ -31,10 +37,7 @@ export function selectTasks(
   return requireService(service).selectTasks(taskGroup(context, service), filter);
 }
 
-function taskGroup(
-  context: Context<HttpEnv>,
-  service: NodeService,
-): Parameters<ServiceHooks['scheduled']>[0] {
+function taskGroup(context: Context<HttpEnv>, service: NodeService): TaskGroup {
   const options = { timeoutMs: parseTimeout(context) };
   const handle = async () => handleOf(context, await awaitGroup(service));
   return {

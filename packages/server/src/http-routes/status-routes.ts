@@ -135,7 +135,8 @@ interface NodeFacts {
   readonly taskHold: TaskHold | null;
   /**
    * The pending tasks of a service for which this node's code has no command or action; null for any other
-   * state machine. Each item has the `name`, the number of `pending` tasks, and a `warning`.
+   * state machine. It lists the first 20 names. Each item has the `name`, the number of `pending` tasks, and
+   * a `warning`.
    */
   readonly unhandledTasks: readonly UnhandledTasks[] | null;
   /** The [indexes](#indexes) of a service, as this node sees them; null for any other state machine. */

@@ -78,7 +78,8 @@ it('the filters of tasks select no other task beside 0.7.0', { timeout: 300_000 
   for (const member of [a, b]) {
     expect(await keys(member, '--prefix', 'b/', '--state', 'pending')).toEqual(['b/1', 'b/2']);
     expect(await keys(member, '--prefix', 'b/', '--limit', '1')).toEqual(['b/1']);
-    expect(await keys(member, '--name', 'plan')).toEqual([]);
+    expect(await keys(member, '--name', 'send')).toEqual(['a/1', 'b/1', 'b/2']);
+    expect(await member.smalti('tasks', '--name', 'plan')).toContain('no such tasks');
   }
   expect(await b.smalti('tasks')).toContain('Inputs are missing');
   for (const command of ['retry-tasks', 'cancel-tasks']) {

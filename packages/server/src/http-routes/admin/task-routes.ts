@@ -15,6 +15,8 @@ import { runAudited, stopCondition } from './job-routes.ts';
 /** This limit exceeds the number of pending and failed occurrences that a repetition keeps. */
 const MAX_READ_OCCURRENCES = 100;
 
+const BULK_PARAMETERS = ['name', 'state', 'prefix', 'timeout'];
+
 /** The admin routes that control the scheduled tasks of a service. */
 export const TASK_ROUTES: readonly AdminRoute[] = [
   keyRoute(
@@ -84,7 +86,7 @@ function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
     async handle(context, service) {
       const filter = parseTaskFilter(context);
       const [selected, shouldStop] = [selectTasks(context, service, filter), stopCondition(context)];
-      checkBulkFilter(verb, filter);
+      checkBulkFilter(verb, filter, Object.keys(context.req.query()));
       const selection = Object.entries(filter).flatMap(([field, value]) =>
         value === undefined ? [] : [`${field} ${printableKey(value)}`],
       );
@@ -120,8 +122,11 @@ function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
   };
 }
 
-/** A forgotten filter or an unset shell variable must not select all tasks. */
-function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter): void {
+/** A forgotten or misspelt filter, or an unset shell variable, must not select more tasks. */
+function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter, parameters: readonly string[]): void {
+  const unknown = parameters.find((name) => !BULK_PARAMETERS.includes(name));
+  if (unknown !== undefined)
+    throw badRequest(`the parameter ${printableKey(unknown)} is unknown: use ${BULK_PARAMETERS.join(', ')}`);
   if (Object.values(filter).every((value) => value === undefined))
     throw badRequest('select the tasks with name=NAME, state=STATE or prefix=TEXT');
   for (const field of ['name', 'prefix'] as const)
