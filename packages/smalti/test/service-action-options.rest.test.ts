@@ -143,8 +143,39 @@ describe('an action', () => {
   ])('is refused with %j', (options, text) => expect(() => mailer(fail, options as never)).toThrow(text));
 });
 
+it('records every result if more attempts end at once than a handle may queue', async () => {
+  let [starts, finishAll] = [0, () => {}];
+  const finished = new Promise<void>((resolve) => {
+    finishAll = resolve;
+  });
+  const machine = mailer(() => (++starts === 30 ? finishAll() : finished), {
+    concurrency: 30,
+    maxAttempts: 1,
+  });
+  await using cluster = await testCluster({ machine, limits: { maxHandlePending: 8 } });
+  await cluster.node('n1').commands.plan(mails(30));
+  await cluster.advance(5_000);
+  expect([starts, await cluster.node('n1').scheduled.list()]).toEqual([30, []]);
+});
+
 describe('the failure hook', () => {
   const onFailure = 'failed';
+
+  it('is called after a lost last attempt, without waiting for the rate', async () => {
+    const options = {
+      onFailure,
+      maxAttempts: 1,
+      timeoutMs: 5_000,
+      rateLimit: { limit: 1, windowMs: 300_000 },
+    } as const;
+    await using cluster = await testCluster({ machine: mailer(() => new Promise(() => {}), options) });
+    const leader = await cluster.leader();
+    await cluster.node(leader).commands.plan(mails(1));
+    await cluster.advance(1_000);
+    cluster.crash(leader);
+    await cluster.advance(15_000);
+    expect(await cluster.node(await cluster.leader()).queries.failures()).toMatchObject([{ key: 'm0' }]);
+  });
 
   it.each([
     ['the last attempt', fail, 2, 'Error: down'],

@@ -23,7 +23,7 @@ export function scheduleHook(scope: WriteSet, failed: Task, command: string, con
   try {
     hook = hookTaskOf(failed, command, context);
   } catch {
-    // The task was scheduled before its action had a hook.
+    // The task is an occurrence, or was scheduled before its action had a hook.
   }
   if (hook !== null && maxFailureBytes(failed, hook) <= scope.maxBytes) new Tasks(scope).set(hook);
   else {

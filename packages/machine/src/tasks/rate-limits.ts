@@ -12,7 +12,7 @@ import { type HandlerScope, MapWriter } from '../maps/machine-map.ts';
 /** Has the deadline of each recent slot, under the action's name, a zero byte and the slot's number. */
 export const STARTS_MAP = '@starts';
 export const SLOT_KEY_PATTERN = /^[^\0]+\0[0-9a-f]{14}$/;
-/** A claim gives its attempt at least this long to start. A longer time delays the next leader. */
+/** A claim gives its attempt at least this long to start. More time delays the next leader's first starts. */
 const MIN_START_GRACE_MS = 1000;
 const MAX_START_GRACE_MS = 60_000;
 const NUMBER_DIGITS = 14;

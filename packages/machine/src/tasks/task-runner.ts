@@ -3,7 +3,7 @@
 // an attempt before it starts. An action has effects outside the state, so it starts only after its claim has
 // committed, and it is retried if it fails or its leader is lost.
 import { jobBackoffMs } from '@smalti/collections/internal';
-import { onAbort, RejectCommand, type Timer } from '@smalti/core';
+import { onAbort, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
 import { ServiceReason, type TaskRunnerHost } from '@smalti/core/internal';
 import { AWAITS_INDEX, type Failure } from '../calls/failures.ts';
 import type { Action } from '../declaration/action-options.ts';
@@ -33,8 +33,6 @@ const RETRY_MS = 100;
 /** Group time can jump, and a version can become active, without a write to a task. */
 const MAX_SLEEP_MS = 1000;
 const MAX_CHAIN_LENGTH = 100;
-/** Only a retry can add a task without a handler during a term, so the leader seldom looks for one. */
-const UNHANDLED_CHECK_MS = 60_000;
 /** Each retry of a task that waits for an index logs two entries, so the retries are this far apart. */
 const INDEX_RETRY_GAP_MS = 10;
 /** A plan that was rejected, for example for its size, is tried again after this time. */
@@ -78,7 +76,6 @@ export class TaskRunner {
   readonly #pacers = new Map<string, RatePacer>();
   /** The names without a handler of which this leader has warned. */
   readonly #unhandledNames = new Set<string>();
-  #unhandledCheckAt = 0;
   /** The id of the suspect action that is in flight. */
   #suspectId: string | null = null;
   #isFiring = false;
@@ -138,7 +135,7 @@ export class TaskRunner {
     if (this.#leadership.signal.aborted) return;
     try {
       const now = this.#leadership.time();
-      if (now >= this.#unhandledCheckAt) this.#warnOfUnhandled(now);
+      this.#warnOfUnhandled();
       const nextAt = this.#checkHold()
         ? Number.POSITIVE_INFINITY
         : Math.min(this.#planRepetitions(now), this.#startDueTasks(now));
@@ -166,14 +163,13 @@ export class TaskRunner {
     return this.#wasHeld;
   }
 
-  #warnOfUnhandled(now: number): void {
+  #warnOfUnhandled(): void {
     for (const { name, pending } of this.#read((tasks) => tasks.findUnhandled(this.#table))) {
       if (this.#unhandledNames.has(name)) continue;
       this.#unhandledNames.add(name);
       const text = `${pending} pending ${pending === 1 ? 'task' : 'tasks'} of ${name} cannot run, because this leader's code has no command or action with that name: declare it again, or remove the tasks with smalti cancel-tasks --name ${name} --state pending`;
       this.#runs.faults.warnOfTasks(`unhandled ${name}`, text);
     }
-    this.#unhandledCheckAt = now + UNHANDLED_CHECK_MS;
   }
 
   /** Sends the plans that are due, and returns the group time of the next one. */
@@ -220,9 +216,12 @@ export class TaskRunner {
     const readDue = (name: string, limit: number, since = 1): PendingTask[] =>
       this.#read((tasks, scope) => {
         const due: PendingTask[] = [];
+        const { maxAttempts } = this.#table.actions.get(name) ?? COMMAND_LIMITS;
         const earliest = since > this.#runs.host.version() ? now + MAX_SLEEP_MS : 0;
         for (const task of tasks.pending(name)) {
-          const opensAt = this.#pacers.get(name)?.opensAt(scope, due.length) ?? 0;
+          // A task whose last attempt was lost only fails, which needs no slot.
+          const pacer = task.attempts < maxAttempts ? this.#pacers.get(name) : undefined;
+          const opensAt = pacer?.opensAt(scope, due.length) ?? 0;
           const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest, opensAt);
           if (at > now) nextAt = Math.min(nextAt, at);
           if (at > now || due.length === limit) break;
@@ -424,7 +423,8 @@ export class TaskRunner {
     const [runs, leadership] = [this.#runs, this.#leadership];
     const { signal } = leadership;
     // A new claim would wait for the next round, which may cause the next pause.
-    while (!signal.aborted && runs.pauses.longMs('action') > 0) await this.#awaitPause();
+    while (!signal.aborted && runs.pauses.longMs('action') > 0)
+      await this.#sleep(runs.pauses.longMs('action'));
     if (signal.aborted) return;
     const task = this.#read((tasks) => tasks.find(claimed));
     const mayStart = task !== undefined && !this.#checkHold() && !leadership.isDraining?.();
@@ -460,15 +460,15 @@ export class TaskRunner {
     return Math.min(MIN_BACKOFF_MS * 2 ** earlierAttempts * (1 + random.next() / 4), MAX_BACKOFF_MS);
   }
 
-  /** Resolves when the current pause or the leadership ends. */
-  #awaitPause(): Promise<void> {
+  /** Resolves after this time, or when the leadership ends. */
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel();
         unlisten();
         resolve();
       };
-      const timer = this.#runs.host.clock.setTimer(Math.ceil(this.#runs.pauses.longMs('action')), end);
+      const timer = this.#runs.host.clock.setTimer(Math.ceil(ms), end);
       const unlisten = onAbort([this.#leadership.signal], end);
     });
   }
@@ -480,7 +480,15 @@ export class TaskRunner {
   async #execute(...call: TaskCall): Promise<unknown> {
     // A slow command parks its session, in which no claim and no result may wait.
     const session = call[0] === '@fire' ? this.#freeSession() : 0;
-    return (await this.#leadership.execute(encodeTaskCall(...call), session)).result;
+    for (;;) {
+      try {
+        return (await this.#leadership.execute(encodeTaskCall(...call), session)).result;
+      } catch (error) {
+        // Many attempts can end at once. If a full queue lost their results, they would run again.
+        if ((error as SmaltiError).code !== 'OVERLOADED' || this.#leadership.signal.aborted) throw error;
+        await this.#sleep(RETRY_MS);
+      }
+    }
   }
 
   #read<T>(read: (tasks: Tasks, scope: HandlerScope) => T): T {
