@@ -125,7 +125,16 @@ it('changes nothing without a filter, with an empty one, or without the token', 
     code: 2,
     text: expect.stringContaining('run-task'),
   });
-  for (const query of ['', 'name=timer&key=a/0', 'prefix=', 'name=&state=pending', 'state='])
+  for (const query of [
+    '',
+    'name=timer&key=a/0',
+    'prefix=',
+    'name=&state=pending',
+    'state=',
+    'state=pending&prefix',
+    'name=timer&state',
+    'state=pending&=b/',
+  ])
     expect(await send(`/admin/tasks/cancel-all?${query}`)).toMatchObject({ code: 'BAD_REQUEST' });
   expect(await send('/admin/tasks/cancel-all?prefix=a?x')).toMatchObject({ changed: 0 });
   expect(await send('/admin/tasks/cancel-all?name=timer', password)).toMatchObject({ code: 'UNAUTHORIZED' });

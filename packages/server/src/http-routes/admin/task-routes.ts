@@ -86,7 +86,7 @@ function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
     async handle(context, service) {
       const filter = parseTaskFilter(context);
       const [selected, shouldStop] = [selectTasks(context, service, filter), stopCondition(context)];
-      checkBulkFilter(verb, filter, Object.keys(context.req.query()));
+      checkBulkFilter(verb, filter, [...new URL(context.req.url).searchParams.keys()]);
       const selection = Object.entries(filter).flatMap(([field, value]) =>
         value === undefined ? [] : [`${field} ${printableKey(value)}`],
       );
@@ -127,10 +127,11 @@ function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter, parameter
   const unknown = parameters.find((name) => !BULK_PARAMETERS.includes(name));
   if (unknown !== undefined)
     throw badRequest(`the parameter ${printableKey(unknown)} is unknown: use ${BULK_PARAMETERS.join(', ')}`);
+  for (const field of ['name', 'state', 'prefix'] as const)
+    if (parameters.includes(field) && !filter[field])
+      throw badRequest(`the parameter ${field} is empty: give a value, or omit it`);
   if (Object.values(filter).every((value) => value === undefined))
     throw badRequest('select the tasks with name=NAME, state=STATE or prefix=TEXT');
-  for (const field of ['name', 'prefix'] as const)
-    if (filter[field] === '') throw badRequest(`the parameter ${field} is empty: give a value, or omit it`);
   if (verb === 'retry' && filter.state === 'pending')
     throw badRequest('only failed tasks can be retried: smalti run-task runs a pending task now');
 }
