@@ -161,7 +161,7 @@ it('records every result if more attempts end at once than a handle may queue', 
 describe('the failure hook', () => {
   const onFailure = 'failed';
 
-  it('is called after a lost last attempt, without waiting for the rate', async () => {
+  it('is called after a lost last attempt, which needs no slot of the rate', async () => {
     const options = {
       onFailure,
       maxAttempts: 1,
