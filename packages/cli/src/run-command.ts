@@ -42,7 +42,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   const output = standardStreams(stdout);
   const [, script = '', ...args] = process.argv;
   const isNode = args[0] === 'node';
-  const stopFollowingParent = isWatched && !isNode ? exitWithParent() : undefined;
+  const stopFollowingParent = isWatched ? exitWithParent() : undefined;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
   const withPlugins = <Settings extends NodeConfig>(settings: Settings): Settings => ({
     ...settings,
@@ -51,7 +51,11 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   const code = await runProgram(
     args,
     {
-      node: (settings, keys) => runNodeProcess(settings, keys, deps),
+      node(settings, keys) {
+        // From here on, the node shuts down in order when its parent exits.
+        stopFollowingParent?.();
+        return runNodeProcess(settings, keys, deps);
+      },
       start: (settings) =>
         isWatched ? reportTrial(settings) : runStart(settings, program, bufferedStreams()),
       watch: (settings) => runWatch(settings, program, args, bufferedStreams()),
