@@ -6,6 +6,8 @@ import { AwaitedPromises } from './awaited.ts';
 import { Digest } from './digest.ts';
 import { EventQueue, type QueuedEvent } from './event-queue.ts';
 
+const ignore = (): void => {};
+
 /** The options of a {@link Simulation}. */
 export interface SimulationOptions {
   /** The same program with the same seed produces the same run. The default is 1. */
@@ -125,6 +127,8 @@ export class Simulation {
     return {
       cancel: () => {
         event.cancelled = true;
+        // The event stays in the queue until its time, and its callback may hold large buffers.
+        event.run = ignore;
       },
     };
   }
