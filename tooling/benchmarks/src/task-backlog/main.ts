@@ -11,7 +11,7 @@ const [count = 100_000, seconds = 30] = process.argv.slice(2).map(Number);
 const BATCH_TASKS = 500;
 const TICK_MS = 500;
 
-let [sentCount, latestMs] = [0, 0];
+let [sentCount, latestMs, tickDueAt] = [0, 0, 0];
 const machine = defineService({
   name: 'example.com/backlog',
   state: {},
@@ -21,6 +21,7 @@ const machine = defineService({
     },
     tick(_, __, { schedule, scheduledAt }) {
       if (scheduledAt !== undefined) latestMs = Math.max(latestMs, Date.now() - scheduledAt.getTime());
+      tickDueAt = Date.now() + TICK_MS;
       schedule('tick', TICK_MS, 'tick');
     },
   },
@@ -38,6 +39,8 @@ await member.commands.tick();
 const before = process.cpuUsage();
 await sleep(seconds * 1_000);
 const { user, system } = process.cpuUsage(before);
+// A tick that has never run is late too.
+latestMs = Math.max(latestMs, Date.now() - tickDueAt);
 process.stdout.write(
   `${count} waiting tasks: ${sentCount} attempts and ${((user + system) / 1_000).toFixed(0)} ms of CPU time in ${seconds} s; ` +
     `the other task was at most ${latestMs} ms late\n`,
