@@ -253,9 +253,10 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: "The reply to a command does not wait for the client's stores",
       marks: { 'holds-reply': 'reply(send)' },
     },
+  }),
+  ...bugsFor('packages/server/test/client/store-steps.test.ts', /waits for a new store/, {
     'new-store-holds-no-reply': {
       what: 'The reply to a resent command overtakes the stores, which still show the results of the last connection',
-      seed: 4,
       marks: { 'new-stores': 'true' },
     },
   }),

@@ -63,6 +63,8 @@ export class Deployment {
   drawCost: (() => number) | null = null;
   /** The time limit of a handler, in milliseconds. */
   timeLimitMs = 0;
+  /** The virtual time at which handlers have last stopped exceeding their limit. */
+  overrunEndedAt = Number.NEGATIVE_INFINITY;
   readonly version: number;
   readonly #cluster: Cluster;
   readonly #shape: ServiceShape;

@@ -169,6 +169,7 @@ async function overrunHandlers(cluster: Cluster): Promise<boolean> {
   if (apps.length > 0) sendEndlessQuery(cluster, world.random.pick(apps));
   await cluster.hold(3_000, 10_000);
   deployment.isSlow = null;
+  deployment.overrunEndedAt = world.sim.now;
   return true;
 }
 

@@ -14,6 +14,10 @@ const BURST_COST = 6;
  * the whole burst and its pauses.
  */
 const MAX_WAIT = { limits: 3, roundTrips: 4 };
+/**
+ * For this many time limits after an overrun, the calls of its caller wait for every pause, without a bound.
+ */
+const SUSPECT_LIMITS = 40;
 
 /**
  * Gives the handlers a cost in virtual time, while one process sends bursts of slow but legal calls. Its
@@ -22,6 +26,8 @@ const MAX_WAIT = { limits: 3, roundTrips: 4 };
  */
 export async function runGreedyCaller(cluster: Cluster, isAlone: boolean): Promise<boolean> {
   const [{ random }, deployment] = [cluster.world, cluster.deployment as Deployment];
+  const waitMs = deployment.overrunEndedAt + SUSPECT_LIMITS * deployment.timeLimitMs - cluster.world.sim.now;
+  if (isAlone && waitMs > 0) await cluster.hold(waitMs, waitMs);
   const [greedy, ...others] = random.shuffle(
     cluster.liveApps.filter((app) => app.isOpen && app.isRunning && deployment.offersServiceTo(app)),
   );
