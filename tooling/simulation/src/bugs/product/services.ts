@@ -214,15 +214,9 @@ export const SERVICE_BUGS: readonly Bug[] = [
   ...bugsFor(withPages, /^pages-agree.*never one state/, {
     'step-reads-newest-state': {
       what: 'The runs of a step read the newest state, so a write between them tears the page',
-      seed: 30,
+      seed: 156,
       maxSeeds: 200,
       marks: { 'step-pin': 'undefined' },
-    },
-    'moved-pin-marks-no-store': {
-      what: 'A store misses the writes between the pin of its step and its run',
-      seed: 30,
-      maxSeeds: 200,
-      marks: { 'moved-pin': 'false' },
     },
     'step-leaves-in-parts': {
       what: 'A step takes only as many stale stores as may run at once',
@@ -253,11 +247,16 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: "The reply to a command does not wait for the client's stores",
       marks: { 'holds-reply': 'reply(send)' },
     },
-  }),
-  ...bugsFor('packages/server/test/client/store-steps.test.ts', /waits for a new store/, {
     'new-store-holds-no-reply': {
       what: 'The reply to a resent command overtakes the stores, which still show the results of the last connection',
-      marks: { 'new-stores': 'true' },
+      seed: 4,
+      marks: { 'new-stores': '0' },
+    },
+  }),
+  ...bugsFor('packages/server/test/client/store-steps.test.ts', /is repeated if that state has moved/, {
+    'moved-pin-marks-no-store': {
+      what: 'A store misses the writes between the pin of its step and its run',
+      marks: { 'moved-pin': 'false' },
     },
   }),
   ...bugsFor(
