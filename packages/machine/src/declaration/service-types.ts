@@ -173,10 +173,10 @@ interface ActionOptions<Context, CommandNames> {
    */
   readonly concurrency?: number;
   /**
-   * At most `limit` attempts start within any `windowMs`, including retries, and across leader changes. A
-   * task that waits for the rate uses no attempt, and delays no task of another action or command. A longer
-   * `windowMs` can begin with a burst, because only the starts of the earlier rate are known. Default: no
-   * limit.
+   * At most `limit` attempts start within any `windowMs` of group time, including retries, and across leader
+   * changes. A task that waits for the rate uses no attempt, and delays no task of another action or command.
+   * A longer `windowMs` can begin with a burst, because only the starts of the earlier rate are known.
+   * Default: no limit.
    */
   readonly rateLimit?: RateLimit | false;
   /**
