@@ -236,6 +236,23 @@ describe('live queries', { timeout: 60_000 }, () => {
   });
 });
 
+it('a paged service runs no query after its group has closed', async () => {
+  const { machine, cluster, live, runs, next } = await start('member', true);
+  const ask = vi.spyOn(Object.getPrototypeOf(serviceOf(machine())) as ServiceHooks, 'ask');
+  onTestFinished(() => ask.mockRestore());
+  await next(live.count('a'));
+  const [service, [query]] = [ask.mock.contexts[0] as ServiceHooks, ask.mock.calls[0]];
+  // A store's step asks the service directly, so it can do so while the group closes its log.
+  const { close } = Object.getPrototypeOf(service);
+  let outcome: unknown;
+  vi.spyOn(service as ServiceHooks & { close(): void }, 'close').mockImplementation(async () => {
+    outcome = await new Promise((resolve) => service.ask(query, resolve));
+    close.call(service);
+  });
+  await cluster.run(cluster.node('n1').close());
+  expect({ outcome, runs }).toMatchObject({ outcome: { error: { code: 'GROUP_CLOSED' } }, runs: ['a'] });
+});
+
 it.each([false, true])(
   'a store shows a failed run until a write to what it has read (paging: %s)',
   async (paging) => {

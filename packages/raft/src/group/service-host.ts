@@ -1,5 +1,6 @@
 import { type AnyCheckedMachine, PluginMismatch } from '@smalti/core';
 import { isMarkedAsService, type ServiceHost, serviceOf, type TaskHooks } from '@smalti/core/internal';
+import { groupClosedError } from '../api/errors.ts';
 import { Handle, type HandlePort } from '../calls/handle.ts';
 import { prepareLimitMs } from '../engine/timing.ts';
 import { memoryShortageAdvice } from '../members/crowding.ts';
@@ -47,7 +48,11 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
       if (tightest?.use === undefined || (full.length > 0 && !full.includes(tightest.voter))) return null;
       return `On ${tightest.voter}, ${memoryShortageAdvice(tightest.use, 'delete data')}`;
     },
-    checkReads: () => machine.checkReads(),
+    checkReads() {
+      // A closing group releases its views some time before it closes the state machine.
+      if (machine.views !== null && group.health.isClosed) throw groupClosedError('none');
+      machine.checkReads();
+    },
   };
 }
 

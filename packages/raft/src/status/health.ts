@@ -27,6 +27,10 @@ export class Health {
     return this.#fault;
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   /** True once the group has been closed, stopped or removed. */
   get isEnded(): boolean {
     return this.#closed || this.#fault !== null || this.#removalError !== null;
