@@ -221,10 +221,13 @@ describe('the page', () => {
     const page = withFigures(OLD_PAGE, [{ ...writes, ...origin }]);
     expect(page).toContain('| 1 connection, cold | etcd 3.4.23 (2022) | etcd is 1.4 × as fast |');
     expect(page).toContain('| 64 connections | etcd 3.5.16 (2024) | Smalti is 3.0 × as fast |');
-    expect(withWriteRatios('Write throughput is high with a single connection.', [writes])).toBe(
-      "Write throughput is 3.0 times etcd's with many connections, and 0.70 to 1.2 times with a single connection.",
+    const machine = '1 May 2027: 2 cores (Intel(R) Xeon(R)), 24 GiB';
+    expect(
+      withWriteRatios('Write throughput is high with a single connection.', [{ ...writes, machine }]),
+    ).toBe(
+      "Write throughput on 2 cores (Intel(R) Xeon(R)) is 3.0 times etcd's with many connections, and 0.70 to 1.2 times with a single connection.",
     );
-    expect(() => withWriteRatios('# Smalti', [writes])).toThrow('has no place for figures');
+    expect(() => withWriteRatios('# Smalti', [{ ...writes, machine }])).toThrow('has no place for figures');
   });
 
   test.each([false, true])(

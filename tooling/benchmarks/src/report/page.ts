@@ -31,7 +31,6 @@ const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   return: { workload: 'catch-up with 900 MB of JSON', peer: 'etcd' },
   checkpoint: null,
   machines: null,
-  'set-release': null,
   'busy-write': null,
   'busy-failover': null,
   scale: null,
@@ -84,7 +83,7 @@ function ratioRows(result: Result): string[] {
   return rows.map((cells, i) => `| ${i === 0 ? workload : ''} | ${cells} |`);
 }
 
-const WRITES_SENTENCE = /Write throughput is [^:]+ with a single connection/;
+const WRITES_SENTENCE = /Write throughput [^:]+ with a single connection/;
 /** The rows of the README's table of catch-ups: each label, with its benchmark and test case. */
 const README_CATCH_UPS = [
   ['a new member, 90 MB', 'join-link', ''],
@@ -113,11 +112,13 @@ export function withCatchUpRatios(readme: string, results: readonly Result[]): s
 }
 
 /**
- * Returns the README with the page's ratios for writes.
+ * Returns the README with the page's ratios for writes, and the processor that they were measured on.
  * @throws Error if the README lacks the sentence that quotes them.
  */
-export function withWriteRatios(readme: string, results: readonly Result[]): string {
-  const headlines = results.filter(({ name }) => name === 'set').flatMap(listHeadlines);
+export function withWriteRatios(readme: string, results: readonly PublishedResult[]): string {
+  const writes = results.filter(({ name }) => name === 'set');
+  const headlines = writes.flatMap(listHeadlines);
+  const processor = writes[0]?.machine.match(/\d+ cores \(.*?\)(?=,|$)/)?.[0];
   const range = (lines: RegExp): string => {
     const ratios = headlines.filter(({ line }) => lines.test(line)).map(({ ratio }) => ratio);
     return [...new Set([Math.min(...ratios), Math.max(...ratios)].map(formatRatio))].join(' to ');
@@ -125,7 +126,7 @@ export function withWriteRatios(readme: string, results: readonly Result[]): str
   return replaceInReadme(
     readme,
     WRITES_SENTENCE,
-    `Write throughput is ${range(/ connections/)} times etcd's with many connections, and ${range(/^1 connection/)} times with a single connection`,
+    `Write throughput on ${processor} is ${range(/ connections/)} times etcd's with many connections, and ${range(/^1 connection/)} times with a single connection`,
   );
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { EmbeddedCluster, type EmbeddedTask } from '../systems/embedded.ts';
 import { buildHashicorpRaft } from '../systems/hashicorp-raft.ts';
 import { ORDER_MACHINES } from '../systems/order-machines.ts';
-import { ROOT, withRelease } from '../systems/smalti.ts';
+import { ROOT } from '../systems/smalti.ts';
 import { BARE_PIPELINE, HASHICORP_RAFTS } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
@@ -112,15 +112,15 @@ async function measureMachine(machine: string, folder: string, size: RunSize): P
   return (await measure(command, ROOT, new Map([[machine, ORDER_WORK]]), size)).get(machine) as Measured;
 }
 
-/** Compares the kinds of machine in `lines` with one kind of a release, which runs once in a round. */
-function compareMachines(
-  builds: readonly Build[],
-  lines: readonly string[],
-  baseline: keyof typeof ORDER_MACHINES,
-  release: string,
-): Omit<Row, 'name'> {
-  const current = builds.map(
-    ({ name, about, root }): Contender => ({
+export function machinesRow(builds: readonly Build[]): Row {
+  const lines = Object.keys(ORDER_MACHINES);
+  return {
+    name: 'machines',
+    title: `Custom state machines, objects of six fields, ${ORDER_WORK.inFlight} in flight on the leader, three processes`,
+    unit: 'a second',
+    each: 'command',
+    lines,
+    contenders: builds.map(({ name, about, root }) => ({
       name,
       about,
       needs: [],
@@ -130,38 +130,7 @@ function compareMachines(
           all.set(line, await measureMachine(line, join(root, 'packages/smalti'), size));
         return all;
       },
-    }),
-  );
-  const released: Contender = {
-    name: `${baseline} of ${release}`,
-    about: 'the recorded bundle of that release',
-    needs: [],
-    async measure(size) {
-      const measured = await withRelease(release, (folder) => measureMachine(baseline, folder, size));
-      return new Map(lines.map((line) => [line, measured]));
-    },
-  };
-  return {
-    title: `Custom state machines, objects of six fields, ${ORDER_WORK.inFlight} in flight on the leader, three processes`,
-    unit: 'a second',
-    each: 'command',
-    lines,
-    contenders: [...current, released],
-  };
-}
-
-export function machinesRow(builds: readonly Build[]): Row {
-  return {
-    name: 'machines',
-    ...compareMachines(builds, Object.keys(ORDER_MACHINES), 'defineMachine', '0.5.0'),
-  };
-}
-
-export function serviceReleaseRow(builds: readonly Build[]): Row {
-  return {
-    ...compareMachines(builds, ['defineService'], 'defineService', '0.6.0'),
-    name: 'service-release',
-    title: `A service, ${ORDER_WORK.inFlight} commands in flight on the leader, compared with release 0.6.0`,
+    })),
   };
 }
 

@@ -10,7 +10,7 @@ import {
   restartRow,
 } from './catch-up.ts';
 import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
-import { embeddedRow, groupsRow, machinesRow, serviceReleaseRow, sizesRow } from './embedded.ts';
+import { embeddedRow, groupsRow, machinesRow, sizesRow } from './embedded.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
 import { liveViewersRow } from './live-viewers.ts';
@@ -22,7 +22,7 @@ import type { Build, Row } from './row.ts';
 import { scaleRows } from './scale.ts';
 import { joinLinkRow, returnRow } from './slow-link.ts';
 import { steadyRow } from './steady.ts';
-import { getCommandRow, pipelineRow, scriptRow, setCommandRow, setReleaseRow } from './throughput.ts';
+import { getCommandRow, pipelineRow, scriptRow, setCommandRow } from './throughput.ts';
 
 /** Returns all benchmarks in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[], scaleSteps: readonly string[] | null = null): Row[] {
@@ -54,9 +54,7 @@ export function allRows(builds: readonly Build[], scaleSteps: readonly string[] 
     restartCheckpointRow,
     restartManyRow,
     machinesRow,
-    serviceReleaseRow,
     liveViewersRow,
-    setReleaseRow,
     busyWriteRow,
     busyFailoverRow,
     pagingRow,

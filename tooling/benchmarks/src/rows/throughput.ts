@@ -1,11 +1,10 @@
-import { join } from 'node:path';
 import { histogramFromCounts } from '../distribution.ts';
 import type { LoadFigures, LoadTask } from '../load/load-task.ts';
 import { loadScript, requestAndReply } from '../load/resp-load-client.ts';
 import { fillKeys, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';
-import { SmaltiMembers, withRelease } from '../systems/smalti.ts';
+import { SmaltiMembers } from '../systems/smalti.ts';
 import { BARE_SERVER, listEtcds, REDIS } from './peers.ts';
 import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
@@ -154,33 +153,6 @@ export function setCommandRow(builds: readonly Build[]): Row {
       })),
       bareServerContender(loads),
     ],
-  };
-}
-
-const COMPARED_RELEASE = '0.6.0';
-
-export function setReleaseRow(builds: readonly Build[]): Row {
-  const lines = new Map([
-    [SINGLE_CONNECTION_LABEL, { connections: 1, depth: 1 }],
-    ['64 connections', { connections: 64, depth: 1 }],
-  ]);
-  const loads: Loads = { operation: 'set', lines };
-  const released: Contender = {
-    name: `smalti ${COMPARED_RELEASE}`,
-    about: 'the recorded bundle of that release',
-    needs: [],
-    measure: (size) =>
-      withRelease(COMPARED_RELEASE, (folder) =>
-        measureOn(loads, () => SmaltiMembers.start({ program: join(folder, 'dist/main.js') }))(size),
-      ),
-  };
-  return {
-    name: 'set-release',
-    title: `SET, ${ITEM_BYTES} B, on a quiet host, compared with release ${COMPARED_RELEASE}`,
-    unit: 'a second',
-    each: 'SET',
-    lines: [...lines.keys()],
-    contenders: [...smaltiContenders(builds, loads), released],
   };
 }
 

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
@@ -16,23 +15,9 @@ export function programOf(root: string): string {
   return join(root, 'apps/node-cluster/dist/main.js');
 }
 
-/** Unpacks the recorded bundle of a release into a folder, which is removed after `use`. */
-export async function withRelease<T>(version: string, use: (folder: string) => Promise<T>): Promise<T> {
-  const folder = makeScratch();
-  try {
-    const archive = join(ROOT, 'tooling/compatibility/released', version, 'program.tar.gz');
-    execFileSync('tar', ['-C', folder, '-xzf', archive]);
-    return await use(folder);
-  } finally {
-    removeScratch(folder);
-  }
-}
-
 export interface SmaltiSettings {
   /** The root of a built checkout. */
   readonly root?: string;
-  /** The `smalti` command to run, by default that of `root`. */
-  readonly program?: string;
   /** The contents of the configuration file. */
   readonly config?: object;
   /**
@@ -86,13 +71,12 @@ export class SmaltiMembers implements Members {
 
   private constructor({
     root = ROOT,
-    program = programOf(root),
     config = {},
     serviceModule,
     directory = makeScratch(),
   }: SmaltiSettings) {
     this.#directory = directory;
-    this.#program = program;
+    this.#program = programOf(root);
     this.#portFlags = serviceModule === undefined ? ['resp', 'http', 'listen'] : ['http', 'listen'];
     const configFile = serviceModule === undefined ? 'config.json' : 'config.mjs';
     const files = {
