@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { RejectCommand } from '@smalti/core';
+import { RejectCommand, SmaltiError } from '@smalti/core';
 import type { ServiceHost, TaskFilter } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { CallFlag } from '../src/formats/raw-call.ts';
@@ -29,6 +29,8 @@ const failure = { reason: 'r', message: 'm' };
 class Leader extends ServiceReplica {
   /** The names of the runner's calls. */
   readonly sent: string[] = [];
+  /** A full queue refuses the next call with each of these names. */
+  readonly overloaded = new Set<string>();
 
   constructor(host: Partial<ServiceHost> = {}, create = () => service()) {
     super(create, { maxCommandBytes: 10_000, ...host });
@@ -55,6 +57,7 @@ class Leader extends ServiceReplica {
     const execute = async (call: unknown) => {
       this.sent.push((call as MachineCommand).name);
       await null;
+      if (this.overloaded.delete((call as MachineCommand).name)) throw new SmaltiError('OVERLOADED', 'full');
       const result = this.round(call)[0] ?? this.round(call)[0];
       if (typeof result === 'string') throw new Error(result, { cause: new RejectCommand(result, result) });
       return { result };
@@ -423,6 +426,21 @@ it('a repetition is planned only once the version of its command is active', asy
   leader.version = 2;
   await leader.lead();
   expect(leader.sent).toEqual(['@plan']);
+});
+
+it('sends the firing of a claimed command again after a full queue has refused it', async () => {
+  const timers: (() => void)[] = [];
+  const setTimer = (_ms: number, run: () => void) => {
+    timers.push(run);
+    return { cancel() {} };
+  };
+  const leader = new Leader({ clock: { now: () => 0, wallNow: () => 0, setTimer } });
+  leader.plan('a', 0, 'note');
+  leader.overloaded.add('@fire');
+  await leader.lead();
+  for (const run of timers.splice(0)) run();
+  await new Promise(setImmediate);
+  expect([leader.sent, leader.notes]).toEqual([['@claim', '@fire', '@fire'], 'x']);
 });
 
 describe('tasks without a handler', () => {

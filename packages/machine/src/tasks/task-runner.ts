@@ -480,13 +480,15 @@ export class TaskRunner {
   async #execute(...call: TaskCall): Promise<unknown> {
     // A slow command parks its session, in which no claim and no result may wait.
     const session = call[0] === '@fire' ? this.#freeSession() : 0;
-    // Many attempts can end at once. If a full queue lost their results, they would run again.
-    const isResult = call[0] === '@done' || call[0] === '@defer';
+    // After a claim, a call that a full queue refuses would use up the attempt. Others wait for the next
+    // poll.
+    const followsClaim =
+      call[0] === '@done' || call[0] === '@defer' || (call[0] === '@fire' && call[1].attempts > 0);
     for (;;) {
       try {
         return (await this.#leadership.execute(encodeTaskCall(...call), session)).result;
       } catch (error) {
-        if (!isResult || (error as SmaltiError).code !== 'OVERLOADED' || this.#leadership.signal.aborted)
+        if (!followsClaim || (error as SmaltiError).code !== 'OVERLOADED' || this.#leadership.signal.aborted)
           throw error;
         await this.#sleep(RETRY_MS);
       }
