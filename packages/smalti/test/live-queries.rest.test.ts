@@ -241,7 +241,7 @@ it('a paged service runs no query after its group has closed', async () => {
   const ask = vi.spyOn(Object.getPrototypeOf(serviceOf(machine())) as ServiceHooks, 'ask');
   onTestFinished(() => ask.mockRestore());
   await next(live.count('a'));
-  const [service, [query]] = [ask.mock.contexts[0] as ServiceHooks, ask.mock.calls[0]];
+  const [service, query] = [ask.mock.contexts[0] as ServiceHooks, ask.mock.calls[0]?.[0]];
   // A store's step asks the service directly, so it can do so while the group closes its log.
   const { close } = Object.getPrototypeOf(service);
   let outcome: unknown;
