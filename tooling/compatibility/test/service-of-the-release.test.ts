@@ -29,7 +29,7 @@ it('testService refuses a service of 0.6.0', () => {
 
 it("a node of 0.6.0 refuses today's service", async () => {
   const opening = released.openSmalti({ machine: defineService(declaration) }).then((node) => node.close());
-  await expect(opening).rejects.toMatchObject(refusal(/state-machine 3.*upgrade/));
+  await expect(opening).rejects.toMatchObject(refusal(/state-machine 4.*upgrade/));
 });
 
 it('restore, recover and dump accept a service of 0.6.0, whose signature is unchanged', async () => {

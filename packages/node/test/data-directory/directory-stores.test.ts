@@ -217,8 +217,13 @@ it.each([
 ] as const)('%s from the lock of a log store plugin results in %s', async (code, result, meaning) => {
   const plugins = new NodePlugins({
     logStore: (context) => {
-      context.disk.lock = (path, done) =>
-        process.nextTick(done, new DiskError(meaning, path, code, { code }));
+      // An assignment to the store's disk would replace only the store's own calls.
+      const lock = vi
+        .spyOn(Object.getPrototypeOf(context.disk) as typeof context.disk, 'lock')
+        .mockImplementation((path, done) =>
+          process.nextTick(done, new DiskError(meaning, path, code, { code })),
+        );
+      onTestFinished(() => lock.mockRestore());
       return memoryStore(context);
     },
   });

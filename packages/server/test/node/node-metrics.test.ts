@@ -96,7 +96,7 @@ describe('the metrics of a node', () => {
     createApp(service, silentLogger, { maxValueBytes: 1, adminToken: null });
     workerCountsOf(group.machine).add('payouts', 1);
     const calls = [{ kind: 'command', name: 'hold', outcomes: { ok: 0 } }];
-    const stats = () => ({ calls, maps: [], scheduled: [], liveQueries: 0 });
+    const stats = () => ({ calls, maps: [], indexes: [], scheduled: [], unhandledTasks: [], liveQueries: 0 });
     Object.assign(group.machine, { [SERVICE]: { stats } });
     const absent = metrics
       .read()
