@@ -39,6 +39,7 @@ const SERVICE_SEEDS = [
   'service-29',
   'paged-service-7004',
   'service-467',
+  'service-10',
 ];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
