@@ -16,7 +16,7 @@ import {
 } from './panels.ts';
 import { fetchJson, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, showCurrentRoute } from './router.ts';
-import { showTaskWarnings } from './service-view.ts';
+import { showTaskWarnings } from './tasks-view.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 /** The number of consecutive failed polls after which the page shows a notice. */

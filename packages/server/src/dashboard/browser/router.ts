@@ -4,8 +4,9 @@ import { byId } from './dom.ts';
 import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
 import { loadRows } from './rows-view.ts';
-import { loadService, loadTasks, showTaskWarnings } from './service-view.ts';
+import { loadService } from './service-view.ts';
 import { loadStoredSchedules } from './stored-schedules-view.ts';
+import { loadTasks, showTaskWarnings } from './tasks-view.ts';
 
 /** A page of the dashboard. */
 export interface Route {

@@ -184,7 +184,7 @@ function fieldsOf(value: unknown): ReadonlyMap<string, unknown> | null {
 }
 
 /**
- * Strings keep their quotes, because an index tells `"1"` from `1`. A missing field leaves its cell empty.
+ * Strings keep their quotes, because `"1"` and `1` differ in an index. A missing field leaves its cell empty.
  */
 export function formatCell(value: unknown): string {
   const text = JSON.stringify(value) ?? '';
