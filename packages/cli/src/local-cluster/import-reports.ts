@@ -7,7 +7,7 @@ import { sendToParent } from './ipc-messages.ts';
 
 /** The variable that marks such a child. */
 const WATCHED_VARIABLE = '__WATCHED_BY_SMALTI';
-/** What `require` appends to a path that does not exist. */
+/** `require` tries these suffixes to resolve a path. */
 const REQUIRE_SUFFIXES = ['', '.js', '.json', '/index.js'];
 const MISSING = 'missing';
 
@@ -81,7 +81,7 @@ export function reportImportsIfWatched(): boolean {
   return true;
 }
 
-/** Returns the files whose change can change what an import loads. Installed packages are left out. */
+/** Returns the files that determine the module that an import loads. Installed packages are left out. */
 export function filesOfImport(specifier: string, importer: string | undefined, url: string): string[] {
   const path = pathOf(url);
   if (path === null || isInstalled(path)) return [];

@@ -5,7 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { isInstalled } from '../local-cluster/import-reports.ts';
 
-/** How many callers are listed, since the mistake is often in the caller of the function that throws. */
+/** A location lists this many frames, since the mistake is often in a caller of the throwing function. */
 const MAX_FRAMES = 3;
 /** The start of the URLs of Smalti's own code, which can lie outside `node_modules`. */
 const OWN_URL =

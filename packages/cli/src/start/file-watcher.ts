@@ -1,9 +1,7 @@
 import type { Clock } from '@smalti/core';
 import { type ImportedFile, stampOf } from '../local-cluster/import-reports.ts';
 
-/**
- * How often the files are checked, and how long they must stay the same before an edit counts as complete.
- */
+/** The files are checked at this interval. An edit is complete after one interval without a change. */
 const POLL_INTERVAL_MS = 100;
 
 /**

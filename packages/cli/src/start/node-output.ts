@@ -6,9 +6,9 @@ const WARN_LEVEL = 40;
 const INTERNAL_FRAME_PATTERN = /\n +at .*(?:[\\/]node_modules[\\/]@?smalti[\\/]|[( ]node:|evalmachine\.).*/g;
 
 /**
- * Returns what `smalti start --watch` prints for a line of a node's output, or null. It prints all that the
- * application writes. Of the node's log it prints the warnings and errors, which include the handlers'
- * exceptions.
+ * Formats a line of a node's output for `smalti start --watch`, or returns null to omit the line. The
+ * application's output is always printed. Of the node's log, only warnings and errors are printed, which
+ * include the handlers' exceptions.
  * @param isStopping true if all nodes are stopping. Their warnings about each other are expected then.
  */
 export function formatNodeOutput(id: string, line: string, isStopping: boolean): string | null {

@@ -10,7 +10,7 @@ import type { ClusterSettings } from './supervisor.ts';
 import { startTrial, type Trial } from './trial-load.ts';
 
 /**
- * How long the nodes may take to stop before a restart. Killing a node is safe. Without that, each restart
+ * A restart kills the nodes after this time, which is safe. Without that limit, each restart
  * would wait for slow actions, and for the leader's transfer to a peer that is stopping too.
  */
 const RESTART_GRACE_MS = 250;

@@ -10,9 +10,9 @@ import { ExitCode } from '../terminal/output.ts';
 import { clusterSettings } from './run-start.ts';
 import type { ClusterSettings } from './supervisor.ts';
 
-/** How long to wait for the rest of the output of a process that has exited. */
+/** The output of a process that has exited may take this long to arrive. */
 const OUTPUT_GRACE_MS = 100;
-/** How long the application's `exit` handlers may take before the process is killed. */
+/** The application's `exit` handlers may take this long before the process is killed. */
 const EXIT_GRACE_MS = 2_000;
 
 /** The settings of an application that loads, or else its output and its error. */

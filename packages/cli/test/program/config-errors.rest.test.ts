@@ -84,7 +84,7 @@ function write(path: string, text: string): string {
   return path;
 }
 
-/** What each run has printed, by the name of its case. */
+/** The output of each run, by the name of its case. */
 let lines: Record<string, string>;
 
 beforeAll(async () => {

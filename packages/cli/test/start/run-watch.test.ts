@@ -16,7 +16,7 @@ function deferred<T>() {
   return { promise, ...controls };
 }
 
-/** Runs a loop whose files, time and processes move only when the test says so. */
+/** Runs a loop whose files, time and processes the test controls. */
 function startLoop() {
   const events: string[] = [];
   const stamps = new Map<string, number>();
@@ -53,7 +53,7 @@ function startLoop() {
     () => print('ended'),
     (error) => print(`threw ${error.code}`),
   );
-  /** Returns what has happened since the last call. */
+  /** Returns the events since the last call. */
   const settle = async (): Promise<string[]> => {
     await new Promise(setImmediate);
     return events.splice(0);

@@ -63,7 +63,7 @@ export type DeclaredIndex = IndexDeclaration & Layout;
 export interface Progress {
   /** The next row key of a backfill, or the next position of a scan, as a binary string. */
   readonly from: string;
-  /** Why the next row cannot be added: its entry fits neither in the memory nor in a command. */
+  /** It is set if the next row's entry exceeds the free `memory`, or the `size` limit of a command. */
   readonly obstacle: 'memory' | 'size' | null;
   /** The number of rows that have the values of the row before them. */
   readonly duplicates: number;

@@ -1,4 +1,4 @@
-// This file holds what one replica knows about its indexes besides its state: the indexes that its own code
+// This file holds the facts about indexes that are local to one replica: the indexes that its own code
 // declares, and whether it trusts the stored ones.
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';

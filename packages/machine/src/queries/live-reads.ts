@@ -58,7 +58,7 @@ export class LiveReads {
   #bytes = 0;
   #changeCount = 0;
 
-  /** The number of changes that were reported so far. It tells which of them a snapshot lacks. */
+  /** The number of changes that were reported so far. A snapshot lacks all changes after its count. */
   get changeCount(): number {
     return this.#changeCount;
   }

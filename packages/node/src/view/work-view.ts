@@ -226,7 +226,7 @@ export interface TaskListing extends Listing {
 export interface UnhandledTasks {
   readonly name: string;
   readonly pending: number;
-  /** The warning names the node and the handler, and says what to do. */
+  /** The warning names the node, the handler and the remedy. */
   readonly warning: string;
 }
 
@@ -265,7 +265,7 @@ export interface IndexReport {
   readonly rows: number;
   /** The number of rows that have an entry or, while `checking`, that have been checked. */
   readonly rowsDone: number;
-  /** Why a build waits: a row's entry does not fit in the `memory`, or its `size` exceeds a command's. */
+  /** A build waits while a row's entry does not fit in the `memory`, or its `size` exceeds a command's. */
   readonly obstacle: 'memory' | 'size' | null;
   /** The key of the row at which a build waits. Only `/admin/service` has this field. */
   readonly obstacleKey?: string | null;
@@ -273,7 +273,7 @@ export interface IndexReport {
   readonly duplicates: number;
   /** The keys of the first two rows with the same values. Only `/admin/service` has this field. */
   readonly duplicateKeys?: readonly string[];
-  /** Each warning says what needs care, and what to do. */
+  /** Each warning names a problem and its remedy. */
   readonly warnings: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 // This file serves the stores of one connection, so that a page never shows a combination of results that did
 // not exist. The stores move in *steps*: the stale ones run on one pinned state, and their results leave in
-// one frame. The others need no run, because no write has changed what they have read.
+// one frame. The others need no run, because no write has touched their read sets.
 import { type Clock, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
 import {
   type DefinedCall,

@@ -288,7 +288,7 @@ export interface IndexStatus {
   readonly rows: number;
   /** The number of rows that have an entry or, while `checking`, that have been checked. */
   readonly rowsDone: number;
-  /** Set while a build waits at the row `key`, whose entry fits neither in the memory nor in a command. */
+  /** Set while a build waits at the row `key`, whose entry does not fit in the memory or in a command. */
   readonly obstacle: { readonly kind: 'memory' | 'size'; readonly key: string } | null;
   /** The number of rows that had the values of another row at the last check. */
   readonly duplicates: number;

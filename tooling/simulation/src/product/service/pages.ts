@@ -37,7 +37,7 @@ interface OpenStore {
   isExcused: boolean;
 }
 
-/** Gives each client a page with several stores, and compares what the page shows with the ledger. */
+/** Gives each client a page with several stores, and compares the page's results with the ledger. */
 export class Pages {
   readonly #cluster: Cluster;
   readonly #pages: Page[] = [];

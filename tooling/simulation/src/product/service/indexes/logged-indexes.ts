@@ -41,7 +41,7 @@ export function readCatalog(store: Pick<RawStore, 'get'>): Catalog {
   return stored === undefined ? { lastId: 0, indexes: [], garbage: [] } : decode(stored);
 }
 
-/** Follows the cards and the catalog in the committed writes, and checks what each leader does to them. */
+/** Follows the cards and the catalog in the committed writes, and checks each leader's changes. */
 export class LoggedIndexes {
   /** The code of each term's leader. The terms that a restored cluster replays have none. */
   readonly leaders = new Map<number, IndexCode>();
