@@ -154,6 +154,7 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
   });
 
   it('compiles the apps, and exports of every kind of value', () => {
+    installLibraries('tooling/docs-examples', typed);
     const paths = [
       'apps/seats/src',
       'apps/seats/page',

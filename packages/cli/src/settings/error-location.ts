@@ -7,14 +7,14 @@ import { isInstalled } from '../local-cluster/import-reports.ts';
 
 /** A location lists this many frames, since the mistake is often in a caller of the throwing function. */
 const MAX_FRAMES = 3;
-/** The start of the URLs of Smalti's own code, which can lie outside `node_modules`. */
-const OWN_URL =
-  // A linked checkout has all packages in one folder.
-  /^.*\/packages\/(?=(?:cli|server)\/(?:src|dist)\/)/.exec(import.meta.url)?.[0] ??
-  // A built package has its files in `dist`.
-  /^.*\/dist\//.exec(import.meta.url)?.[0] ??
-  // In any other bundle, only this file is known to be Smalti's.
-  import.meta.url;
+/**
+ * Matches the start that this file's frame shares with Smalti's other code, which can lie outside
+ * `node_modules`. A linked checkout has all packages in one folder, and a built package has its files in
+ * `dist`. In any other bundle, only this file is known to be Smalti's.
+ */
+const OWN_PATH_PATTERN =
+  /^.*[\\/]packages[\\/](?=(?:cli|server)[\\/](?:src|dist)[\\/])|^.*[\\/]dist[\\/]|^.*:(?=\d+:\d+$)/;
+const OWN_PATH = OWN_PATH_PATTERN.exec(framesOf(new Error())[0] ?? '')?.[0];
 /** Node.js starts the stack of an error in compiling or linking a module with its file and line. */
 const STACK_HEADING_PATTERN = /^(.+):(\d+)\n/;
 
@@ -41,7 +41,7 @@ export function importErrorLocation(error: Error, entry: string): string | null 
 
 /** Returns true if the file or frame belongs to a library, or to Smalti and the script that runs it. */
 function isLibrary(path: string): boolean {
-  if (path.startsWith(toPath(OWN_URL))) return true;
+  if (OWN_PATH !== undefined && path.startsWith(OWN_PATH)) return true;
   return isInstalled(path) || path.startsWith(`${process.argv[1]}:`);
 }
 
