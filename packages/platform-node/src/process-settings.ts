@@ -1,8 +1,14 @@
 /* The flags and the resource limits with which this process runs. */
 import { readFileSync } from 'node:fs';
 
+/** The parts of `process` that hold its options. Published declarations may not need `@types/node`. */
+export interface ProcessOptions {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly execArgv: readonly string[];
+}
+
 /** Returns the options of Node.js from `NODE_OPTIONS`, followed by those of the command line. */
-export function listNodeOptions({ env, execArgv }: Pick<NodeJS.Process, 'env' | 'execArgv'>): string[] {
+export function listNodeOptions({ env, execArgv }: ProcessOptions): string[] {
   return [...(env.NODE_OPTIONS ?? '').split(/\s+/), ...execArgv];
 }
 

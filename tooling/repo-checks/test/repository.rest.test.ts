@@ -56,7 +56,7 @@ describe('this repository', () => {
     expect(checkExamples(examples).map(format)).toEqual([]);
   });
 
-  it.each(oneIn(2, ['Node.js', 'DOM'] as const))(
+  it.each(oneIn(2, ['DOM', 'Node.js'] as const))(
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {

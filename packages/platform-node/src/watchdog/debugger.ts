@@ -3,7 +3,7 @@
  * call. An open inspector is not enough: a flag or an environment variable must also announce the debugger.
  */
 import { isMainThread } from 'node:worker_threads';
-import { listNodeOptions } from '../process-settings.ts';
+import { listNodeOptions, type ProcessOptions } from '../process-settings.ts';
 
 /** The flags that open the inspector. `--inspect-port` only configures it. */
 const INSPECT_FLAG = /^"?--inspect([-_](brk|brk[-_]node|wait))?(=|"?$)/;
@@ -34,7 +34,7 @@ export function isDebugged(): boolean {
 }
 
 /** Returns true if the flags or the environment of the process announce a debugger. */
-export function expectsDebugger({ env, execArgv }: Pick<NodeJS.Process, 'env' | 'execArgv'>): boolean {
+export function expectsDebugger({ env, execArgv }: ProcessOptions): boolean {
   return (
     /^(1|true)$/i.test(env.SMALTI_DEBUGGER ?? '') ||
     EDITOR_VARIABLES.some((name) => env[name]) ||
