@@ -1,11 +1,14 @@
 /** `node src/indexes/main.ts [rows...]` measures the CPU time of indexes, and a backfill for each size. */
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
+import { NODE_OPTIONS } from '../node-options.ts';
 import { residentMemory } from '../resident-memory.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { Worker } from '../systems/child.ts';
 import { measureCosts } from './costs.ts';
 import type { BackfillResult, MemberTask } from './member.ts';
+
+const PROGRAM = join(import.meta.dirname, 'member.ts');
 
 const given = process.argv.slice(2).map(Number);
 const sizes = given.length > 0 ? given : [100_000, 1_000_000];
@@ -20,7 +23,7 @@ async function measureBackfill(rows: number): Promise<void> {
   for (const phase of ['fill', 'backfill'] as const) {
     const members = addresses.map((_, index) => {
       const task: MemberTask = { phase, rows, index, addresses, data: join(directory, String(index)) };
-      return new Worker(process.execPath, [join(import.meta.dirname, 'member.ts'), JSON.stringify(task)]);
+      return new Worker(process.execPath, [PROGRAM, JSON.stringify(task)], { NODE_OPTIONS });
     });
     const results = await Promise.all(members.map((member) => member.next<BackfillResult | null>()));
     for (const [index, result] of results.entries()) {

@@ -34,7 +34,9 @@ const options = {
   listen: addresses[index] as string,
   peers: addresses.toSpliced(index, 1),
   key: 'k'.repeat(64),
+  // The smallest backfill must fill each of these buffers, or they would look like growth.
   paging: { cacheBytes: 4 * 2 ** 20, overlayBytes: 16 * 2 ** 20 },
+  limits: { windowBytes: 4 * 2 ** 20, maxInflightBytes: 2 ** 20 },
 };
 
 async function report(result: unknown): Promise<void> {
