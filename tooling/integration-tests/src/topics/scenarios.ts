@@ -236,6 +236,10 @@ async function checkUpgrade(cluster: Cluster): Promise<void> {
     await cluster.untilLeader();
   }
   await cluster.until('version 4', () => cluster.member('n1').group.status().machineVersion.inForce >= 4);
+  // Two followers may still be reconnecting, and only connected nodes exchange messages.
+  await cluster.until('all bonds', () =>
+    cluster.ids.every((id) => cluster.member(id).group.status().bonds.length === 2),
+  );
   const received = await listen(cluster, 'n2', 'news');
   await publish(cluster, 'n1', 'news', 'upgraded');
   await cluster.sleep(200);
