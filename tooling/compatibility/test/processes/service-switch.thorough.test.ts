@@ -135,7 +135,7 @@ const service = defineService({
   state: {},
   commands: { roll: () => Math.random() },
 });
-const REFUSAL = { code: 'PLUGIN_MISMATCH', message: expect.stringMatching(/state-machine 3.*upgrade/) };
+const REFUSAL = { code: 'PLUGIN_MISMATCH', message: expect.stringMatching(/state-machine 4.*upgrade/) };
 
 it.each(['released', 'current'])('join of 0.5.0 refuses a service, with the %s core', async (core) => {
   using folder = scratchFolder();
