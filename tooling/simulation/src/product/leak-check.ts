@@ -31,6 +31,8 @@ const reservations = new WeakMap<Member, Set<Admitted>>();
 export function trackReservations(world: World, member: Member): void {
   const [gateway, open] = [gatewayOf(member), new Set<Admitted>()];
   const [admit, release] = [gateway.admit.bind(gateway), gateway.release.bind(gateway)];
+  // A node with a slow load can admit a command before its start resolves, and so before this call.
+  const released = new WeakSet<Admitted>();
   reservations.set(member, open);
   gateway.admit = (...args) => {
     const verdict = admit(...args);
@@ -38,8 +40,10 @@ export function trackReservations(world: World, member: Member): void {
     return verdict;
   };
   gateway.release = (admitted) => {
-    if (!open.delete(admitted))
+    if (released.has(admitted))
       world.fail('nothing-is-left', `the memory reservation of ${admitted.command.op} was released twice`);
+    open.delete(admitted);
+    released.add(admitted);
     release(admitted);
   };
 }
