@@ -34,7 +34,7 @@ const options = {
   listen: addresses[index] as string,
   peers: addresses.toSpliced(index, 1),
   key: 'k'.repeat(64),
-  // The smallest backfill must fill each of these buffers, or they would look like growth.
+  // These limits are small, because a buffer that fills only in the longer runs looks like growth.
   paging: { cacheBytes: 4 * 2 ** 20, overlayBytes: 16 * 2 ** 20 },
   limits: { windowBytes: 4 * 2 ** 20, maxInflightBytes: 2 ** 20 },
 };
