@@ -42,6 +42,7 @@ export class Skips {
   readonly #skipEntries = new Map<string, SkipAt>();
   /** State machine failures, by member and entry. */
   readonly #failureKeys = new Set<string>();
+  #repeatedFailures = 0;
   /** The nodes whose state machine has failed in their current process. */
   readonly #failedNodes = new Set<string>();
   readonly #appliers = new Map<string, Set<MemberKey>>();
@@ -65,6 +66,11 @@ export class Skips {
   /** The number of state machine failures. Each pair of member and command counts once. */
   get failures(): number {
     return this.#failureKeys.size;
+  }
+
+  /** The number of times that a member has failed again on the same command, as it does after a restart. */
+  get repeatedFailures(): number {
+    return this.#repeatedFailures;
   }
 
   /**
@@ -97,7 +103,9 @@ export class Skips {
   /** Records that a node's state machine failed on this entry's command. */
   recordFailure(node: string, entry: Position): void {
     this.#failedNodes.add(node);
-    this.#failureKeys.add(`${this.#deps.keyOf(node)} ${positionKey(entry)}`);
+    const key = `${this.#deps.keyOf(node)} ${positionKey(entry)}`;
+    if (this.#failureKeys.has(key)) this.#repeatedFailures += 1;
+    this.#failureKeys.add(key);
   }
 
   hasFailedAt(key: MemberKey, entry: Position): boolean {

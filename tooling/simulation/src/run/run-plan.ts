@@ -471,16 +471,20 @@ class Run {
 
   /**
    * Checks liveness once state machine failures are resolved. The check is repeated if later commands cause
-   * another failure.
+   * another failure. The operator sees nothing wrong with a node that is down, so the check is also repeated
+   * if such a node returns and fails on the same command, as long as the operator's time has not run out.
    */
   async #checkLiveness(healed: number): Promise<boolean> {
     const { sim } = this.#world;
+    const { skips } = this.#world.oracle;
     for (;;) {
       if (!(await this.#waitForOperator(healed))) return false;
       const quiet = sim.now;
-      const { failures } = this.#world.oracle.skips;
+      const { failures, repeatedFailures } = skips;
       const accepted = (): boolean => this.#clients.acknowledgedAt > quiet + 100;
-      const failed = (): boolean => this.#world.oracle.skips.failures > failures;
+      const failed = (): boolean =>
+        skips.failures > failures ||
+        (skips.repeatedFailures > repeatedFailures && sim.now < healed + OPERATOR_TIMEOUT_MS);
       if (!(await this.#until('a write is accepted', LIVENESS_TIMEOUT_MS, () => accepted() || failed())))
         return false;
       if (accepted()) return true;
