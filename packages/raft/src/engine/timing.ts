@@ -213,7 +213,7 @@ export function closeStallMs({ electionMinMs }: ElectionTiming): number {
 
 /**
  * Returns the same limit for an ephemeral member, whose vote is lost if it gives up during a network fault,
- * an election or a commit.
+ * an election, a commit or a catch-up.
  */
 export function voterCloseStallMs({ electionMinMs }: ElectionTiming): number {
   return 15 * electionMinMs;

@@ -102,19 +102,20 @@ export class Departure {
   #mayMoveVote(): boolean {
     const { policy, preference } = this.#options;
     const { leads, leader, configuration } = this.#context.consensus;
-    const { presences, facts } = this.#deps;
+    const { facts } = this.#deps;
     if (policy?.replacesVoters !== true || preference === 'observer' || !(leads || leader !== null))
       return false;
-    const hasReserve = configuration.learners.some((member) => {
-      const key = keyOf(member);
-      return (
-        member.preference !== 'observer' &&
-        presences.isConnected(key) &&
-        !facts.isStalled(key) &&
-        /* mark: reserve-is-durable */ !facts.isEphemeral(key)
-      );
-    });
+    const hasReserve = this.#reserves().some((key) => /* mark: reserve-is-durable */ !facts.isEphemeral(key));
     return hasReserve || configuration.outgoing.length > 0 || hasSpareVoter(configuration, facts, true);
+  }
+
+  /** Returns the learners that could take a vote once they have caught up. */
+  #reserves(): MemberKey[] {
+    const { presences, facts } = this.#deps;
+    return this.#context.consensus.configuration.learners
+      .filter(({ preference }) => preference !== 'observer')
+      .map(keyOf)
+      .filter((key) => presences.isConnected(key) && !facts.isStalled(key));
   }
 
   /**
@@ -171,7 +172,7 @@ export class Departure {
         failure = NO_ANSWER;
       }
       if (!this.#mayGetAnswer()) failure = NO_QUORUM;
-      const until = Math.min(deadline, progressAt + this.#stallLimitMs(failure));
+      const until = Math.min(deadline, progressAt + this.#stallLimitMs(failure, force));
       const isHopeless = failure === NO_QUORUM && /* mark: absent-have-departed */ this.#haveAbsentDeparted();
       if (isHopeless || clock.now() >= until) giveUp.abort();
       else watch.schedule();
@@ -210,7 +211,7 @@ export class Departure {
   }
 
   /** Returns how long this node waits without progress after the leader's last refusal. */
-  #stallLimitMs({ reason }: Failure): number {
+  #stallLimitMs({ reason }: Failure, force: boolean): number {
     const { self, consensus } = this.#context;
     const { ephemeral, timing } = this.#options;
     // The group may need the vote of a learner too: its promotion may not have reached it, or its demotion
@@ -218,10 +219,13 @@ export class Departure {
     if (!ephemeral || isObserver(consensus.configuration, self)) return closeStallMs(timing);
     // The data would be lost with the last voter, and its successor's catch-up shows no progress here.
     if (reason === 'not-caught-up' && this.#isLastVoter()) return closeLimitMs(timing);
-    const isBlocked =
-      reason === 'not-caught-up' ||
-      (reason === 'quorum-at-risk' && /* mark: others-have-departed */ this.#hasQuorumDeparted());
-    return isBlocked ? closeStallMs(timing) : voterCloseStallMs(timing);
+    // The short limit applies only if this node can still ask with force, or if waiting cannot help.
+    const canForce = reason === 'not-caught-up' && /* mark: force-is-left */ !force;
+    const isHopeless =
+      reason === 'quorum-at-risk' &&
+      /* mark: others-have-departed */ this.#hasQuorumDeparted() &&
+      /* mark: no-reserve-is-left */ !this.#reserves().some((key) => !this.#deps.facts.isLeaving(key));
+    return canForce || isHopeless ? closeStallMs(timing) : voterCloseStallMs(timing);
   }
 
   /** Returns false if this node reaches neither a leader nor a quorum that could elect one. */

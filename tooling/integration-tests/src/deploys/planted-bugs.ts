@@ -54,6 +54,28 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(
+    scenario('an ephemeral voter that closes waits for a voter that is catching up'),
+    /has closed with its vote/,
+    {
+      'gives-up-on-a-lagging-voter': {
+        what: 'A closing voter waits only briefly for a voter that the remaining quorum needs',
+        marks: { 'force-is-left': 'true' },
+      },
+    },
+  ),
+  ...bugsFor(
+    scenario(
+      'an ephemeral voter that closes beside a closed durable one waits for a learner that is catching up',
+    ),
+    /is blocked/,
+    {
+      'gives-up-on-a-lagging-learner': {
+        what: 'A closing voter waits only briefly for the learner without which there would be no quorum',
+        marks: { 'no-reserve-is-left': 'true' },
+      },
+    },
+  ),
+  ...bugsFor(
     scenario('a voter that leaves while another is down stays until the final configuration is committed'),
     /is blocked|is a member/,
     {

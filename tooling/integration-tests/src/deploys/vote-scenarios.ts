@@ -54,6 +54,12 @@ function cutOff(fleet: Fleet, replicas: readonly Replica[], forMs: number): void
   fleet.sim.schedule(forMs, 'the network recovers', () => fleet.heal());
 }
 
+/** Writes 3,000 commands, which take seconds to cross a slow link. */
+async function writeBacklog({ group }: Replica): Promise<void> {
+  for (let batch = 0; batch < 6; batch++)
+    await Promise.all(Array.from({ length: 500 }, (_, at) => group.execute(500 * batch + at)));
+}
+
 function warningsLike(fleet: Fleet, pattern: RegExp): string[] {
   return fleet.warnings.filter((text) => pattern.test(text));
 }
@@ -259,6 +265,36 @@ const DEPARTURE_SCENARIOS = {
     await fleet.checkWrites('after two voters have closed');
   },
 
+  'an ephemeral voter that closes waits for a voter that is catching up': async (fleet) => {
+    await fleet.withPeers({ ...EPHEMERAL, limits: { maxAppendBytes: 32_768 } });
+    const [behind, staying] = followersOf(fleet) as [Replica, Replica];
+    const closing = fleet.leader as Replica;
+    cutOff(fleet, [behind], 2_000);
+    await writeBacklog(closing);
+    // A new leader does not count on a voter until that voter has an entry of the new term.
+    await closing.group.members.transfer(staying.id);
+    fleet.sim.network.setDirection(staying.id, behind.id, { bytesPerMs: 25 });
+    await closeAll(fleet, [closing]);
+    check(!fleet.voters.includes(closing.id), `${closing.id} has closed with its vote`);
+    await fleet.checkWrites('after the voter has closed');
+  },
+
+  'an ephemeral voter that closes beside a closed durable one waits for a learner that is catching up':
+    async (fleet) => {
+      const limits = { maxAppendBytes: 32_768 };
+      await fleet.withPeers({ ...DURABLE, limits });
+      const [closed, leaving] = followersOf(fleet) as [Replica, Replica];
+      const closing = await fleet.addJoiner({ ...EPHEMERAL, limits });
+      await fleet.stop(leaving, 'leave');
+      const voters = fleet.running;
+      const learner = await fleet.addJoiner(EPHEMERAL);
+      for (const { id } of voters) fleet.sim.network.setDirection(id, learner.id, { bytesPerMs: 15 });
+      await writeBacklog(fleet.leader as Replica);
+      await closeAll(fleet, [closed]);
+      await closeAll(fleet, [closing]);
+      await fleet.checkWrites('after two voters have closed');
+    },
+
   'an ephemeral learner that closes without connections waits, because it may have been promoted': async (
     fleet,
   ) => {
@@ -351,10 +387,7 @@ const DEPARTURE_SCENARIOS = {
     await fleet.untilReady(first);
     await fleet.addJoiner({ ephemeral: true });
     fleet.sim.network.setDirection('n1', 'n2', { bytesPerMs: 10 });
-    for (let batch = 0; batch < 6; batch++) {
-      const writes = Array.from({ length: 500 }, (_, at) => first.group.execute(500 * batch + at));
-      await Promise.all(writes);
-    }
+    await writeBacklog(first);
     const start = fleet.sim.now;
     await closeAll(fleet, [first]);
     check(fleet.sim.now - start > 4_000, `the voter closed after ${fleet.sim.now - start} ms`);
@@ -370,10 +403,7 @@ const DEPARTURE_SCENARIOS = {
     const [voters, leader] = [fleet.running, fleet.leader as Replica];
     const successor = await fleet.addJoiner(EPHEMERAL);
     for (const { id } of voters) fleet.sim.network.setDirection(id, successor.id, { bytesPerMs: 25 });
-    for (let batch = 0; batch < 6; batch++) {
-      const writes = Array.from({ length: 500 }, (_, at) => leader.group.execute(500 * batch + at));
-      await Promise.all(writes);
-    }
+    await writeBacklog(leader);
     await closeAll(fleet, voters);
     check(warningsLike(fleet, /with one voter fewer/).length > 0, 'the successor caught up too early');
     await fleet.checkWrites('after the voters have closed');
