@@ -6,7 +6,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^answers are honest:/, {
     'unknown-said-not-applied': {
       what: 'H6: A command that may have arrived is reported as not applied',
-      seed: 4,
+      seed: 5,
       file: 'packages/raft/src/calls/request.ts',
       find: "  return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';",
       replace: "  return request.state === 'done' ? 'unknown' : 'not-applied';",

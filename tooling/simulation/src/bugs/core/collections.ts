@@ -6,7 +6,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
-      seed: 48,
+      seed: 60,
       file: 'packages/keyspace/src/storage/entries/open-collection.ts',
       find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
       replace: '',
@@ -37,7 +37,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^collections match the log:/, {
     'expiry-left-out': {
       what: 'A checkpoint omits the expiry of a field',
-      seed: 19,
+      seed: 31,
       file: 'packages/keyspace/src/storage/items/value.ts',
       find: '  const at = expiryOf(item);\n',
       replace: '  const at = expiryOf(textOf(item));\n',

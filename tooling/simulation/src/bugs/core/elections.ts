@@ -6,7 +6,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^state is on disk before messages that depend on it are sent:/, {
     'vote-not-persisted': {
       what: 'H5: A vote is sent before it is on disk',
-      seed: 189,
+      seed: 222,
       file: 'packages/raft/src/engine/elections/election.ts',
       find: '      core.vote = from;\n      core.disk.hardDirty = true;',
       replace: '      core.vote = from;',

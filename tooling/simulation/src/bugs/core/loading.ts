@@ -36,7 +36,7 @@ export const LOADING_BUGS: readonly Bug[] = [
   ...bugsFor(simulateSlowLoads, /^a member without a state keeps its checkpoints and its log/, {
     'loading-reports-support': {
       what: 'A member reports the versions that it supports before it has loaded its state',
-      seed: 3,
+      seed: 5,
       marks: { 'loading-sends-no-report': 'false' },
     },
   }),
