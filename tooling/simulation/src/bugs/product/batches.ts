@@ -62,6 +62,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     {
       'cancelled-run-grows': {
         what: 'A cancelled run accepts members after an upgrade',
+        seed: 2,
         marks: { 'final-cancel-since': '8' },
       },
     },

@@ -53,7 +53,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       },
       'accepts-a-node-that-is-behind': {
         what: 'A client reads from a node that has applied less than the client has seen',
-        seed: 3,
+        seed: 6,
         file: LINK_FILE,
         find: 'seen: this.seen',
         replace: 'seen: 0',

@@ -164,6 +164,7 @@ export const DATA_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {
       what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',
+      seed: 6,
       marks: { 'lost-moves-forward': 'true' },
     },
   }),

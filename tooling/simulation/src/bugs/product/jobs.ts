@@ -54,7 +54,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'admitted-job-keeps-its-place': {
       what: "A key's next job is as old as its put, and overtakes other keys",
-      seed: 2,
+      seed: 4,
       file: 'packages/keyspace/src/types/jobs/stored-queue.ts',
       find: 'as JobRecord, { hasSlot: true }), this.time)',
       replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
@@ -136,7 +136,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'queue-has-no-limit': {
       what: 'A take ignores queueConcurrency',
-      seed: 8,
+      seed: 9,
       marks: { 'queue-slots': 'count' },
       symptom: /^queue-concurrency-holds:/,
     },
@@ -183,6 +183,7 @@ export const JOB_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['queue-controls'], ['clock-jump', 'pause']), /runs before its date/, {
     'keyed-date-ignores-calendar': {
       what: 'The date of a job with a key is taken for a group time',
+      seed: 5,
       marks: { 'job-date': '(keys.length > 0 ? at : groupTimeOf(system, at))' },
     },
   }),

@@ -104,6 +104,7 @@ export const LOCK_BUGS: readonly Bug[] = [
     {
       'counts-from-the-answer': {
         what: 'A holder counts its lease from the answer instead of the request',
+        seed: 2,
         file: CLAIM_FILE,
         find: 'this.terms.where), until };',
         replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',

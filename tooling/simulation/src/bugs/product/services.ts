@@ -195,7 +195,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'hooks-share-a-key': {
       what: 'The hook of a failure replaces that of another failure with the same time',
-      seed: 7,
+      seed: 18,
       marks: { 'hook-key': '0' },
       symptom: /^failures-are-reported.*never received/,
     },
