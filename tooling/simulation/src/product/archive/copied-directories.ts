@@ -110,8 +110,11 @@ export async function runCopy(cluster: Cluster): Promise<void> {
   for (const node of copy.nodes) await copy.start(node);
   const writeProbability = random.pick([0, 0.1, 1]);
   const hasWritten = () => archiveOracle.hasBranched(copy.trueLog, cluster.trueLog as TrueLog);
-  const [end, limit] = [sim.now + random.between(0, 3 * ARCHIVE_EVERY_MS), sim.now + MAX_RECOVERY_MS];
-  while (sim.now < end || (!hasWritten() && sim.now < limit)) {
+  const end = sim.now + random.between(0, 3 * ARCHIVE_EVERY_MS);
+  // The faults must end, because they can break every listing of a large archive.
+  const faultsEnd = sim.now + MAX_RECOVERY_MS;
+  while (sim.now < end || (!hasWritten() && sim.now < faultsEnd + MAX_RECOVERY_MS)) {
+    if (sim.now >= faultsEnd) copy.archiveFaults = 0;
     const smalti = random.pick(copy.nodes).process?.api as Smalti;
     if (random.chance(writeProbability))
       probesOf(smalti)
