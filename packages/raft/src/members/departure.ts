@@ -102,20 +102,19 @@ export class Departure {
   #mayMoveVote(): boolean {
     const { policy, preference } = this.#options;
     const { leads, leader, configuration } = this.#context.consensus;
-    const { facts } = this.#deps;
+    const { presences, facts } = this.#deps;
     if (policy?.replacesVoters !== true || preference === 'observer' || !(leads || leader !== null))
       return false;
-    const hasReserve = this.#reserves().some((key) => /* mark: reserve-is-durable */ !facts.isEphemeral(key));
+    const hasReserve = configuration.learners.some((member) => {
+      const key = keyOf(member);
+      return (
+        member.preference !== 'observer' &&
+        presences.isConnected(key) &&
+        !facts.isStalled(key) &&
+        /* mark: reserve-is-durable */ !facts.isEphemeral(key)
+      );
+    });
     return hasReserve || configuration.outgoing.length > 0 || hasSpareVoter(configuration, facts, true);
-  }
-
-  /** Returns the learners that could take a vote once they have caught up. */
-  #reserves(): MemberKey[] {
-    const { presences, facts } = this.#deps;
-    return this.#context.consensus.configuration.learners
-      .filter(({ preference }) => preference !== 'observer')
-      .map(keyOf)
-      .filter((key) => presences.isConnected(key) && !facts.isStalled(key));
   }
 
   /**
@@ -224,7 +223,7 @@ export class Departure {
     const isHopeless =
       reason === 'quorum-at-risk' &&
       /* mark: others-have-departed */ this.#hasQuorumDeparted() &&
-      /* mark: no-reserve-is-left */ !this.#reserves().some((key) => !this.#deps.facts.isLeaving(key));
+      /* mark: no-reserve-is-left */ !this.#hasStayingLearner();
     return canForce || isHopeless ? closeStallMs(timing) : voterCloseStallMs(timing);
   }
 
@@ -274,6 +273,14 @@ export class Departure {
     const voters = consensus.configuration.voters.filter((voter) => keyOf(voter) !== self);
     const remaining = { ...consensus.configuration, voters, outgoing: [] };
     return !hasQuorum(remaining, (key) => !this.#hasDeparted(key));
+  }
+
+  /** Returns true if a learner may still replace this node, once it has reconnected and caught up. */
+  #hasStayingLearner(): boolean {
+    return this.#context.consensus.configuration.learners
+      .filter(({ preference }) => preference !== 'observer')
+      .map(keyOf)
+      .some((key) => !this.#hasDeparted(key) && !this.#deps.facts.isLeaving(key));
   }
 
   #isLastVoter(): boolean {

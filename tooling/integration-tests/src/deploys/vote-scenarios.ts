@@ -60,6 +60,22 @@ async function writeBacklog({ group }: Replica): Promise<void> {
     await Promise.all(Array.from({ length: 500 }, (_, at) => group.execute(500 * batch + at)));
 }
 
+/** Closes a durable voter and then an ephemeral one, which only the delayed learner can replace. */
+async function closeBesideClosedVoter(
+  fleet: Fleet,
+  delay: (learner: Replica) => Promise<void>,
+): Promise<void> {
+  const limits = { maxAppendBytes: 32_768 };
+  await fleet.withPeers({ ...DURABLE, limits });
+  const [durable, leaving] = followersOf(fleet) as [Replica, Replica];
+  const ephemeral = await fleet.addJoiner({ ...EPHEMERAL, limits });
+  await fleet.stop(leaving, 'leave');
+  await delay(await fleet.addJoiner(EPHEMERAL));
+  await closeAll(fleet, [durable]);
+  await closeAll(fleet, [ephemeral]);
+  await fleet.checkWrites('after two voters have closed');
+}
+
 function warningsLike(fleet: Fleet, pattern: RegExp): string[] {
   return fleet.warnings.filter((text) => pattern.test(text));
 }
@@ -279,21 +295,17 @@ const DEPARTURE_SCENARIOS = {
     await fleet.checkWrites('after the voter has closed');
   },
 
-  'an ephemeral voter that closes beside a closed durable one waits for a learner that is catching up':
-    async (fleet) => {
-      const limits = { maxAppendBytes: 32_768 };
-      await fleet.withPeers({ ...DURABLE, limits });
-      const [closed, leaving] = followersOf(fleet) as [Replica, Replica];
-      const closing = await fleet.addJoiner({ ...EPHEMERAL, limits });
-      await fleet.stop(leaving, 'leave');
-      const voters = fleet.running;
-      const learner = await fleet.addJoiner(EPHEMERAL);
-      for (const { id } of voters) fleet.sim.network.setDirection(id, learner.id, { bytesPerMs: 15 });
+  'an ephemeral voter that closes beside a closed durable one waits for a learner that is catching up': (
+    fleet,
+  ) =>
+    closeBesideClosedVoter(fleet, async (learner) => {
+      for (const { id } of fleet.others(learner))
+        fleet.sim.network.setDirection(id, learner.id, { bytesPerMs: 15 });
       await writeBacklog(fleet.leader as Replica);
-      await closeAll(fleet, [closed]);
-      await closeAll(fleet, [closing]);
-      await fleet.checkWrites('after two voters have closed');
-    },
+    }),
+
+  'an ephemeral voter that closes beside a closed durable one waits for a learner that is cut off': (fleet) =>
+    closeBesideClosedVoter(fleet, async (learner) => cutOff(fleet, [learner], 6_000)),
 
   'an ephemeral learner that closes without connections waits, because it may have been promoted': async (
     fleet,

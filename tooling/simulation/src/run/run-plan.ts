@@ -472,7 +472,7 @@ class Run {
   /**
    * Checks liveness once state machine failures are resolved. The check is repeated if later commands cause
    * another failure. The operator sees nothing wrong with a node that is down, so the check is also repeated
-   * if such a node returns and fails on the same command, as long as the operator's time has not run out.
+   * if such a node returns and fails on the same command, within `OPERATOR_TIMEOUT_MS` of the healing.
    */
   async #checkLiveness(healed: number): Promise<boolean> {
     const { sim } = this.#world;
