@@ -192,7 +192,7 @@ export class ModelNode {
     const commit = this.#commitIndex;
     this.setLeading(false);
     this.#stateAtIsolation = null;
-    if (commit < this.#logBase) this.#installedIndex = this.#markers.at(-1)?.entry.index ?? 0;
+    if (commit < this.logBase) this.#installedIndex = this.#markers.at(-1)?.entry.index ?? 0;
     if (this.#process === null) this.start();
   }
 
@@ -223,7 +223,8 @@ export class ModelNode {
     return agreed.filter(({ entry }) => entry.index >= this.#installedIndex);
   }
 
-  get #logBase(): number {
+  /** The last index that this node has compacted. */
+  get logBase(): number {
     const older = this.#markers.at(-2)?.entry.index ?? 0;
     return Math.max(this.#installedIndex, older - this.#cluster.keptEntries);
   }
@@ -233,14 +234,14 @@ export class ModelNode {
     const node = this;
     const log: CommittedLog = {
       get base() {
-        return node.#logBase as never;
+        return node.logBase as never;
       },
       get commit() {
         return node.#commitIndex as never;
       },
       read: async (first, maxBytes) => {
         const last = Math.min(this.#commitIndex, first + Math.floor(maxBytes / 128));
-        return first <= this.#logBase
+        return first <= this.logBase
           ? []
           : cluster.log.points.slice(first - 1, last).map(({ entry }) => entry);
       },

@@ -138,6 +138,14 @@ export class RestoreOracle {
     return this.#divergedLogs.has(log);
   }
 
+  /** Returns true if the archive has a segment of this log that ends with its last entry. */
+  hasLastSegment(log: ModelLog): boolean {
+    return [...this.#archive.objects.keys()].some((key) => {
+      const [, last] = /segments(?:-1)?\/\d+-(\d+)/.exec(key) ?? [];
+      return Number(last) === log.points.length && this.#logByObject.get(key) === log;
+    });
+  }
+
   #divergesAt(log: ModelLog, index: number): boolean {
     return this.logs.some((other) => other.at(index) !== log.at(index));
   }

@@ -16,6 +16,8 @@ const FAULT_PHASE_MS = 8.5 * TIMER_DAY_MS;
 const CALM_MS = 130_000;
 const AUDIT_EVERY_MS = 15_000;
 const LAST_UPLOAD_MS = 5_000;
+/** A restore may lack the writes of this period. */
+const PROMISED_LAG_MS = 10_000;
 const CLOCK_ERRORS_MS = [2 * 3_600_000, 3 * DAY_MS, 400 * DAY_MS];
 
 /** The violated invariants of a run, and what happened during the run. */
@@ -35,6 +37,8 @@ export interface RestoreRun {
 class ClusterWorkload {
   readonly cluster: ModelCluster;
   isEnded = false;
+  /** The last leader, if it has lost its quorum at the end of the run. */
+  deposedLeader: ModelNode | null = null;
   readonly #sim: Simulation;
 
   constructor(cluster: ModelCluster) {
@@ -85,7 +89,10 @@ class ClusterWorkload {
     this.isEnded = true;
     leader.isolate();
     if (this.cluster.random.chance(0.5)) void leader.stop();
-    else leader.setLeading(false);
+    else {
+      leader.setLeading(false);
+      this.deposedLeader = leader;
+    }
   }
 
   #isInFaultPhase(): boolean {
@@ -140,6 +147,22 @@ class ClusterWorkload {
       this.#sim.schedule(this.cluster.random.between(0, maxMs), 'sleep', resolve),
     );
   }
+}
+
+/**
+ * The last entry must be restorable, unless a recent gap was still open when the leader lost its quorum. Only
+ * a leader uploads the checkpoint that closes a gap, so the entry then only has to be in a segment.
+ */
+function isLastEntryArchived(
+  { cluster: { log }, deposedLeader }: ClusterWorkload,
+  oracle: RestoreOracle,
+): boolean {
+  const restorableIndex = log.points.findLastIndex((point) => oracle.restorablePoints.has(point)) + 1;
+  const [firstMissing, last] = [log.at(restorableIndex + 1), log.points.at(-1) as LogPoint];
+  if (firstMissing === undefined) return true;
+  const isGapOpen = restorableIndex < (deposedLeader?.logBase ?? 0);
+  const isRecent = last.trueTime - firstMissing.trueTime <= PROMISED_LAG_MS * CALENDAR_SPEEDUP;
+  return isGapOpen && isRecent && oracle.hasLastSegment(log);
 }
 
 export async function runRestores(seed: number, layout: Layout): Promise<RestoreRun> {
@@ -215,7 +238,7 @@ export async function runRestores(seed: number, layout: Layout): Promise<Restore
       // No timer is left that would let a long promise chain go on, so time passes in small steps.
       for (let ms = 0; ms < LAST_UPLOAD_MS; ms += 10) await sim.runFor(10);
       await oracle.audit(true);
-      if (running.some(({ cluster }) => !oracle.restorablePoints.has(cluster.log.points.at(-1) as LogPoint)))
+      if (!running.every((operation) => isLastEntryArchived(operation, oracle)))
         oracle.problems.add('the last committed entry is not archived');
     }
   } catch (error) {

@@ -24,7 +24,7 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
   timeout: 300_000,
 }, () => {
   it.each([
-    ...seeds([30, ...(THOROUGH ? [446017045] : [])], 60).map((seed) => [2, seed] as const),
+    ...seeds([30, ...(THOROUGH ? [446017045, 705884746] : [])], 60).map((seed) => [2, seed] as const),
     ...(THOROUGH ? seeds(LAYOUT_1_SEEDS, 40) : [30]).map((seed) => [1, seed] as const),
   ])('offer only true states, and keep what retention promises: layout %i, seed %i', async (layout, seed) => {
     const { problems, counts, mayKeepAllCheckpoints } = await runRestores(seed, layout);
