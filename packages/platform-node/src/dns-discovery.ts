@@ -37,7 +37,7 @@ export function dnsDiscovery(target: string): Discovery {
   return {
     descriptor: {
       name: '@smalti/platform-node',
-      version: '0.8.0-dev',
+      version: '0.9.0-dev',
       contract: 'discovery',
       contractVersion: 1,
     },

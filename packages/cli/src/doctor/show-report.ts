@@ -19,6 +19,7 @@ const RELEASES = [
   { name: '0.5.0', machine: 6, checkpoints: 1 },
   { name: '0.6.0', machine: 7, checkpoints: 2 },
   { name: '0.7.0', machine: 7, checkpoints: 2 },
+  { name: '0.8.0', machine: 7, checkpoints: 2 },
 ];
 
 /** Formats the report for display. The last line is the verdict. */
