@@ -1,13 +1,14 @@
 # Three nodes on this machine, from nothing:
 #
 #   docker compose -f apps/node-cluster/deploy/compose.yaml up --build --wait
+#   export REDISCLI_AUTH=$(docker compose -f apps/node-cluster/deploy/compose.yaml exec n1 cat /key/password)
 #   redis-cli -p 7001 set a 1
 #
-# Their page is at http://127.0.0.1:8001/, and the token for changes is what this prints:
+# The dashboard is at http://127.0.0.1:8001/, for the user `default` with that password. This prints the token for changes:
 #
 #   docker compose -f apps/node-cluster/deploy/compose.yaml exec n1 cat /key/admin.token
 #
-# For backups and a password, set the variables under `environment` in the file `.env` beside this one, as in
+# For backups, or a password of your own, set the variables under `environment` in the file `.env` beside this one, as in
 #
 #   SMALTI_PASSWORD=...
 #   SMALTI_ARCHIVE=s3://backups/orders?region=eu-west-1
@@ -28,6 +29,7 @@ x-node: &node
     - sh
     - -c
     - >-
+      export SMALTI_PASSWORD="$${SMALTI_PASSWORD:-$$(cat /key/password)}";
       exec smalti node --id="$$HOSTNAME" --peers=n1=n1:9001,n2=n2:9001,n3=n3:9001
       --listen=0.0.0.0:9001 --resp=0.0.0.0:7001 --http=0.0.0.0:8001
       --data=/data --key-file=/key/group.key --admin-token-file=/key/admin.token
@@ -48,7 +50,7 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
 
 services:
-  # Makes the key of the group and the token of its operator once.
+  # Generates the group key, the admin token and the password once.
   key:
     image: smalti
     # Only this service builds the image: parallel builds of one tag conflict.
@@ -62,7 +64,7 @@ services:
       - -ec
       - |
         cd /key
-        for file in group.key admin.token; do
+        for file in group.key admin.token password; do
           test -s $$file || head -c 32 /dev/urandom | base64 -w 0 > $$file
         done
         chown 1000:1000 . *

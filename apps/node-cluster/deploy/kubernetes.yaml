@@ -1,13 +1,13 @@
-# A group of three nodes that keeps its data and its names. Make the key of the group and the token of its operator first:
+# A group of three nodes that keeps its data and its names. Create the group key, the admin token and the password of the clients first:
 #
 #   kubectl create secret generic smalti \
 #     --from-literal=group.key="$(openssl rand -hex 32)" --from-literal=admin.token="$(openssl rand -hex 32)"
+#   kubectl create secret generic smalti-env \
+#     --from-literal=SMALTI_PASSWORD="$(openssl rand -hex 32)"
 #   kubectl apply -f kubernetes.yaml
 #
-# Without the secret `smalti-env`, the nodes make no backups and ask for no password. Its keys become their variables, and can set any flag:
+# The keys of `smalti-env` become the variables of the nodes, and can set any flag. The nodes make no backups until it also has these:
 #
-#   kubectl create secret generic smalti-env \
-#     --from-literal=SMALTI_PASSWORD="$(openssl rand -hex 32)" \
 #     --from-literal=SMALTI_ARCHIVE='s3://backups/orders?region=eu-west-1' \
 #     --from-literal=AWS_ACCESS_KEY_ID=... --from-literal=AWS_SECRET_ACCESS_KEY=...
 #
@@ -71,7 +71,7 @@ spec:
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IPS, valueFrom: { fieldRef: { fieldPath: status.podIPs } } }
-          envFrom: [{ secretRef: { name: smalti-env, optional: true } }]
+          envFrom: [{ secretRef: { name: smalti-env } }]
           # The first three found the group. Pods that come when there are more replicas join it.
           # [::] accepts IPv4 too, but cannot be bound where IPv6 is disabled.
           command: [tini, -s, "--", sh, -c]

@@ -70,7 +70,9 @@ export class Cluster implements AsyncDisposable {
     });
     const peers = places.map(({ id, host, ports: { listen } }) => `${id}=${host}:${listen}`).join(',');
     const named = options.joining === true ? [] : ['--peers', peers];
-    const flags = [...named, '--key-file', keyFile, '--config', config, ...more];
+    // The address of a namespace is no loopback address.
+    const access = namespaces === undefined ? [] : ['--allow-anonymous'];
+    const flags = [...named, ...access, '--key-file', keyFile, '--config', config, ...more];
     return new Cluster(
       directory,
       keyFile,

@@ -29,7 +29,7 @@ const CLIENT_HELLO = Buffer.concat([
   seededBytes(119, 9),
 ]);
 
-const HTTP_REQUEST = 'GET /status HTTP/1.1\r\nHost: x\r\n\r\n';
+const HTTP_REQUEST = 'GET /status HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const RESP_REQUEST = '*2\r\n$3\r\nGET\r\n$1\r\na\r\n';
 
 /** Payloads that are invalid for all of our servers. */
@@ -45,7 +45,7 @@ export const COMMON_GARBAGE: Readonly<Record<string, Buffer | string>> = {
 };
 
 export const RESP_GARBAGE: Readonly<Record<string, Buffer | string>> = {
-  HTTP: `POST / HTTP/1.1\r\nHost: x\r\n\r\n`,
+  HTTP: `POST / HTTP/1.1\r\nHost: localhost\r\n\r\n`,
   'a huge number of arguments': '*2147483647\r\n',
   'an invalid number of arguments': '*x\r\n',
   'a huge argument': '*1\r\n$9999999999\r\n',
@@ -59,15 +59,16 @@ export const HTTP_GARBAGE: Readonly<Record<string, Buffer | string>> = {
   RESP: RESP_REQUEST,
   'headers without end': `GET / HTTP/1.1\r\n${'x-pad: 1234567890\r\n'.repeat(20_000)}`,
   'an endless path': `GET /kv/${'k'.repeat(200_000)} HTTP/1.1\r\n\r\n`,
-  'a huge body': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\nabc`,
-  'two lengths': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nContent-Length: 5\r\n\r\nabc`,
-  'a length and chunks': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n`,
-  'a chunk of no size': 'PUT /kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nabc',
-  'a key with a damaged escape': 'GET /kv/%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
+  'a huge body': `PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\nabc`,
+  'two lengths': `PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\nContent-Length: 5\r\n\r\nabc`,
+  'a length and chunks': `PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n`,
+  'a chunk of no size':
+    'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nabc',
+  'a key with a damaged escape': 'GET /kv/%zz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n',
 };
 
 const upgradeRequest = (path: string): string =>
-  `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
+  `GET ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n';
 
 /** Builds a client WebSocket frame: the header, a zero mask and the body. */

@@ -104,7 +104,7 @@ function nodeInstructions(node: CreatedNode): string {
     '--discover they form the new cluster; no node of the old one may run\n' +
     'or start the node with this command, and add its usual flags for addresses, TLS, passwords and the admin token:\n' +
     `  ${showCommand(['smalti', 'node', ...own])}\n` +
-    'then start each other node with an empty directory, and replace the words in capitals:\n' +
+    'then start each other node with an empty directory and those flags, and replace the words in capitals:\n' +
     `  ${showCommand(['smalti', 'node', ...others])}\n`
   );
 }

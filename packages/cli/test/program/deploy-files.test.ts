@@ -13,7 +13,8 @@ let directory: string;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-deploy-'));
-  for (const name of ['group.key', 'admin.token']) writeFileSync(join(directory, name), 'k'.repeat(32));
+  for (const name of ['group.key', 'admin.token', 'password'])
+    writeFileSync(join(directory, name), 'k'.repeat(32));
 });
 
 afterEach(() => vi.unstubAllEnvs());
@@ -106,8 +107,23 @@ describe('the deployment files', () => {
   });
 
   it.each([
-    ['kubernetes.yaml', /secret generic (\S+) \\\n.*SMALTI_PASSWORD[\s\S]*envFrom: .*secretRef: { name: \1,/],
-    ['smalti.service', /Without the file (\S+),[\s\S]*\nEnvironmentFile=-\1\n/],
+    [{}, 'k'.repeat(32)],
+    [{ SMALTI_PASSWORD: 'my own' }, 'my own'],
+  ])('make Docker give a node with the variables %j the password %j', (env, password) => {
+    const { entrypoint } = parse(read('compose.yaml'), { merge: true }).services.n1;
+    const script = entrypoint
+      .at(-1)
+      .replaceAll('$$', '$')
+      .replace(/exec smalti.*/, 'printenv SMALTI_PASSWORD');
+    expect(splitArguments(script, env)).toEqual([password]);
+  });
+
+  it.each([
+    [
+      'kubernetes.yaml',
+      /secret generic (\S+) \\\n.*SMALTI_PASSWORD[\s\S]*envFrom: .*secretRef: { name: \1 }/,
+    ],
+    ['smalti.service', /needs the file (\S+),[\s\S]*\nEnvironmentFile=\1\n/],
     [
       'compose.yaml',
       /\n {2}environment:\n {4}- SMALTI_PASSWORD\n {4}- SMALTI_ARCHIVE\n {4}- AWS_ACCESS_KEY_ID\n/,

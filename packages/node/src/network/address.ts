@@ -33,6 +33,14 @@ export function splitAddress(text: string): Address {
   return { host, port };
 }
 
+/**
+ * Returns the host in a `Host` header: in lower case, and without its port, brackets or final dot. Returns
+ * null if the header is invalid.
+ */
+export function hostNameOf(header: string): string | null {
+  return URL.parse(`http://${header}`)?.hostname.replace(/^\[|]$|\.$/g, '') ?? null;
+}
+
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4');
 LOOPBACK.addAddress('::1', 'ipv6');

@@ -1,5 +1,6 @@
+import { isIP } from 'node:net';
 import type { TicketValidator } from '@smalti/core';
-import { isLoopback } from '../network/address.ts';
+import { hostNameOf, isLoopback } from '../network/address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
 /**
@@ -12,8 +13,14 @@ export class Access {
   /** Verifies tickets; null if the node accepts none. */
   tickets: TicketValidator | null = null;
   #passwordDigests: readonly SecretDigest[] = [];
+  readonly #allowedHosts: ReadonlySet<string | null>;
 
-  constructor(passwords: readonly string[] = [], protectedMode = false) {
+  constructor(
+    passwords: readonly string[] = [],
+    protectedMode = false,
+    allowedHosts: readonly string[] = [],
+  ) {
+    this.#allowedHosts = new Set(allowedHosts.map(hostNameOf));
     this.protectedMode = protectedMode;
     this.accept(passwords);
   }
@@ -41,5 +48,17 @@ export class Access {
   /** Returns true if protected mode refuses a client with this address. */
   keepsOut(address: string | undefined): boolean {
     return this.protectedMode && !this.needsPassword && !isLoopback(address ?? '');
+  }
+
+  /**
+   * Returns true if a request with this `Host` header may be served. Without a password, only the network
+   * keeps strangers out. A web page gets past it by pointing its own host name at the node (DNS rebinding),
+   * and a reverse proxy lets everybody in. Both send a name that the operator has not listed.
+   */
+  servesHost(header: string): boolean {
+    if (this.needsPassword) return true;
+    const name = hostNameOf(header);
+    if (name === null) return false;
+    return isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || this.#allowedHosts.has(name);
   }
 }

@@ -8,7 +8,7 @@ import { parseCertificate } from '../settings/certificates.ts';
 import { checked } from '../settings/flag-values.ts';
 import { requireTicketClaims } from '../settings/node-settings.ts';
 import { decodePasswords } from '../settings/passwords.ts';
-import { type SettingsOrigin, settingName } from '../settings/schema.ts';
+import { type SettingKey, type SettingsOrigin, settingName } from '../settings/schema.ts';
 import { secretWarnings } from '../settings/secret-lines.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { decodeText } from '../settings/text-encoding.ts';
@@ -16,7 +16,7 @@ import { UsageError } from '../settings/usage-error.ts';
 import { JwtValidator } from '../tickets/jwt-validator.ts';
 import { RemoteKeySet } from '../tickets/remote-key-set.ts';
 import { Access } from './access.ts';
-import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
+import type { LoadProtocols, ProtocolDeps, ProtocolServer, ServedSettings } from './protocols.ts';
 import { ReloadedFiles } from './reloaded-files.ts';
 
 const EMPTY_BYTES = Buffer.alloc(0);
@@ -42,8 +42,6 @@ export class NodeServers {
   tls: NodeTls | null = null;
   /** Verifies the tickets of clients and of joining processes; null if the node accepts none. */
   tickets: TicketValidator | null = null;
-  /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
-  exposed: string | null = null;
   readonly #fileReloader: ReloadedFiles;
   #keySet: RemoteKeySet | undefined;
   readonly #servers: ProtocolServer[] = [];
@@ -51,7 +49,8 @@ export class NodeServers {
     redis: null,
     http: null,
   };
-  readonly #ports: ClientPort[] = [];
+  /** The settings, with their values, of the ports that serve other machines without a password. */
+  readonly #anonymousPorts: string[] = [];
 
   private constructor(logger: Logger) {
     this.#fileReloader = new ReloadedFiles(logger);
@@ -78,6 +77,12 @@ export class NodeServers {
   get traffic(): KvTraffic {
     const { redis, http } = this.#serverByProtocol;
     return { redis: redis?.counts ?? null, http: http?.counts ?? null };
+  }
+
+  /** Names the ports that serve other machines without a password; null if there are none. */
+  get exposed(): string | null {
+    if (this.#anonymousPorts.length === 0) return null;
+    return `anyone who can reach ${this.#anonymousPorts.join(' or ')} can read and change all data`;
   }
 
   /** True if any files are reloaded while the servers run. */
@@ -135,24 +140,43 @@ export class NodeServers {
         throw new UsageError(settingName(settings, 'resp'), settings.resp, rule);
       }
       const resp = await (await load()).resp({ ...deps, service });
-      this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp);
+      this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp, deps);
       this.#serverByProtocol.redis = resp;
     }
     if (settings.http !== null) {
       const http = await (await load()).http(deps);
-      this.http = await this.#listen(http, settingName(settings, 'http'), settings.http);
+      this.http = await this.#listen(http, settingName(settings, 'http'), settings.http, deps);
       this.#serverByProtocol.http = http;
     }
-    this.exposed = exposureWarning(this.#ports, access, settings);
-    if (this.exposed !== null) logger.warn(this.exposed);
   }
 
-  async #listen(server: ProtocolServer, flag: string, given: string): Promise<string> {
+  /**
+   * Only the bound address shows where a host name leads. A refused port closes before the event loop can
+   * accept a connection on it.
+   */
+  async #listen(
+    server: ProtocolServer,
+    flag: string,
+    given: string,
+    { access, settings }: ProtocolDeps,
+  ): Promise<string> {
     const port = await server.listen(given, flag);
     this.#servers.push(server);
-    this.#ports.push({ flag, given, boundTo: server.boundTo });
+    if (!access.needsPassword && !access.protectedMode && !isLoopback(server.boundTo)) {
+      if (!settings.allowAnonymous) throw new UsageError(flag, given, missingPasswordRule(settings));
+      this.#anonymousPorts.push(`${flag} ${given}`);
+    }
     return `${given.slice(0, given.lastIndexOf(':'))}:${port}`;
   }
+}
+
+function missingPasswordRule(origin: SettingsOrigin): string {
+  const name = (key: SettingKey): string => settingName(origin, key);
+  return (
+    `needs a password, because it is not a loopback address: set ${name('passwordFile')} or ${name('password')}. ` +
+    `Otherwise set ${name('protectedMode')} to serve only local clients, or ${name('allowAnonymous')} to let ` +
+    'anyone who can reach the port read and change all data'
+  );
 }
 
 function throwMissingProtocols(): never {
@@ -163,8 +187,15 @@ function throwMissingProtocols(): never {
 }
 
 async function createAccess(settings: ServedSettings, files: ReloadedFiles, logger: Logger): Promise<Access> {
-  const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
-  const access = new Access(passwords, protectedMode);
+  const {
+    passwords = [],
+    passwordFile: file = null,
+    protectedMode = false,
+    allowedHosts = [],
+    http,
+  } = settings;
+  // The operator has also named the host of the HTTP port itself.
+  const access = new Access(passwords, protectedMode, [...allowedHosts, ...(http === null ? [] : [http])]);
   if (file !== null) {
     const flag = settingName(settings, 'passwordFile');
     await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {
@@ -254,32 +285,4 @@ async function loadTls(
     else tls.renew(certificate);
   });
   return made[0] ?? null;
-}
-
-/** A client port: the flag that sets it, the value that was given, and the address that it is bound to. */
-export interface ClientPort {
-  readonly flag: string;
-  readonly given: string;
-  readonly boundTo: string;
-}
-
-/**
- * Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise
- * null.
- */
-export function exposureWarning(
-  ports: readonly ClientPort[],
-  access: Access,
-  origin: SettingsOrigin = {},
-): string | null {
-  if (access.needsPassword || access.protectedMode) return null;
-  const open = ports
-    .filter(({ boundTo }) => !isLoopback(boundTo))
-    .map(({ flag, given }) => `${flag} ${given}`);
-  if (open.length === 0) return null;
-  return (
-    `anyone who can reach ${open.join(' or ')} can read and change all data: set a password with ` +
-    `${settingName(origin, 'passwordFile')}, or restrict the node to local clients with ` +
-    `${settingName(origin, 'protectedMode')}`
-  );
 }

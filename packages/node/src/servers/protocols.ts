@@ -15,6 +15,8 @@ export type ServedSettings = Pick<
   | 'passwords'
   | 'passwordFile'
   | 'protectedMode'
+  | 'allowAnonymous'
+  | 'allowedHosts'
   | 'allowedOrigins'
   | 'ticketKey'
   | 'ticketKeyFile'

@@ -4,7 +4,7 @@ import { type GroupId, type Preference, toClusterId, toGroupId, toNetworkId, toP
 import { isAddress, isSkipReason, MAX_ADDRESS_BYTES, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
 import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
-import { isLoopback, splitAddress } from '../network/address.ts';
+import { hostNameOf, isLoopback, splitAddress } from '../network/address.ts';
 import { isWildcard } from '../network/reachability.ts';
 import { s3UrlIn, whyNotLocalPath } from './archive-location.ts';
 import { findTypo, findUnexpanded } from './typing-hints.ts';
@@ -134,6 +134,18 @@ const checkPageOrigin: Check<string> = (value) => {
   throw new RangeError(
     'must list origins with a scheme and a host, and without a path or wildcard, such as https://app.example.com or capacitor://localhost',
   );
+};
+
+/** Accepts host names, as a list or separated by commas, and returns them as `hostNameOf` does. */
+export const hostNames: Check<readonly string[]> = (value) =>
+  texts(value)
+    .flatMap((each) => splitList(each))
+    .map((each) => listItem(each, checkHostName));
+
+const checkHostName: Check<string> = (value) => {
+  const name = /^[^\s*:/?#@]+$/.test(String(value)) ? hostNameOf(String(value)) : null;
+  if (name !== null && !name.startsWith('.')) return name;
+  throw new RangeError('must list host names without a scheme, port or wildcard, such as smalti.internal');
 };
 
 /** Accepts the URL of a JWK set. Without TLS, anyone on the network path could replace the keys. */

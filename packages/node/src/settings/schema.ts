@@ -340,7 +340,7 @@ export const SETTINGS = {
     server: true,
     secret: true,
     type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
-    help: 'The password for Redis and HTTP clients, or a list of accepted passwords. Without a password, anyone who can reach the ports has access.',
+    help: 'The password for Redis and HTTP clients, or a list of accepted passwords. A node without a password refuses to open these ports on an address other than a loopback address.',
   },
   passwordFile: {
     flag: 'password-file',
@@ -357,6 +357,25 @@ export const SETTINGS = {
     type: booleanType,
     default: false,
     help: 'If the node has no password, serve only clients on the same host.',
+  },
+  allowAnonymous: {
+    flag: 'allow-anonymous',
+    option: 'allowAnonymous',
+    server: true,
+    type: booleanType,
+    default: false,
+    help: 'Start without a password although other machines can reach the Redis or HTTP port. Anyone who can reach it may then read and change all data.',
+  },
+  allowedHosts: {
+    flag: 'allowed-hosts',
+    option: 'allowedHosts',
+    server: true,
+    type: {
+      ...valueType(checks.hostNames, 'names', 'string | readonly string[]'),
+      combine: checks.joinLists,
+    },
+    default: [],
+    help: 'If the node has no password, also serve HTTP requests and clients that address it by these host names, such as smalti.internal. IP addresses and localhost are always served. Separate several names with commas.',
   },
   allowedOrigins: {
     flag: 'allowed-origins',

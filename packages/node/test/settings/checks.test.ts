@@ -51,3 +51,9 @@ it.each([
 ] as const)('rejects the %s %j', (kind, given, rule) => {
   expect(() => CHECKS[kind](given)).toThrow(rule);
 });
+
+it('host names are normalized, and have no scheme, port or wildcard', () => {
+  expect(checks.hostNames('A.example., n_1')).toEqual(['a.example', 'n_1']);
+  for (const name of ['http://a', 'a:8001', '*', '*.example', '.example', ''])
+    expect(() => checks.hostNames(name), name).toThrow('must list host names');
+});

@@ -1,6 +1,5 @@
 import { isKeyType } from '@smalti/keyspace';
 import {
-  type Access,
   type KvDemoMode,
   type KvService,
   type NodeService,
@@ -13,7 +12,7 @@ import {
 import type { DemoFault } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken, hasToken } from '../http-requests/admin-token.ts';
-import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
+import { sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { awaitGroup, checkWeakRead } from '../http-requests/group-handles.ts';
 import { HttpError, notReady } from '../http-requests/http-error.ts';
 import { binaryParameter } from '../http-requests/parameters.ts';
@@ -29,7 +28,7 @@ const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies
 const MAX_FAILED_TASKS = 20;
 
 /** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
-export function dashboardRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
+export function dashboardRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/', (context) => {
@@ -57,9 +56,9 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
     return context.json({ session: await (await awaitGroup(service)).openSession() }, 201);
   });
 
-  if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
+  if (usesKeyspace(service)) addKeyRoutes(app, service);
 
-  app.get('/page/service', guardListings(access, token), async (context) => {
+  app.get('/page/service', async (context) => {
     const hooks = requireService(service);
     const time = (await awaitGroup(service)).time ?? Date.now();
     const isOperator = hasToken(context, token);
@@ -91,10 +90,7 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
   return app;
 }
 
-function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, token: string | null): void {
-  app.use('/page/keys', guardListings(access, token));
-  app.use('/page/key', guardListings(access, token));
-
+function addKeyRoutes(app: Hono<HttpEnv>, service: KvService): void {
   app.get('/page/keys', async (context) => {
     await checkWeakRead(context, service);
     const type = context.req.query('type') ?? '';

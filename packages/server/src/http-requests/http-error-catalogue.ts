@@ -50,9 +50,9 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
   },
   FOREIGN_PAGE: {
     meaning:
-      'A browser request from an untrusted origin or host name tried to change something, or to connect as a client.',
+      'A node without a password was addressed by a host name that it does not serve, or a web page from an untrusted origin sent the request.',
     advice:
-      'Send the admin token, or put the nodes behind a proxy with its own host name. For a client or a call of a service, add the origin of the web page to `--allowed-origins`.',
+      'Give the node a password, or add the host name to `--allowed-hosts`. For a client or a call of a service, add the origin of the web page to `--allowed-origins`.',
   },
   TLS_REQUIRED: {
     meaning: 'The port accepts only TLS connections.',
@@ -60,7 +60,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
   },
   PROTECTED_MODE: {
     meaning: 'The node has no password, and serves only local clients.',
-    advice: 'Start it with `--password-file`, or without `--protected-mode`.',
+    advice: 'Start it with `--password-file` to serve other machines.',
   },
   ADMIN_DISABLED: {
     meaning: 'The node was started without an admin token, so its admin API is disabled.',

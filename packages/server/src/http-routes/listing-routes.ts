@@ -1,8 +1,8 @@
 import { JOB_STATES } from '@smalti/keyspace/wire';
-import { type Access, askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
+import { askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
 import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
-import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
+import { sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { checkWeakRead } from '../http-requests/group-handles.ts';
 import { notFoundText, parseJobIds, parseName, parseState } from '../http-requests/job-parameters.ts';
 import { binaryParameter, parseLimit, wholeNumber } from '../http-requests/parameters.ts';
@@ -37,7 +37,7 @@ const QUEUE_LIMITATIONS: Limitations = [
  * `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state,
  * and have the same access checks as the dashboard's list of keys.
  */
-export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
+export function listingRoutes(service: KvService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const { machine } = service;
 
@@ -46,7 +46,7 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     limitations: Limitations,
     read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
-    app.get(path, sameOriginOnly, guardListings(access, token), async (context) => {
+    app.get(path, sameOriginOnly, async (context) => {
       await checkWeakRead(context, service);
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
       const notices: string[] = [];

@@ -1,10 +1,10 @@
 import type { SelectedTasks } from '@smalti/core/internal';
 import { toTagged } from '@smalti/machine/internal';
-import { type Access, type NodeService, readTaskHold, readUnhandledTasks } from '@smalti/node/internal';
+import { type NodeService, readTaskHold, readUnhandledTasks } from '@smalti/node/internal';
 import type { TaskListing } from '@smalti/node/view';
 import { Hono } from 'hono';
 import { hasToken } from '../http-requests/admin-token.ts';
-import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
+import { sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { parseLimit } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
@@ -27,9 +27,9 @@ type FoundTask = Awaited<ReturnType<SelectedTasks['page']>>['tasks'][number];
  * `/tasks` lists the scheduled tasks of a service, with the access checks of the other listings. Inputs are
  * the service's data, so only the holder of the admin token gets them.
  */
-export function taskRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
+export function taskRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.get('/tasks', sameOriginOnly, guardListings(access, token), async (context) => {
+  app.get('/tasks', sameOriginOnly, async (context) => {
     const limit = parseLimit(context, 'tasks');
     const selected = selectTasks(context, service, parseTaskFilter(context));
     const showsInputs = hasToken(context, token);

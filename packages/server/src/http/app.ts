@@ -3,7 +3,7 @@ import { serviceOf } from '@smalti/core/internal';
 import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { dashboardRoutes } from '../dashboard/dashboard-routes.ts';
-import { guardCalls, guardWrites } from '../http-requests/cross-origin.ts';
+import { guardCalls } from '../http-requests/cross-origin.ts';
 import { clientAborted, HttpError, STATUS, sendError, toHttpError } from '../http-requests/http-error.ts';
 import { HTTP_ERROR_CATALOGUE } from '../http-requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
@@ -69,10 +69,8 @@ export function createApp(
   shares = new Shares(processClock),
 ): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  const [callGuard, writeGuard] = [guardCalls(allowedOrigins), guardWrites(adminToken)];
-  app.use((context, next) =>
-    (isCallerPath(service, context.req.path) ? callGuard : writeGuard)(context, next),
-  );
+  const callGuard = guardCalls(allowedOrigins);
+  app.use((context, next) => (isCallerPath(service, context.req.path) ? callGuard(context, next) : next()));
   app.use(checkAccess(service, access, adminToken));
   if (usesKeyspace(service) || serviceOf(service.machine) !== undefined) {
     app.use(warnOfIgnoredParts(logger));
@@ -82,15 +80,15 @@ export function createApp(
   app.route('/', serviceRoutes(service, shares, maxValueBytes));
   if (usesKeyspace(service)) {
     app.route('/', kvRoutes(service, shares, maxValueBytes));
-    app.route('/', listingRoutes(service, access, adminToken));
+    app.route('/', listingRoutes(service));
   } else {
     for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspaceError(service)));
   }
-  app.route('/', taskRoutes(service, access, adminToken));
+  app.route('/', taskRoutes(service, adminToken));
   app.route('/', statusRoutes(service));
   app.route('/', monitoringRoutes(service, adminToken));
   app.route('/', adminRoutes(service, adminToken, { logger, maxBodyBytes: maxValueBytes }));
-  app.route('/', dashboardRoutes(service, access, adminToken));
+  app.route('/', dashboardRoutes(service, adminToken));
   for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
     service.metrics?.meter.count('http.errors', 1, { code: error.code });

@@ -25,13 +25,15 @@ export function checkAccess(
 ): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const { remoteAddress } = context.env.incoming.socket;
-    const isOpen = !access.needsPassword && !access.keepsOut(remoteAddress);
+    const host = context.req.header('host') ?? '';
+    const isKeptOut = access.keepsOut(remoteAddress);
+    const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(host);
     const { method, path } = context.req;
     if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
     const authorization = context.req.header('authorization') ?? '';
     const given = passwordIn(authorization);
     if (given !== null && (access.isPassword(given) || isAdminToken(given, adminToken))) return await next();
-    if (!access.needsPassword) throw protectedModeError();
+    if (!access.needsPassword) throw isKeptOut ? protectedModeError() : foreignHostError(host);
     let why = given === null ? 'is missing' : 'is wrong';
     if (given !== null && access.tickets !== null && BEARER.test(authorization)) {
       const ticket = await Ticket.validate(access.tickets, given, Date.now()).catch(
@@ -94,7 +96,18 @@ function protectedModeError(): HttpError {
     403,
     'PROTECTED_MODE',
     'this node runs in protected mode without a password, so it serves only local clients. Start it with ' +
-      '--password-file, or without --protected-mode to serve anyone who can reach it',
+      '--password-file to serve other machines',
+    'not-applied',
+  );
+}
+
+/** Returns the error for a request whose `Host` header {@link Access.servesHost} has refused. */
+export function foreignHostError(host: string): HttpError {
+  return new HttpError(
+    403,
+    'FOREIGN_PAGE',
+    `this node has no password, so it does not serve the host ${JSON.stringify(host.slice(0, 260))}: use its IP ` +
+      'address or localhost, or start it with a password, or add the host name to --allowed-hosts',
     'not-applied',
   );
 }

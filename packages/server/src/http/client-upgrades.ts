@@ -5,6 +5,7 @@ import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
 import { HttpError } from '../http-requests/http-error.ts';
 import type { Shares } from '../shares/shares.ts';
+import { foreignHostError } from './check-access.ts';
 import { rawErrorResponse } from './raw-response.ts';
 
 /** Equals `CLIENT_PATH` of `@smalti/client`, which is not loaded before a client connects. */
@@ -28,7 +29,7 @@ export class UpgradableRequest extends IncomingMessage {
 }
 
 /**
- * Checks the origin of WebSocket requests, and passes them to the client endpoint, whose code is loaded on
+ * Checks the host and the origin of WebSocket requests, and passes them to the client endpoint, whose code is loaded on
  * the first such request.
  */
 export class ClientUpgrades {
@@ -80,8 +81,9 @@ export class ClientUpgrades {
   }
 
   async #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
+    const { origin, host = '' } = request.headers;
+    if (!this.#access.servesHost(host)) return refuseWithCause(socket, foreignHostError(host));
     // Browsers let any page open a WebSocket to any host. Other clients send no origin.
-    const { origin } = request.headers;
     if (origin !== undefined && !this.#allowedOrigins.has(origin.toLowerCase())) {
       const text = `pages from ${origin} may not connect: add the origin to --allowed-origins`;
       throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
@@ -90,9 +92,7 @@ export class ClientUpgrades {
     const dismissal = this.#endpoint?.dismissal ?? null;
     if (dismissal !== null) {
       // A proxy tries its next node after a 503, but not after a WebSocket that is accepted and then closed.
-      const error = new HttpError(503, 'OFFLINE', dismissal, 'not-applied');
-      socket.end(rawErrorResponse(error, [`smalti-cause: ${dismissal}`]), () => socket.destroy());
-      return;
+      return refuseWithCause(socket, new HttpError(503, 'OFFLINE', dismissal, 'not-applied'));
     }
     const { group } = this.#service;
     if (group === null || this.#isDraining)
@@ -112,4 +112,9 @@ export class ClientUpgrades {
     );
     this.#endpoint.upgrade(request, socket, head);
   }
+}
+
+/** A client reads only the headers of a refused upgrade, so one of them repeats the message. */
+function refuseWithCause(socket: Socket, error: HttpError): void {
+  socket.end(rawErrorResponse(error, [`smalti-cause: ${error.message}`]), () => socket.destroy());
 }

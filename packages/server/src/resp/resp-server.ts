@@ -44,8 +44,7 @@ const DRAIN_GRACE_MS = 100;
 /** The reply to a remote client in protected mode, modelled on Redis's. */
 const PROTECTED_MODE_REPLY = failure(
   'DENIED this node runs in protected mode, because protected mode is enabled and no password is set: it ' +
-    'serves only local clients. Start it with --password-file, or without --protected-mode to serve anyone ' +
-    'who can reach it',
+    'serves only local clients. Start it with --password-file to serve other machines',
 );
 
 const TLS_REQUIRED_REPLY = failure(

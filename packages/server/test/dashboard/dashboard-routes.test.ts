@@ -95,7 +95,7 @@ describe('the dashboard', () => {
     expect(await call('/page/keys', headers)).toMatchObject({ status: 403, json: { code: 'FOREIGN_PAGE' } });
     expect((await call('/page/key?key=a', headers)).status).toBe(403);
     expect((await call('/page/keys', { ...headers, ...bearer })).status).toBe(200);
-    expect((await call('/page/keys', { host: 'smalti.example' })).status).toBe(200);
+    expect((await call('/page/keys', { host: 'smalti.example' })).status).toBe(403);
   });
 
   it('allows changes with the token, under any host name', async () => {

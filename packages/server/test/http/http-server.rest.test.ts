@@ -109,10 +109,10 @@ describe('a connection beyond the limit', () => {
     const small = new HttpServer(service, silentLogger, { maxConnections: 1 });
     const at = await small.listen('127.0.0.1:0');
     const first = new RawClient(at);
-    const get = 'GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n';
+    const get = 'GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n';
     expect(await first.ask(get, 'HTTP/1.1 200')).toBe('HTTP/1.1 200');
     const second = new RawClient(at);
-    second.send('PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n1');
+    second.send('PUT /kv/a HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n1');
     const [head, body = ''] = (await second.rest()).split('\r\n\r\n');
     expect(head).toMatch(/^HTTP\/1\.1 503 .*connection: close/s);
     expect(JSON.parse(body)).toMatchObject({ code: 'OVERLOADED', outcome: 'not-applied' });
@@ -123,7 +123,7 @@ describe('a connection beyond the limit', () => {
 });
 
 describe('a connection with pipelined requests', () => {
-  const get = 'GET /kv/a HTTP/1.1\r\nhost: x\r\n\r\n';
+  const get = 'GET /kv/a HTTP/1.1\r\nhost: localhost\r\n\r\n';
 
   it('starts them one after the other, and answers in order', async () => {
     let inFlight = 0;
@@ -135,7 +135,7 @@ describe('a connection with pipelined requests', () => {
       return query(...args).finally(() => inFlight--);
     };
     const client = new RawClient(port);
-    client.send(`${get.repeat(20)}GET /kv/b HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n`);
+    client.send(`${get.repeat(20)}GET /kv/b HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`);
     const text = await client.rest();
     expect(text.split('HTTP/1.1 404')).toHaveLength(22);
     expect(peak).toBe(1);
@@ -161,7 +161,7 @@ describe('a connection with pipelined requests', () => {
 
   it('ends after the response in flight when the server is closed, and starts no further request', async () => {
     const client = new RawClient(port);
-    const put = 'PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n1';
+    const put = 'PUT /kv/a HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n1';
     group.held = true;
     client.send(put);
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -189,7 +189,7 @@ describe('a connection with pipelined requests', () => {
   it('starts no queued request after it ends', async () => {
     const client = new RawClient(port);
     group.held = true;
-    client.send(`${get}PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n1`);
+    client.send(`${get}PUT /kv/a HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n1`);
     await new Promise((resolve) => setTimeout(resolve, 50));
     client.socket.destroy();
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -308,25 +308,26 @@ describe('/kv/{key}', () => {
       ['', ''],
     ]) {
       const client = new RawClient(port);
-      const head = 'PUT /kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n';
+      const head =
+        'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n';
       client.send(`${head}${chunks}0\r\n\r\n`);
       expect(await client.rest()).toMatch(/^HTTP\/1.1 204 /);
       expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value });
     }
     // A request without any body, not even an empty one.
     const client = new RawClient(port);
-    client.send('PUT /kv/b HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
+    client.send('PUT /kv/b HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 204 /);
     expect(group.machine.query({ op: 'get', key: 'b' })).toEqual({ kind: 'value', value: '' });
   });
 
   it.each([
     ['no HTTP', 400, 'garbage\r\n\r\n'],
-    ['a key too long', 431, `GET /kv/${'k'.repeat(100_000)} HTTP/1.1\r\nHost: a\r\n\r\n`],
+    ['a key too long', 431, `GET /kv/${'k'.repeat(100_000)} HTTP/1.1\r\nHost: localhost\r\n\r\n`],
     ['no host', 400, 'GET /kv/a HTTP/1.1\r\nConnection: close\r\n\r\n'],
     ['an impossible host', 400, 'GET /kv/a HTTP/1.1\r\nHost: a b\r\nConnection: close\r\n\r\n'],
-    ['no path', 400, 'GET * HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'],
-    ['an expectation', 417, 'GET /kv/a HTTP/1.1\r\nHost: a\r\nExpect: much\r\n\r\n'],
+    ['no path', 400, 'GET * HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'],
+    ['an expectation', 417, 'GET /kv/a HTTP/1.1\r\nHost: localhost\r\nExpect: much\r\n\r\n'],
   ])('answers %s with %i and a code', async (_, status, request) => {
     const client = new RawClient(port);
     client.send(request);
@@ -341,7 +342,7 @@ describe('/kv/{key}', () => {
       json: { message: 'the value is too large: the limit is 1000 bytes' },
     });
     const client = new RawClient(port);
-    client.send('PUT /kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999\r\n\r\ny');
+    client.send('PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\ny');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 413 /);
   });
 
@@ -351,10 +352,10 @@ describe('/kv/{key}', () => {
     expect(await call('PUT', '/kv/a', 'y'.repeat(1_001))).toMatchObject(refused);
     const client = new RawClient(port);
     client.send(
-      `PUT /kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${`64\r\n${'y'.repeat(100)}\r\n`.repeat(20)}0\r\n\r\n`,
+      `PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n${`64\r\n${'y'.repeat(100)}\r\n`.repeat(20)}0\r\n\r\n`,
     );
     // A client that was refused can keep using the connection.
-    client.send('GET /kv/a HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
+    client.send('GET /kv/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 413 .*"BODY_TOO_LARGE".*HTTP\/1.1 200 .*x{1000}$/s);
     expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value: 'x'.repeat(1_000) });
   });

@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { type Logger, silentLogger } from '@smalti/core';
+import { silentLogger } from '@smalti/core';
 import { memberSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
@@ -65,14 +65,28 @@ it('opens no client port that was not configured', async () => {
   expect(member.online).toBe(true);
 });
 
+it.each(['http', 'redis'])('refuses to serve %s to other machines without a password', async (port) => {
+  await expect(open({ [port]: '0.0.0.0:0' })).rejects.toMatchObject({
+    code: 'BAD_OPTION',
+    message: expect.stringMatching(`^${port} "0.0.0.0:0": needs a password.*protectedMode.*allowAnonymous`),
+  });
+  expect(readdirSync(dir)).toEqual([]);
+});
+
+it.each([
+  [{ http: '0.0.0.0:0', password: 'secret' }, null],
+  [{ http: '0.0.0.0:0', protectedMode: true }, null],
+  [{ http: 'localhost:0' }, null],
+  [
+    { http: '0.0.0.0:0', allowAnonymous: true },
+    'anyone who can reach http 0.0.0.0:0 can read and change all data',
+  ],
+])('starts with %j', async (options, exposed) => {
+  expect(await open(options)).toHaveProperty('exposed', exposed);
+});
+
 it('uses option names in its error messages', async () => {
-  const warnings: string[] = [];
-  const logger: Logger = { ...silentLogger, warn: (text) => warnings.push(text) };
-  const { listen, http } = (await open({ id: 'a', http: '0.0.0.0:0', logger })).node;
-  expect(warnings).toEqual([
-    expect.stringMatching(/^anyone who can reach http .* a password with passwordFile/),
-  ]);
-  const taken = http.replace('0.0.0.0', '127.0.0.1');
+  const { listen, http: taken } = (await open({ id: 'a', http: '127.0.0.1:0' })).node;
   await expect(open({ redis: taken, data: join(dir, 'other') })).rejects.toMatchObject({
     code: 'ADDRESS_IN_USE',
     message: `redis ${taken}: address already in use; stop the process that uses it, or choose another port`,

@@ -28,6 +28,9 @@ interface Pod {
   output: string;
 }
 
+/** The password in the secret `smalti-env`. */
+export const POD_PASSWORD = 'the password of the pods';
+
 /**
  * Runs the pods of a StatefulSet as local processes, without an image. Each pod gets a new network namespace
  * at every start. In that namespace, a DNS server on loopback serves the records of the headless service. The
@@ -156,6 +159,7 @@ export class LocalPods implements AsyncDisposable {
     ]);
     return {
       ...Object.fromEntries(given),
+      SMALTI_PASSWORD: POD_PASSWORD,
       PATH: [this.#path('bin'), dirname(process.execPath), process.env.PATH].join(':'),
     };
   }

@@ -114,6 +114,8 @@ export class Pods implements AsyncDisposable {
       ...[`--network=ns:/run/netns/${this.#namespaces.name(place)}`, '--no-hosts'],
       ...[`--volume=${this.#hostsFile}:/etc/hosts:ro`, ...this.#volumeFlags(id), ...this.#securityFlags()],
       ...this.#container.env.map(({ name }) => `--env=${name}=${name === 'POD_IPS' ? address : id}`),
+      // This variable stands in for the secret `smalti-env`.
+      '--env=SMALTI_ALLOW_ANONYMOUS=true',
       ...[`--entrypoint=${JSON.stringify(command)}`, this.#image, ...args],
     );
   }

@@ -40,7 +40,11 @@ describe('the Docker Compose file', NEEDS, () => {
         words.join(' '),
         async () => {
           const client = await RespClient.connect(`127.0.0.1:${port}`);
-          const reply = await client.call(...words).finally(() => client.close());
+          const password = await compose('exec', '-T', 'n1', 'cat', '/key/password');
+          const reply = await client
+            .call('AUTH', password.trim())
+            .then(() => client.call(...words))
+            .finally(() => client.close());
           if (reply instanceof Error) throw reply;
           return reply;
         },

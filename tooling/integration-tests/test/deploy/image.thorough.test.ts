@@ -12,6 +12,7 @@ const SINGLE_NODE_ARGS = [
   '--listen=0.0.0.0:9001',
   '--resp=0.0.0.0:7001',
   '--http=0.0.0.0:8001',
+  '--protected-mode',
   '--data=/data',
   '--key-file=/tmp/key',
 ];

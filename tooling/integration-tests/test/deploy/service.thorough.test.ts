@@ -29,6 +29,7 @@ async function buildMachine(): Promise<void> {
     'RUN cd /etc/smalti && \\',
     '  for name in group.key admin.token; do \\',
     '  head -c 32 /dev/urandom | base64 > $name && chown smalti $name && chmod 600 $name; done && systemctl enable smalti',
+    'RUN echo SMALTI_PASSWORD=secret > /etc/smalti/smalti.env && chmod 600 /etc/smalti/smalti.env',
     'HEALTHCHECK NONE',
     'ENTRYPOINT ["/sbin/init"]',
   ];

@@ -9,10 +9,9 @@ import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { connectSmalti } from 'smalti/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { LocalPods } from '../../processes/deploy/local-pods.ts';
+import { LocalPods, POD_PASSWORD } from '../../processes/deploy/local-pods.ts';
 import { statefulSet } from '../../processes/deploy/manifests.ts';
 import { DnsServer } from '../../processes/dns-server.ts';
-import { http } from '../../processes/http.ts';
 import { runToEnd } from '../../processes/program.ts';
 import { SmaltiProgram, withPrograms } from '../../processes/smalti-programs.ts';
 
@@ -184,7 +183,10 @@ it(
     for (const id of ids) await pods.until(id, 'readinessProbe');
     // The client knows the addresses of all current and future pods, which stand in for the single address of
     // a Kubernetes service.
-    await using smalti = await connectSmalti(pods.addresses.map((address) => `${address}:8001`));
+    await using smalti = await connectSmalti(
+      pods.addresses.map((address) => `${address}:8001`),
+      { password: POD_PASSWORD },
+    );
     const counter = smalti.cell<number>('counter');
     expect(await counter.increment()).toMatchObject({ value: 1 });
 
@@ -223,6 +225,11 @@ it(
   needs('dnsmasq'),
   async () => {
     const service = '_smalti._tcp.app.test';
+    const PASSWORD = 'a password for this test';
+    const statusOf = (replica: number) =>
+      fetch(`http://${httpOf(replica)}/status?digest=none`, {
+        headers: { authorization: `Bearer ${PASSWORD}` },
+      });
     const ports = await freePorts(8);
     const httpOf = (replica: number): string => `127.0.0.1:${ports[4 + replica]}`;
     const start = (replica: number) =>
@@ -231,16 +238,13 @@ it(
         LISTEN: `127.0.0.1:${ports[replica]}`,
         HTTP: httpOf(replica),
         DISCOVER: `dns://127.0.0.1:${dns.port}/${service}`,
+        SMALTI_PASSWORD: PASSWORD,
       });
-    const members = async (): Promise<number> =>
-      JSON.parse((await http(httpOf(1), '/status?digest=none')).body).members.length;
+    const members = async (): Promise<number> => JSON.parse(await (await statusOf(1)).text()).members.length;
     await dns.servePorts(service, ports.slice(0, 3));
     const first = [0, 1, 2].map(start);
     for (const i of [0, 1, 2])
-      await until(
-        'a replica listens',
-        async () => (await http(httpOf(i), '/status?digest=none')).status === 200,
-      );
+      await until('a replica listens', async () => (await statusOf(i)).status === 200);
     const init = await runToEnd(['init', '--http', httpOf(0)], { log: join(home, 'init.log'), env: SECRETS });
     expect(init.code, init.output).toBe(0);
     expect((await Promise.all(first.map((each) => each.readLine()))).sort()).toEqual(['1', '2', '3']);

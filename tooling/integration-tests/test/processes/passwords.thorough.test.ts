@@ -162,10 +162,9 @@ describe('a node without a password, reached from another machine', needs('names
     namespaces?.[Symbol.dispose]();
   });
 
-  it('serves it, and logs a warning', async () => {
-    const [{ location, resp, http, output }] = open.nodes as [ClusterNode];
+  it('serves it with --allow-anonymous, and reports that in its status', async () => {
+    const [{ location, resp, http }] = open.nodes as [ClusterNode];
     const warning = `anyone who can reach --resp ${resp} or --http ${http} can read and change all data`;
-    expect(output).toContain(warning);
     const status = await (await fetch(`http://${http}/status`)).json();
     expect(status).toMatchObject({ exposed: expect.stringContaining(warning) });
     const client = new Redis({ host: location.host, port: location.ports.resp });

@@ -94,12 +94,16 @@ export interface ServerOptions {
   readonly redis?: string;
   /** Serve the HTTP API and the dashboard at this address. */
   readonly http?: string;
-  /** The password for Redis and HTTP clients, or a list of accepted passwords. Without a password, anyone who can reach the ports has access. */
+  /** The password for Redis and HTTP clients, or a list of accepted passwords. A node without a password refuses to open these ports on an address other than a loopback address. */
   readonly password?: string | readonly string[] | undefined;
   /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
   readonly passwordFile?: string;
   /** If the node has no password, serve only clients on the same host. */
   readonly protectedMode?: boolean;
+  /** Start without a password although other machines can reach the Redis or HTTP port. Anyone who can reach it may then read and change all data. */
+  readonly allowAnonymous?: boolean;
+  /** If the node has no password, also serve HTTP requests and clients that address it by these host names, such as smalti.internal. IP addresses and localhost are always served. Separate several names with commas. */
+  readonly allowedHosts?: string | readonly string[];
   /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients and call a service. Separate several origins with commas. */
   readonly allowedOrigins?: string | readonly string[];
   /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
