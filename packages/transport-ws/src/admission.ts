@@ -18,6 +18,29 @@ export function formatRemote(socket: Socket): string {
 }
 
 /**
+ * Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that
+ * lifts the limit.
+ */
+export function limitBytes(socket: Socket, maxBytes: number, onExceeded: () => void): () => void {
+  let bytes = 0;
+  let isLifted = false;
+  const onData = (chunk: Buffer): void => {
+    bytes += chunk.length;
+    if (isLifted || bytes <= maxBytes) return;
+    lift();
+    onExceeded();
+  };
+  const lift = (): void => {
+    isLifted = true;
+    socket.off('data', onData);
+  };
+  // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof
+  // and more data, the limit is therefore lifted before that data is counted.
+  socket.on('data', onData);
+  return lift;
+}
+
+/**
  * Returns a unique key for a connection. It includes both ends, because a peer may use one source port for
  * two of our addresses.
  */

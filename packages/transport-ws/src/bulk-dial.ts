@@ -1,7 +1,6 @@
-import type { Socket } from 'node:net';
 import { backoffMs, type Clock, type Logger, type Random, type Timer, withJitter } from '@smalti/core';
-import type { WebSocket } from 'ws';
-import type { Dialler } from './dialler.ts';
+import type { Connection } from './connection.ts';
+import type { Dialler, Scheme } from './dialler.ts';
 import type { WsLimits } from './options.ts';
 
 /** The dependencies for dialling bulk connections. */
@@ -20,14 +19,22 @@ export interface BulkDialDeps {
 export class BulkDial {
   readonly #deps: BulkDialDeps;
   readonly #address: string;
-  readonly #onConnected: (ws: WebSocket, socket: Socket) => void;
+  readonly #scheme: Scheme;
+  readonly #onConnected: (connection: Connection) => void;
   #failureCount = 0;
   #timer: Timer | null = null;
   #stopAttempt: (() => void) | null = null;
 
-  constructor(deps: BulkDialDeps, address: string, connected: (ws: WebSocket, socket: Socket) => void) {
+  /** @param scheme that of the link's control connection. There is no fallback to the other. */
+  constructor(
+    deps: BulkDialDeps,
+    address: string,
+    scheme: Scheme,
+    connected: (connection: Connection) => void,
+  ) {
     this.#deps = deps;
     this.#address = address;
+    this.#scheme = scheme;
     this.#onConnected = connected;
     this.#dialOnce();
   }
@@ -39,10 +46,10 @@ export class BulkDial {
 
   #dialOnce(): void {
     const { dialler, clock, limits } = this.#deps;
-    const stop = dialler.begin(this.#address, 'bulk', {
-      connected: (ws, socket) => {
+    const stop = dialler.begin(this.#address, 'bulk', [this.#scheme], {
+      connected: (connection) => {
         this.#timer?.cancel();
-        this.#onConnected(ws, socket);
+        this.#onConnected(connection);
       },
       failed: (code, detail) => this.#onFailed(code, detail),
     });

@@ -1,27 +1,31 @@
-import type { LookupFunction, Socket } from 'node:net';
+import type { IncomingMessage } from 'node:http';
+import type { LookupFunction } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
 import { formatAddress, parseAddress } from './address.ts';
+import { BINDING_HEADERS, type Connection, outgoingBinding } from './connection.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import {
   describeSocketError,
   isPlaintextReply,
   mayBeTlsMismatch,
   PEER_PORT_ADVICE,
+  PROXY_ADVICE,
 } from './socket-errors.ts';
 import { commonSettings, LANE_PATHS, writeZeroMask } from './ws-settings.ts';
 
+/** The URL scheme of a connection: `wss` with TLS, and `ws` without. */
+export type Scheme = 'ws' | 'wss';
+
 /** The outcome of a dial. Exactly one method is called, once, and never synchronously from `begin`. */
 export interface DialEvents {
-  connected(ws: WebSocket, socket: Socket): void;
+  connected(connection: Connection): void;
   failed(code: Refusal['code'], detail: string): void;
 }
 
 /** The dependencies of a {@link Dialler}. */
 export interface DiallerDeps {
   readonly tls: WsTlsOptions | undefined;
-  /** If true, a node without `tls` also connects to peers that use TLS. */
-  readonly followTls: boolean;
   readonly maxMessageBytes: number;
   readonly lookup: LookupFunction;
 }
@@ -30,7 +34,7 @@ export interface DiallerDeps {
 interface Failure {
   readonly code: Refusal['code'];
   readonly detail: string;
-  /** True if the peer was reachable, so that retrying with the opposite TLS setting might succeed. */
+  /** True if the peer was reachable, so that retrying with the other scheme might succeed. */
   readonly mayDiffer: boolean;
   /** True if the attempt used TLS, and the peer answered without it. */
   readonly isPlaintextPeer?: boolean;
@@ -38,23 +42,19 @@ interface Failure {
 
 /** The outcome of a single connection attempt. */
 interface AttemptEvents {
-  connected(ws: WebSocket, socket: Socket): void;
+  connected(connection: Connection): void;
   failed(failure: Failure): void;
 }
 
 /** Opens outgoing connections. */
 export class Dialler {
   #tls: WsTlsOptions | undefined;
-  readonly #followsTls: boolean;
   readonly #maxMessageBytes: number;
   readonly #lookup: LookupFunction;
-  /** The addresses last reached over TLS. Used only if this node has no TLS configuration. */
-  readonly #tlsAddresses = new Set<string>();
 
-  constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerDeps) {
+  constructor({ tls, maxMessageBytes, lookup }: DiallerDeps) {
     this.#lookup = lookup;
     this.#tls = tls;
-    this.#followsTls = followTls && tls === undefined;
     this.#maxMessageBytes = maxMessageBytes;
   }
 
@@ -63,8 +63,16 @@ export class Dialler {
     if (this.#tls !== undefined) this.#tls = { ...this.#tls, ...certificate };
   }
 
-  /** Starts to dial a connection for a lane. Returns a function that cancels the dial. */
-  begin(address: string, lane: Lane, events: DialEvents): () => void {
+  /**
+   * Starts to dial a connection for a lane, and tries the schemes in their order. No result is remembered,
+   * because the peer may be upgraded between two dials. Returns a function that cancels the dial.
+   */
+  begin(
+    address: string,
+    lane: Lane,
+    [first, ...fallbacks]: readonly [Scheme, ...Scheme[]],
+    events: DialEvents,
+  ): () => void {
     const place = parseAddress(address);
     let over = false;
     let stop = (): void => {};
@@ -80,24 +88,24 @@ export class Dialler {
       void Promise.resolve().then(() => once(() => events.failed('LINK_LOST', detail)));
       return () => once(() => {});
     }
-    const attempt = (secure: boolean, earlier: Failure | null): void => {
-      stop = this.#connect(address, `${secure ? 'wss' : 'ws'}${rest}`, {
-        connected: (ws, socket) => {
-          if (secure) this.#tlsAddresses.add(address);
-          else this.#tlsAddresses.delete(address);
-          once(() => events.connected(ws, socket));
-        },
+    const attempt = (scheme: Scheme, others: readonly Scheme[], earlier: Failure | null): void => {
+      stop = this.#connect(address, `${scheme}${rest}`, {
+        connected: (connection) => once(() => events.connected(connection)),
         failed: (failure) => {
           if (over) return;
-          if (this.#followsTls && earlier === null && failure.mayDiffer) return attempt(!secure, failure);
-          // If trying TLS shows that the peer has none, the attempt without TLS has the real cause.
-          const { code, detail } = failure.isPlaintextPeer ? (earlier ?? failure) : failure;
-          once(() => events.failed(code, detail));
+          const cause = earlier === null || explainsMore(failure, earlier) ? failure : earlier;
+          const [next, ...later] = others;
+          if (next === undefined || !failure.mayDiffer)
+            return once(() => events.failed(cause.code, cause.detail));
+          // One lost connection does not show that the peer lacks TLS. The handshake would refuse a fallback
+          // to plain text, and blame a proxy.
+          if (earlier === null && scheme === 'wss' && failure.code === 'LINK_LOST')
+            attempt(scheme, others, cause);
+          else attempt(next, later, cause);
         },
       });
     };
-    const secure = this.#tls !== undefined || (this.#followsTls && this.#tlsAddresses.has(address));
-    attempt(secure, null);
+    attempt(first, fallbacks, null);
     return () => {
       once(() => {});
       stop();
@@ -109,11 +117,12 @@ export class Dialler {
     const ws = new WebSocket(url, {
       ...commonSettings(this.#maxMessageBytes),
       ...this.#tlsSettings(),
+      headers: BINDING_HEADERS,
       lookup: this.#lookup,
       generateMask: writeZeroMask,
       followRedirects: false,
     });
-    let socket: Socket | null = null;
+    let upgrade: IncomingMessage | null = null;
     let over = false;
     const fail = (failure: Failure): void => {
       if (over) return;
@@ -121,12 +130,13 @@ export class Dialler {
       events.failed(failure);
     };
     ws.on('upgrade', (response) => {
-      socket = response.socket;
+      upgrade = response;
     });
     ws.on('open', () => {
-      if (over || !socket) return;
+      if (over || !upgrade) return;
       over = true;
-      events.connected(ws, socket);
+      const { socket, headers } = upgrade;
+      events.connected({ ws, socket, binding: outgoingBinding(socket, headers) });
     });
     ws.on('error', (error) => {
       const [code, detail] = describeSocketError(error, address);
@@ -139,8 +149,9 @@ export class Dialler {
     ws.on('unexpected-response', (_request, response) => {
       const status = response.statusCode ?? 0;
       response.destroy();
-      const detail = `${address} responded with HTTP status ${status}: ${PEER_PORT_ADVICE}`;
-      fail({ code: 'BAD_HANDSHAKE', detail, mayDiffer: false });
+      const advice = url.startsWith('wss') && !this.#tls ? `; ${PROXY_ADVICE}` : '';
+      const detail = `${address} responded with HTTP status ${status}: ${PEER_PORT_ADVICE}${advice}`;
+      fail({ code: 'BAD_HANDSHAKE', detail, mayDiffer: true });
       ws.terminate();
     });
     return () => {
@@ -151,7 +162,7 @@ export class Dialler {
 
   #tlsSettings(): object {
     const tls = this.#tls;
-    if (!tls) return this.#followsTls ? { rejectUnauthorized: false, minVersion: 'TLSv1.3' } : {};
+    if (!tls) return { rejectUnauthorized: false, minVersion: 'TLSv1.3' };
     return {
       cert: tls.cert,
       key: tls.key,
@@ -161,4 +172,10 @@ export class Dialler {
       ...(tls.servername === undefined ? {} : { servername: tls.servername }),
     };
   }
+}
+
+/** Returns true if a later attempt's failure is closer to the real cause than an earlier one. */
+function explainsMore(later: Failure, earlier: Failure): boolean {
+  if (later.isPlaintextPeer) return false;
+  return earlier.isPlaintextPeer === true || earlier.code === 'LINK_LOST';
 }

@@ -7,12 +7,14 @@ import {
   type Server as TlsServer,
 } from 'node:tls';
 import { SmaltiError } from '@smalti/core';
-import { type WebSocket, WebSocketServer } from 'ws';
+import { WebSocketServer } from 'ws';
 import { formatAddress, type HostPort } from './address.ts';
 import { type Admission, formatRemote, type OnRejected } from './admission.ts';
+import { BINDING_HEADER_LINES, type Connection, incomingBinding } from './connection.ts';
 import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
-import { isConnectionLoss, isTlsHello } from './socket-errors.ts';
+import { selfSignedCertificate } from './self-signed-certificate.ts';
+import { isConnectionLoss } from './socket-errors.ts';
 import { checkKeyPair, commonSettings, LANE_PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
@@ -22,6 +24,8 @@ const MAX_HTTP_HEAD_BYTES = 8 * 1024;
  * VPN or a name server may still assign it.
  */
 const UNASSIGNED_ADDRESS_CODES: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
+/** The first byte that a TLS client sends. No HTTP request starts with it. */
+const TLS_HANDSHAKE_BYTE = 0x16;
 const WRONG_PORT_ADVICE =
   'This is the peer port of a Smalti node. It accepts only WebSocket connections from other nodes.\n';
 
@@ -32,7 +36,7 @@ export interface ListenerDeps {
   readonly admission: Admission;
   readonly onRejected: OnRejected;
   /** Called for each incoming lane connection. */
-  onConnection(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
+  onConnection(lane: 'control' | 'bulk', connection: Connection): void;
 }
 
 /**
@@ -43,6 +47,8 @@ export class Listener {
   readonly #http: Server;
   readonly #net: NetServer;
   #tls: TlsServer | null = null;
+  /** The certificate that `#tls` presents, in PEM. */
+  #certificate: string | Uint8Array = '';
   readonly #wsServer: WebSocketServer;
   readonly #sockets = new Set<Socket>();
   #closed: Promise<void> | null = null;
@@ -54,6 +60,7 @@ export class Listener {
       clientTracking: false,
       ...commonSettings(deps.maxMessageBytes),
     });
+    this.#wsServer.on('headers', (headers) => headers.push(...BINDING_HEADER_LINES));
     this.#http = createServer({ maxHeaderSize: MAX_HTTP_HEAD_BYTES, keepAlive: false });
     this.#http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket as Socket, head));
     this.#http.on('request', (request, response) => {
@@ -66,9 +73,7 @@ export class Listener {
         .end(WRONG_PORT_ADVICE);
     });
     this.#http.on('clientError', (error, socket) => {
-      // A peer that follows TLS tries it after any lost connection. A peer that insists on TLS reports the
-      // mismatch itself.
-      if ('remoteAddress' in socket && !isConnectionLoss(error) && !isTlsHello(error))
+      if ('remoteAddress' in socket && !isConnectionLoss(error))
         this.#reportRejected(socket as Socket, `the request is not HTTP (${error.message})`);
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
@@ -109,6 +114,7 @@ export class Listener {
     }
     checkKeyPair(certificate);
     this.#tls.setSecureContext(toTlsOptions({ ...tls, ...certificate }));
+    this.#certificate = certificate.cert;
   }
 
   /** Stops accepting connections. */
@@ -123,30 +129,43 @@ export class Listener {
     await this.#closed;
   }
 
+  /** A port with a given certificate speaks only TLS. Any other lets the first byte decide. */
   #makeServer(): NetServer {
     const { tls } = this.#deps;
-    const serve = (socket: Socket): void => {
-      // A TLS socket is a different object from the admitted TCP socket, so it needs its own error listener.
-      if (tls) socket.on('error', () => socket.destroy());
-      this.#http.emit('connection', socket);
-    };
-    if (!tls) {
-      return createNetServer({ noDelay: true }, (socket) => {
-        if (this.#admit(socket)) serve(socket);
-      });
+    if (tls) {
+      const server = this.#makeTlsServer(tls);
+      return server.on('connection', (socket: Socket) => this.#admit(socket));
     }
+    return createNetServer({ noDelay: true }, (socket) => {
+      if (!this.#admit(socket)) return;
+      socket.once('data', (first: Buffer) => {
+        socket.pause().unshift(first);
+        if (first[0] === TLS_HANDSHAKE_BYTE) {
+          // The certificate is made on first use, so that it does not delay the start.
+          (this.#tls ?? this.#makeTlsServer(selfSignedCertificate())).emit('connection', socket);
+        } else {
+          this.#http.emit('connection', socket);
+          socket.resume();
+        }
+      });
+    });
+  }
+
+  #makeTlsServer(tls: WsTlsOptions): TlsServer {
     const { requestCert = false } = tls;
-    const server = createTlsServer(
-      { ...toTlsOptions(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true },
-      serve,
-    );
-    this.#tls = server;
-    server.on('connection', (socket: Socket) => this.#admit(socket));
+    const options = { ...toTlsOptions(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true };
+    const server = createTlsServer(options, (socket) => {
+      // A TLS socket is a different object from the admitted TCP socket, so it needs its own error listener.
+      socket.on('error', () => socket.destroy());
+      this.#http.emit('connection', socket);
+    });
     server.on('tlsClientError', (error, socket) => {
       const advice = 'check that both use TLS and trust each other';
       if (!isConnectionLoss(error)) this.#reportRejected(socket, `TLS failed: ${error.message}: ${advice}`);
       socket.destroy();
     });
+    this.#tls = server;
+    this.#certificate = tls.cert;
     return server;
   }
 
@@ -172,7 +191,8 @@ export class Listener {
     }
     this.#wsServer.handleUpgrade(request, socket, head, (ws) => {
       this.#deps.admission.watch(socket, head.length);
-      this.#deps.onConnection(lane, ws, socket);
+      const binding = incomingBinding(socket, request.headers, this.#certificate);
+      this.#deps.onConnection(lane, { ws, socket, binding });
     });
   }
 

@@ -20,6 +20,8 @@ export const MessageKind = Object.freeze({
   ticket: 3,
   /** Sent on the control lane to close the link, with the reason. */
   bye: 4,
+  /** The accepting side's answer to a ticket, from group protocol 6 on. It authenticates that side. */
+  receipt: 5,
 });
 
 /** The first byte of an unfragmented binary WebSocket frame, and the mask bit of its second byte. */

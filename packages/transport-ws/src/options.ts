@@ -69,15 +69,18 @@ export interface WsTransportOptions {
    */
   readonly namedAt?: string;
   /**
-   * Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later
-   * traffic.
+   * This node's own certificate. With it, the node accepts and dials only TLS. Without it, links are encrypted
+   * too: the node makes a certificate in memory and verifies none, and the group key authenticates the peer.
    */
   readonly tls?: WsTlsOptions;
   /**
-   * Lets a node without `tls` dial peers both with and without TLS, as needed while TLS is rolled out one
-   * node at a time. Certificates are not verified, as with `verify: false`. The default is false.
+   * Set to true to dial peers without encryption, and to accept such links. Anyone on the network can then read
+   * and modify the traffic. It is meant for a proxy that reads WebSockets; set it on all nodes. It cannot be
+   * combined with `tls`. The default is false.
    */
-  readonly followTls?: boolean;
+  readonly plaintext?: boolean;
+  /** Dials peers with TLS even without `tls`, which the transport always does. False is refused. */
+  readonly followTls?: true;
   /** Provides the time and the timers for timeouts. */
   readonly clock: Clock;
   /** Defers work to the end of this event loop turn, or to the next turn. */
@@ -97,7 +100,7 @@ export interface WsTransport extends Transport {
   /**
    * Uses a new certificate for future connections. Existing connections are not affected.
    *
-   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport has no TLS.
+   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport was created without `tls`.
    * The previous certificate then stays in use.
    */
   renewCertificate(certificate: WsCertificate): void;

@@ -3,7 +3,11 @@ import type { Refusal } from '@smalti/core';
 /** A node has up to three ports, and only one of them accepts peers. */
 export const PEER_PORT_ADVICE =
   'check that the address is the peer port (--listen) of a Smalti node, not its HTTP or Redis port';
-const PORT_TLS_ADVICE = `${PEER_PORT_ADVICE}, and that both use TLS or neither does`;
+/** A proxy that reads WebSockets cannot pass an encrypted link. */
+export const PROXY_ADVICE =
+  'if a proxy between the nodes reads WebSockets, let it forward TCP instead, or set --plaintext-peers on all ' +
+  'nodes (plaintextPeers in openSmalti, plaintext in wsTransport)';
+const PORT_TLS_ADVICE = `${PEER_PORT_ADVICE}, and that it supports TLS if this node has a certificate`;
 
 const REFUSALS_BY_CODE: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
   ECONNREFUSED: ['LINK_LOST', 'connection refused: check the address, and that the node is running'],
@@ -54,12 +58,7 @@ export function isConnectionLoss({ code }: NodeJS.ErrnoException): boolean {
  * is at fault.
  */
 export function isPlaintextReply(error: Error): boolean {
-  return /wrong version number|packet length too long/.test(error.message);
-}
-
-/** Returns true if the HTTP parser has rejected the first record of a TLS handshake. */
-export function isTlsHello({ rawPacket }: Error & { readonly rawPacket?: unknown }): boolean {
-  return rawPacket instanceof Uint8Array && rawPacket[0] === 0x16 && rawPacket[1] === 0x03;
+  return /wrong.version.number|packet.length.too.long|InvalidContentType/i.test(error.message);
 }
 
 /** Node.js attaches the bytes that its HTTP parser has rejected. */

@@ -11,22 +11,24 @@ import {
   type Scheduler,
   type Timer,
 } from '@smalti/core';
+import type { EncryptionPolicy } from '@smalti/core/transport';
 import type { RawData, WebSocket } from 'ws';
+import type { Connection } from './connection.ts';
 import { LaneWriter } from './lane-writer.ts';
 import { decodeBye, encodeBye, MessageKind, readBatch } from './messages.ts';
 import type { WsLimits } from './options.ts';
 import { describeSocketError } from './socket-errors.ts';
-import { exportBinding } from './ws-settings.ts';
 
 /** The services that a {@link WsLink} needs from its transport. */
 export interface LinkOwner {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly limits: WsLimits;
+  readonly encryption: EncryptionPolicy | undefined;
   /** Called when a link that this side dialled needs its bulk lane. */
   openBulk(link: WsLink): void;
-  /** Called when a bond on the link is authenticated, with the bond's shared secret. */
-  proven(link: WsLink, channel: number, secret: Uint8Array): void;
+  /** Called when a bond on the link is authenticated, with the bond's shared secret and protocol. */
+  proven(link: WsLink, channel: number, secret: Uint8Array, protocol: number): void;
   forgotten(link: WsLink, channel: number): void;
   /** Called when the link has closed. */
   ended(link: WsLink): void;
@@ -80,6 +82,14 @@ export class WsLink implements Link {
     return this.#laneWriters.bulk.attached;
   }
 
+  get encryption(): EncryptionPolicy | undefined {
+    return this.#owner.encryption;
+  }
+
+  get isEncrypted(): boolean {
+    return this.#channelBinding.length > 0;
+  }
+
   binding(): Uint8Array {
     return this.#channelBinding;
   }
@@ -103,8 +113,8 @@ export class WsLink implements Link {
     return this.#controlSocket?.bytesRead ?? 0;
   }
 
-  proven(channel: number, secret: Uint8Array): void {
-    this.#owner.proven(this, channel, secret);
+  proven(channel: number, secret: Uint8Array, protocol: number): void {
+    this.#owner.proven(this, channel, secret, protocol);
   }
 
   forgotten(channel: number): void {
@@ -127,11 +137,11 @@ export class WsLink implements Link {
    * Attaches a lane's connection. For a dialled link, the transport attaches the control lane once the dial
    * succeeds.
    */
-  attach(lane: Lane, ws: WebSocket, socket: Socket): void {
+  attach(lane: Lane, { ws, socket, binding }: Connection): void {
     this.#sockets.push(ws);
     if (lane === 'control') {
       this.#controlSocket = socket;
-      this.#channelBinding = exportBinding(socket);
+      this.#channelBinding = binding;
     }
     socket.prependListener('data', () => this.#events?.arriving?.(lane));
     ws.on('message', (data, isBinary) => this.#onMessage(lane, data, isBinary));

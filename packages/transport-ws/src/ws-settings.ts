@@ -1,6 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { createSecureContext, TLSSocket } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import { LARGEST_HANDSHAKE_BYTES, SmaltiError } from '@smalti/core';
 import type { ClientOptions, ServerOptions } from 'ws';
 import type { WsCertificate } from './options.ts';
@@ -10,7 +9,6 @@ export const LANE_PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/
 
 /** The allowance for message overhead around a frame of the maximum size, in bytes. */
 const MESSAGE_OVERHEAD_BYTES = 64;
-const EXPORTER_LABEL = 'EXPORTER-smalti-bond';
 
 /**
  * Returns the settings for both ends of every WebSocket. Compression is off: it can leak secrets, and costs
@@ -35,16 +33,6 @@ export function commonSettings(maxMessageBytes: number): ServerOptions & ClientO
  */
 export function writeZeroMask(mask: Buffer): void {
   mask.fill(0);
-}
-
-/**
- * Returns the channel binding: bytes known only to the two ends of a TLS connection, or none without TLS.
- * Call it as soon as the connection is established, because a destroyed socket has no binding, even while its
- * data is still being read.
- */
-export function exportBinding(socket: Socket): Uint8Array {
-  if (!(socket instanceof TLSSocket) || socket.destroyed) return new Uint8Array(0);
-  return new Uint8Array(socket.exportKeyingMaterial(32, EXPORTER_LABEL, Buffer.alloc(0)));
 }
 
 /**

@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net';
 import {
   type BondCredentials,
   type BondEvents,
@@ -7,15 +6,17 @@ import {
   type LinkEvents,
   type PluginDescriptor,
   type Scheduler,
+  SmaltiError,
   Switchboard,
   type Transport,
   type TransportGroup,
 } from '@smalti/core';
-import type { WebSocket } from 'ws';
+import type { EncryptionPolicy } from '@smalti/core/transport';
 import { isLoopback, isWildcard, parseAddress, parseAddressOption } from './address.ts';
-import { Admission, formatRemote } from './admission.ts';
+import { Admission, formatRemote, limitBytes } from './admission.ts';
 import { BulkLanes } from './bulk-lanes.ts';
-import { Dialler } from './dialler.ts';
+import type { Connection } from './connection.ts';
+import { Dialler, type Scheme } from './dialler.ts';
 import { HostResolver } from './host-resolver.ts';
 import { Listener } from './listener.ts';
 import {
@@ -26,6 +27,7 @@ import {
   type WsTransportOptions,
 } from './options.ts';
 import { OwnAddress } from './own-address.ts';
+import { PROXY_ADVICE } from './socket-errors.ts';
 import { type LinkOwner, WsLink } from './ws-link.ts';
 
 /**
@@ -55,6 +57,10 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   readonly scheduler: Scheduler;
   readonly limits: WsLimits;
   readonly maxMessageBytes: number;
+  /** Absent with a given certificate, because every connection is then encrypted. */
+  readonly encryption: EncryptionPolicy | undefined;
+  /** The schemes with which a control connection is dialled. The handshake judges the one that succeeds. */
+  readonly #schemes: readonly [Scheme, ...Scheme[]];
   readonly #board: Switchboard;
   readonly #dialler: Dialler;
   readonly #bulkLanes: BulkLanes;
@@ -67,7 +73,10 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   #closed: Promise<void> | null = null;
 
   constructor(options: WsTransportOptions) {
-    const { clock, scheduler, random, hasher, logger, tls, followTls = false } = options;
+    const { clock, scheduler, random, hasher, logger, tls, plaintext = false } = options;
+    this.encryption = tls ? undefined : { allowsPlaintext: plaintext, advice: PROXY_ADVICE };
+    if (tls) this.#schemes = ['wss'];
+    else this.#schemes = plaintext ? ['ws', 'wss'] : ['wss', 'ws'];
     this.clock = clock;
     this.scheduler = scheduler;
     this.limits = { ...DEFAULT_WS_LIMITS, ...options.limits };
@@ -76,7 +85,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     this.#board = new Switchboard({ clock, scheduler, random, hasher, logger, limits: this.limits, connect });
     const onRejected = this.#board.turnedAway.bind(this.#board);
     const { lookup } = new HostResolver(clock, this.limits.handshakeMs * DNS_TIME_SHARE);
-    this.#dialler = new Dialler({ tls, followTls, maxMessageBytes: this.maxMessageBytes, lookup });
+    this.#dialler = new Dialler({ tls, maxMessageBytes: this.maxMessageBytes, lookup });
     const dialler = this.#dialler;
     this.#bulkLanes = new BulkLanes(hasher, { dialler, clock, random, logger, limits: this.limits });
     this.#admission = new Admission(clock, this.limits, onRejected);
@@ -85,9 +94,9 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       maxMessageBytes: this.maxMessageBytes,
       admission: this.#admission,
       onRejected,
-      onConnection: (lane, ws, socket) => {
-        if (lane === 'control') this.#onConnection(ws, socket);
-        else this.#bulkLanes.accept(ws, socket, this.#admission, onRejected);
+      onConnection: (lane, connection) => {
+        if (lane === 'control') this.#onConnection(connection);
+        else this.#bulkLanes.accept(connection, this.#admission, onRejected);
       },
     });
   }
@@ -152,10 +161,10 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     this.#bulkLanes.open(link);
   }
 
-  proven(link: WsLink, channel: number, secret: Uint8Array): void {
+  proven(link: WsLink, channel: number, secret: Uint8Array, protocol: number): void {
     this.#links.get(link)?.trusted();
     this.#ownAddress.connected(link.localHost, true);
-    this.#bulkLanes.proven(link, channel, secret);
+    this.#bulkLanes.proven(link, channel, secret, protocol);
   }
 
   forgotten(link: WsLink, channel: number): void {
@@ -189,11 +198,16 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       this.#links.set(link, { stop: () => timer.cancel(), trusted: () => {} });
       return link;
     }
-    const stop = this.#dialler.begin(address, 'control', {
-      connected: (ws, socket) => {
+    const stop = this.#dialler.begin(address, 'control', this.#schemes, {
+      connected: (connection) => {
+        const { socket } = connection;
+        const { strangerBytes } = this.limits;
         this.#ownAddress.connected(socket.localAddress ?? '', false);
-        unwatch = this.#limitUnauthenticated(link, socket);
-        link.attach('control', ws, socket);
+        unwatch = limitBytes(socket, strangerBytes, () => {
+          const much = `received more than ${strangerBytes} bytes from ${address} before authentication`;
+          link.lost('BAD_HANDSHAKE', `${much}: check that the address is a Smalti node`);
+        });
+        link.attach('control', connection);
       },
       failed: (code, detail) => link.lost(code, detail),
     });
@@ -201,7 +215,8 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     return link;
   }
 
-  #onConnection(ws: WebSocket, socket: Socket): void {
+  #onConnection(connection: Connection): void {
+    const { ws, socket } = connection;
     if (this.#closed !== null || this.#isCutOff) {
       ws.terminate();
       return;
@@ -209,40 +224,32 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     this.#ownAddress.connected(socket.localAddress ?? '', false);
     const link = new WsLink(this, formatRemote(socket), false);
     this.#links.set(link, { stop: () => {}, trusted: () => this.#admission.trust(socket) });
-    link.attach('control', ws, socket);
+    link.attach('control', connection);
     link.listen(this.#board.accept(link));
   }
+}
 
-  /**
-   * Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that
-   * lifts the limit.
-   */
-  #limitUnauthenticated(link: WsLink, socket: Socket): () => void {
-    let bytes = 0;
-    let trusted = false;
-    const onData = (chunk: Buffer): void => {
-      bytes += chunk.length;
-      if (trusted || bytes <= this.limits.strangerBytes) return;
-      unwatch();
-      const much = `received more than ${this.limits.strangerBytes} bytes from ${link.address} before authentication`;
-      link.lost('BAD_HANDSHAKE', `${much}: check that the address is a Smalti node`);
-    };
-    const unwatch = (): void => {
-      trusted = true;
-      socket.off('data', onData);
-    };
-    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof
-    // and more data, the limit is therefore lifted before that data is counted.
-    socket.on('data', onData);
-    return unwatch;
-  }
+/** @throws SmaltiError `BAD_OPTION` if the options for encryption contradict each other or the default. */
+function checkEncryption({ tls, plaintext = false, followTls = true }: WsTransportOptions): void {
+  const refuse = (message: string): never => {
+    throw new SmaltiError('BAD_OPTION', message);
+  };
+  if (typeof plaintext !== 'boolean')
+    refuse(`plaintext must be true or false, but got ${JSON.stringify(plaintext)}`);
+  if (tls && plaintext)
+    refuse(
+      'plaintext: true cannot be combined with tls, which allows only encrypted links: remove one of them',
+    );
+  if (!tls && !followTls)
+    refuse('followTls: false is refused, because links are encrypted: remove it, or set plaintext: true');
 }
 
 /**
  * Creates a WebSocket transport, and starts listening at `options.listen`. It is the default of `openSmalti`.
- * To use it in `composeNode`, pass `plugins: { transport: wsTransport }`.
+ * To use it in `composeNode`, pass `plugins: { transport: wsTransport }`. Its links are encrypted with TLS 1.3,
+ * and need no certificate.
  *
- * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does
+ * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an option is invalid, or an address does
  * not belong to this machine. The `BAD_OPTION` error is `retryable` if the machine may still get the address,
  * as during boot.
  *
@@ -254,6 +261,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
  * ```
  */
 export async function wsTransport(options: WsTransportOptions): Promise<WsTransport> {
+  checkEncryption(options);
   const transport = new WebSocketTransport(options);
   await transport.listen(options);
   return transport;

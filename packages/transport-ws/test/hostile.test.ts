@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { type HandshakeMessage, Opener } from '@smalti/core/transport';
 import { nodeHasher, nodeRandom } from '@smalti/platform-node';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -15,6 +17,7 @@ function opener(name: string, key = 1): Opener {
     hasher: nodeHasher,
     random: nodeRandom,
     binding,
+    encryption: { allowsPlaintext: true, advice: '' },
     approach: () => NO_BOND,
   });
 }
@@ -171,6 +174,30 @@ describe('a client that is not a member', () => {
       'the group was told',
       () => node.codes().filter((code) => code === 'HANDSHAKE_TIMEOUT').length >= 2,
     );
+    expect(node.peers).toEqual(['friend']);
+  });
+
+  test('has the same limits over TLS', async () => {
+    const node = await target({ handshakeMs: 500, closeMs: 50 });
+    const talkative = await new Stranger(node, 'bulk', 'wss').open();
+    talkative.ws.send(Buffer.alloc(100_000), { fin: false });
+    await talkative.closed();
+    expect(node.refusals[0]?.detail).toMatch(/before authentication/);
+
+    const silent = connectTls({ port: node.port, host: '127.0.0.1', rejectUnauthorized: false });
+    const halfHello = new RawStranger(node);
+    halfHello.socket.write('\x16\x03');
+    await once(silent.resume(), 'close');
+    await until('it was closed', () => halfHello.closed);
+    expect(node.peers).toEqual(['friend']);
+  });
+
+  test('is disconnected if it only begins like TLS', async () => {
+    const node = await target();
+    const garbage = new RawStranger(node);
+    garbage.socket.write(Buffer.alloc(3000, 0x16));
+    await until('it was refused', () => garbage.closed && node.refusals.length > 0);
+    expect(node.refusals[0]?.detail).toMatch(/TLS failed/);
     expect(node.peers).toEqual(['friend']);
   });
 

@@ -45,12 +45,15 @@ export function until(what: string, holds: () => boolean, deadlineMs = 8000): Pr
   });
 }
 
+/** What distinguishes a test's node. `protocol` is the newest group protocol that it offers. */
+export interface Identity {
+  readonly key?: number;
+  readonly boot?: number;
+  readonly protocol?: number;
+}
+
 /** Returns credentials for the single group that these tests use. */
-export function credentials(
-  name: string,
-  address: string,
-  options: { key?: number; boot?: number } = {},
-): BondCredentials {
+export function credentials(name: string, address: string, options: Identity = {}): BondCredentials {
   const local = {
     id: toPeerId(name),
     incarnation: toIncarnation(Buffer.from(name.padEnd(16)).toString('hex')),
@@ -58,7 +61,7 @@ export function credentials(
     cluster: null,
     bootstrapping: false,
     address,
-    protocol: { min: 1, max: 1 },
+    protocol: { min: 1, max: options.protocol ?? 6 },
   };
   return {
     network: toNetworkId('test'),
@@ -79,23 +82,16 @@ export class Node implements BondEvents {
   readonly ended: Refusal[] = [];
   readonly refusals: Refusal[] = [];
 
-  private constructor(name: string, transport: WsTransport, options: { key?: number; boot?: number }) {
+  private constructor(name: string, transport: WsTransport, options: Identity) {
     this.name = name;
     this.transport = transport;
     this.group = transport.attach(credentials(name, transport.address, options), this);
   }
 
-  static async start(
-    name: string,
-    options: Partial<WsTransportOptions> & { key?: number; boot?: number } = {},
-  ): Promise<Node> {
-    const { key, boot, ...rest } = options;
-    const transport = await wsTransport({ listen: '127.0.0.1:0', ...nodePlatform(), ...rest });
+  static async start(name: string, options: Partial<WsTransportOptions> & Identity = {}): Promise<Node> {
+    const transport = await wsTransport({ listen: '127.0.0.1:0', ...nodePlatform(), ...options });
     onTestFinished(() => transport.close());
-    return new Node(name, transport, {
-      ...(key === undefined ? {} : { key }),
-      ...(boot === undefined ? {} : { boot }),
-    });
+    return new Node(name, transport, options);
   }
 
   get address(): string {

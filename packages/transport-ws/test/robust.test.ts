@@ -2,12 +2,11 @@ import { EventEmitter, once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { FIRST } from '@smalti/config/certificates';
-import { NodeScheduler, nodeClock } from '@smalti/platform-node';
+import { nodeClock } from '@smalti/platform-node';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { WebSocket } from 'ws';
 import { Admission } from '../src/admission.ts';
+import { incomingBinding } from '../src/connection.ts';
 import { DEFAULT_WS_LIMITS } from '../src/options.ts';
-import { type LinkOwner, WsLink } from '../src/ws-link.ts';
 import { breakable } from './breakable.ts';
 import { bond, Node, until, wakeWaiters } from './node.ts';
 import { RawStranger, Stranger } from './stranger.ts';
@@ -55,9 +54,9 @@ test.each(['control', 'bulk'] as const)('a slow %s message is reported while it 
 
   const [near, far] = pairs.at(-1) as [Socket, Socket];
   near.unpipe(far);
-  const trickle = setInterval(() => far.write(near.read(10) ?? ''), 5);
+  const trickle = setInterval(() => far.write(near.read(4000) ?? ''), 5);
   onTestFinished(() => clearInterval(trickle));
-  a.group.bonds[0]?.send(lane, new Uint8Array(100_000));
+  a.group.bonds[0]?.send(lane, new Uint8Array(2_000_000));
   await until('two reports', () => b.arrivals.length === 2);
   expect(b.arrivals).toEqual([lane, lane]);
   expect(b.messages).toHaveLength(1);
@@ -154,8 +153,9 @@ describe('a bulk connection', () => {
 });
 
 describe.each([
-  ['without TLS', { followTls: true }],
-  ['with TLS', { tls: { ...FIRST, ca: FIRST.cert } }],
+  ['without a certificate', {}],
+  ['with the option for plain text', { plaintext: true }],
+  ['with a certificate', { tls: { ...FIRST, ca: FIRST.cert } }],
 ])('between nodes %s', (_, options) => {
   test('a reset of a new connection is blamed on neither the port nor TLS', async () => {
     const [a, b] = [await Node.start('a', options), await Node.start('b', options)];
@@ -165,7 +165,7 @@ describe.each([
     );
     a.group.dial(relay.address);
     await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
-    expect([a.codes(), b.codes()]).toEqual([['LINK_LOST'], []]);
+    expect([a.codes(), b.codes()]).toEqual(['tls' in options ? ['LINK_LOST'] : [], []]);
   });
 
   test.each(['resetAndDestroy', 'end'] as const)(
@@ -174,7 +174,7 @@ describe.each([
       const a = await Node.start('a', options);
       const socket = connect(a.port, '127.0.0.1').resume();
       // These are the first bytes of a handshake of either kind.
-      await new Promise((resolve) => socket.write('tls' in options ? '\x16\x03' : 'GET /sm', resolve));
+      await new Promise((resolve) => socket.write('plaintext' in options ? 'GET /sm' : '\x16\x03', resolve));
       await bond(await Node.start('b', options), a);
       await once(socket[end](), 'close');
       await bond(await Node.start('c', options), a);
@@ -251,7 +251,7 @@ describe('an unauthenticated client', () => {
 });
 
 describe('a link over TLS', () => {
-  test('keeps its channel binding after the connection closes, because its data may still be read', async () => {
+  test('gets a binding that matches nothing, and not an empty one, if its socket is already destroyed', async () => {
     const server = createTlsServer(FIRST);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void server.close());
@@ -260,18 +260,14 @@ describe('a link over TLS', () => {
     client.on('error', () => {});
     onTestFinished(() => void client.destroy());
     const socket = await new Promise<TLSSocket>((resolve) => server.once('secureConnection', resolve));
-    const owner: LinkOwner = {
-      clock: nodeClock,
-      scheduler: new NodeScheduler(),
-      limits: DEFAULT_WS_LIMITS,
-      openBulk: () => {},
-      proven: () => {},
-      forgotten: () => {},
-      ended: () => {},
-    };
-    const link = new WsLink(owner, 'x:1', false);
-    link.attach('control', new EventEmitter() as WebSocket, socket);
+    const before = incomingBinding(socket, {}, FIRST.cert);
+    expect(incomingBinding(socket, {}, FIRST.cert)).toEqual(before);
     socket.destroy();
-    expect(link.binding()).toHaveLength(32);
+    const [first, second] = [
+      incomingBinding(socket, {}, FIRST.cert),
+      incomingBinding(socket, {}, FIRST.cert),
+    ];
+    expect(first).toHaveLength(32);
+    expect(first).not.toEqual(second);
   });
 });

@@ -36,8 +36,9 @@ export class Stranger {
   readonly messages: Uint8Array[] = [];
   closeCode: number | null = null;
 
-  constructor(node: Node, lane: 'control' | 'bulk' = 'control') {
-    this.ws = new WebSocket(`ws://${node.address}/smalti/1/${lane}`, { perMessageDeflate: false });
+  constructor(node: Node, lane: 'control' | 'bulk' = 'control', scheme: 'ws' | 'wss' = 'ws') {
+    const options = { perMessageDeflate: false, rejectUnauthorized: false };
+    this.ws = new WebSocket(`${scheme}://${node.address}/smalti/1/${lane}`, options);
     this.ws.on('message', (data: Buffer) => {
       this.messages.push(new Uint8Array(data));
       wakeWaiters();

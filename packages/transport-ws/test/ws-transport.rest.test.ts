@@ -4,6 +4,7 @@ import { FIRST, SECOND } from '@smalti/config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { breakable } from './breakable.ts';
 import { bond, Node, until, wakeWaiters } from './node.ts';
+import { Stranger } from './stranger.ts';
 
 /** Opens a proxy that can silently stop forwarding in both directions, like a pulled cable. */
 async function openCuttableProxy(target: () => number): Promise<{ address: string; cut(): void }> {
@@ -91,9 +92,9 @@ describe('a WebSocket transport', () => {
     a.group.bonds[0]?.send('bulk', new Uint8Array(100_000).fill(5));
     await until('it arrived', () => b.messages.length === 1);
     expect(b.messages[0]).toMatchObject({ lane: 'bulk', bytes: { length: 100_000 } });
-    const plain = await Node.start('plain');
-    plain.group.dial(a.address);
-    await until('plain was refused', () => plain.refusals.length > 0);
+    const plain = new Stranger(a);
+    await plain.closed();
+    expect(plain.closeCode).toBe(1006);
     const trustsNoIssuer = await Node.start('c', { tls: FIRST });
     trustsNoIssuer.group.dial(a.address);
     await until('it refused', () => trustsNoIssuer.codes().includes('BAD_HANDSHAKE'));
@@ -137,10 +138,10 @@ describe('a WebSocket transport', () => {
     await bond(b, a);
   });
 
-  test('reaches TLS and plaintext peers from a node without TLS', async () => {
+  test('reaches peers with and without a certificate', async () => {
     const a = await Node.start('a', { tls: FIRST });
     const b = await Node.start('b');
-    const follower = await Node.start('c', { followTls: true });
+    const follower = await Node.start('c');
     follower.group.dial(a.address);
     follower.group.dial(b.address);
     await until('both bonds', () => follower.peers.length === 2 && a.peers.length === 1);
@@ -150,8 +151,8 @@ describe('a WebSocket transport', () => {
   });
 
   test.each([
-    ['HTTP/1.1 404 Not Found\r\n\r\n', { followTls: true }, 'HTTP status 404'],
-    ['-ERR unknown command\r\n', { followTls: true }, 'Redis protocol'],
+    ['HTTP/1.1 404 Not Found\r\n\r\n', {}, 'HTTP status 404'],
+    ['-ERR unknown command\r\n', {}, 'Redis protocol'],
     ['-ERR unknown command\r\n', { tls: FIRST }, 'does not speak it'],
   ])('points to the peer port if a port responds with %j', async (reply, options, cause) => {
     const server = createServer((socket) =>
@@ -165,10 +166,10 @@ describe('a WebSocket transport', () => {
     expect(node.refusals[0]?.detail).toMatch(new RegExp(`${cause}.*peer port`));
   });
 
-  test('reconnects to a node that enables or disables TLS at a restart', async () => {
+  test('reconnects to a node that gains or loses its certificate at a restart', async () => {
     const proxy = await breakable(() => port);
     onTestFinished(() => proxy.close());
-    const follower = await Node.start('c', { followTls: true });
+    const follower = await Node.start('c');
     let a = await Node.start('a');
     let { port } = a;
     follower.group.dial(proxy.address);
@@ -224,7 +225,7 @@ describe('a WebSocket transport', () => {
     expect(a.group.bonds.map(({ peer }) => peer.boot)).toEqual(['0000000000000002']);
   });
 
-  test.each([['plain'], ['tls']])(
+  test.each([['plain'], ['tls'], ['default']])(
     'carries frames of any length on both lanes, in order: %s',
     async (security) => {
       // Use lengths around the batching threshold, and around the points where the length encoding changes.
@@ -232,7 +233,8 @@ describe('a WebSocket transport', () => {
         0, 1, 125, 126, 16_000, 16_382, 16_383, 16_384, 16_385, 65_532, 65_533, 65_534, 65_535,
       ];
       lengths.push(65_536, 65_537, 200_000, 3, 70_000, 0);
-      const options = security === 'tls' ? { tls: { ...FIRST, ca: FIRST.cert } } : {};
+      const options =
+        security === 'tls' ? { tls: { ...FIRST, ca: FIRST.cert } } : { plaintext: security === 'plain' };
       const [a, b] = [await Node.start('a', options), await Node.start('b', options)];
       await bond(a, b);
       const bytes = lengths.map((length, i) => new Uint8Array(length).map((_, at) => (at + i) % 251));

@@ -1,6 +1,6 @@
 /** The handshake, and bond management on top of links. For authors of transports. */
 
-export type { Connect, Link, LinkEvents } from '../../contracts/transport/link.ts';
+export type { Connect, EncryptionPolicy, Link, LinkEvents } from '../../contracts/transport/link.ts';
 export type {
   Bond,
   BondCredentials,

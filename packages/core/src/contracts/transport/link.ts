@@ -1,6 +1,18 @@
 import type { Lane, Refusal } from './transport.ts';
 
 /**
+ * The rule of a transport that encrypts its links, but can also make unencrypted ones. A link counts as
+ * encrypted if its channel binding is not empty. An unencrypted link is accepted if either side allows it, or
+ * if the peer's group protocol is older than 6. The proofs of the handshake cover both facts.
+ */
+export interface EncryptionPolicy {
+  /** True if this node's operator has allowed unencrypted links. */
+  readonly allowsPlaintext: boolean;
+  /** Ends the message of a refusal that a proxy may have caused. It should name the transport's option. */
+  readonly advice: string;
+}
+
+/**
  * A connection between two nodes, which a transport provides to a {@link Switchboard}. It carries whole
  * frames on two lanes. Each lane delivers in order and at most once until the link ends. A link need not
  * authenticate its peer.
@@ -13,6 +25,8 @@ export interface Link {
    * Called after `opened`.
    */
   binding(): Uint8Array;
+  /** Makes the handshake refuse this link if it should be encrypted and is not. By default, any link passes. */
+  readonly encryption?: EncryptionPolicy | undefined;
   /**
    * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject
    * a frame, throw, or emit an event synchronously: the switchboard enforces the limits through `queued`.
@@ -38,8 +52,9 @@ export interface Link {
   /**
    * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be
    * lifted. Only the two ends know `secret`, and both use the same `channel` number for the bond.
+   * `protocol` is the version of the group protocol on which they have agreed.
    */
-  proven(channel: number, secret: Uint8Array): void;
+  proven(channel: number, secret: Uint8Array, protocol: number): void;
   /** Called when the bond on that channel has ended. Its secret must no longer be accepted. */
   forgotten(channel: number): void;
   /**

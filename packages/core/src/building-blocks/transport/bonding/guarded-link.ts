@@ -29,10 +29,11 @@ export function guardedLink(
     address: link.address,
     // An empty binding could match the peer's. A random one matches nothing, so the handshake fails.
     binding: () => binding() ?? random.bytes(UNMATCHED_BINDING_BYTES),
+    encryption: link.encryption,
     send: guarded('send', (...args: Parameters<Link['send']>) => link.send(...args), undefined),
     queued: guarded('queued', (lane) => link.queued(lane), 0),
     received: guarded('received', () => link.received(), 0),
-    proven: guarded('proven', (channel, secret) => link.proven(channel, secret), undefined),
+    proven: guarded('proven', (...args: Parameters<Link['proven']>) => link.proven(...args), undefined),
     forgotten: guarded('forgotten', (channel) => link.forgotten(channel), undefined),
     close: guarded('close', (code, detail) => link.close(code, detail), undefined),
   };

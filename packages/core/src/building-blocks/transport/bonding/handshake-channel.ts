@@ -30,6 +30,7 @@ export class HandshakeChannel {
   private constructor(session: LinkSession, channel: number, group: AttachedGroup | null, dial: Dial | null) {
     const { clock, hasher, random, limits } = session.board.parts;
     const binding = session.link.binding();
+    const { encryption } = session.link;
     this.#session = session;
     this.channel = channel;
     this.#group = group;
@@ -40,6 +41,7 @@ export class HandshakeChannel {
           hasher,
           random,
           binding,
+          encryption,
           approach: (peer, bondId) => this.#registerAttempt(group, peer, bondId),
         })
       : new Acceptor<AttachedGroup>({
@@ -47,6 +49,7 @@ export class HandshakeChannel {
           hasher,
           random,
           binding,
+          encryption,
           admit: (group, proven, previous) => {
             this.#endReason = group.table.endOf(proven.peer);
             if (this.#endReason === null) group.table.admit(group.credentials.local(), proven, previous);

@@ -288,7 +288,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#isAuthenticated = true;
     this.#deadlineTimer?.cancel();
     this.#deadlineTimer = null;
-    this.link.proven(channel.channel, secret);
+    this.link.proven(channel.channel, secret, bond.protocol);
     if (bond.openedHere) this.send(RecordKind.ready, bond.channel, EMPTY_BODY);
     group.bonded(bond);
   }

@@ -1,9 +1,11 @@
+import type { EncryptionPolicy } from '../../../contracts/transport/link.ts';
 import type { BondCredentials, PeerIdentity } from '../../../contracts/transport/transport.ts';
 import type { Hasher } from '../../../ports/hasher.ts';
 import type { Random } from '../../../ports/random.ts';
 import type { GroupId } from '../../../vocabulary/ids.ts';
 import { BondRefused } from '../refusals.ts';
 import { chooseGroup, commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from './checks.ts';
+import { plaintextConsent, refusePlaintext, relayAdvice } from './encryption.ts';
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
 import type { HandshakeResult, HandshakeStep } from './opener.ts';
 import { computeProof, deriveBondId, deriveSecret } from './transcript.ts';
@@ -23,6 +25,8 @@ export interface AcceptorDeps<
   readonly random: Random;
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
+  /** The link's rule for unencrypted connections. By default, they are accepted. */
+  readonly encryption?: EncryptionPolicy | undefined;
   /**
    * Called once, after the peer has authenticated and before this side sends its own proof. Throw BondRefused
    * to reject the peer, for example because a live bond with it exists. `previous` is the peer's
@@ -99,7 +103,8 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     if (group === null)
       throw unknownGroupError(open, 'both nodes belong to the same cluster, but have different group ids');
     const nonce = this.#deps.random.bytes(NONCE_BYTES);
-    const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce };
+    const consent = plaintextConsent(this.#deps, local, open.identity);
+    const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce, ...consent };
     this.#state = { open, challenge, local, candidate };
     return challenge;
   }
@@ -138,22 +143,22 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
 
   #verify(prove: Prove, { open, challenge, local, candidate }: ChallengedState<C>): HandshakeStep {
     const { hasher, binding } = this.#deps;
-    const conversation = { open, challenge, previous: prove.previous, binding };
+    const { previous, allowsPlaintext } = prove;
+    const conversation = { open, challenge, previous, allowsPlaintext, binding };
     const key = keysOf(candidate.credentials).find((each) => {
       const expected = computeProof(hasher, 'opener', each, conversation);
       // Compare every proof, so that timing does not reveal which one matched.
       return prove.proofs.map((proof) => hasher.equal(proof, expected)).includes(true);
     });
     if (!key) {
+      const advice = `use the same group key on all nodes, or list both keys during a rotation${relayAdvice(this.#deps)}`;
       throw new BondRefused(
         'BAD_PROOF',
-        `${open.identity.id} did not prove that it knows the group key: use the same group key on all nodes, or ` +
-          'list both keys during a rotation',
-        {
-          told: "the proof matches none of this node's keys: use the same group key on all nodes, or list both keys during a rotation",
-        },
+        `${open.identity.id} did not prove that it knows the group key: ${advice}`,
+        { told: `the proof matches none of this node's keys: ${advice}` },
       );
     }
+    refusePlaintext(this.#deps, local, open.identity, allowsPlaintext === true);
     const proven: HandshakeResult = {
       peer: open.identity,
       group: challenge.group,
@@ -161,7 +166,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       bondId: deriveBondId(hasher, open, challenge),
       secret: deriveSecret(hasher, key, conversation),
     };
-    this.#deps.admit(candidate, proven, prove.previous);
+    this.#deps.admit(candidate, proven, previous);
     return { reply: { kind: 'bonded', proof: computeProof(hasher, 'acceptor', key, conversation) }, proven };
   }
 }

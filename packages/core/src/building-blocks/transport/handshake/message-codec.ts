@@ -64,10 +64,13 @@ export function encodeHandshake(message: HandshakeMessage): Uint8Array {
     case 'challenge':
       writer.raw(fromHex(message.group));
       writeIdentity(writer, message.identity);
-      return writer.raw(message.nonce).finish();
+      writer.raw(message.nonce);
+      if (message.allowsPlaintext) writer.u8(1);
+      return writer.finish();
     case 'prove':
       writer.raw(message.previous).u8(message.proofs.length);
       for (const proof of message.proofs) writer.raw(proof);
+      if (message.allowsPlaintext) writer.u8(1);
       return writer.finish();
     case 'bonded':
       return writer.raw(message.proof).finish();
@@ -132,13 +135,14 @@ function readBody(reader: ByteReader, kind: HandshakeMessage['kind']): Handshake
         group: toGroupId(toHex(reader.raw(32))),
         identity: readIdentity(reader),
         nonce: readCopy(reader, NONCE_BYTES),
+        ...readConsent(reader),
       };
     case 'prove': {
       const previous = readCopy(reader, BOND_ID_BYTES);
       const proofs = Array.from({ length: readCount(reader, MAX_KEYS, 'proofs') }, () =>
         readCopy(reader, PROOF_BYTES),
       );
-      return { kind, previous, proofs };
+      return { kind, previous, proofs, ...readConsent(reader) };
     }
     case 'bonded':
       return { kind, proof: readCopy(reader, PROOF_BYTES) };
@@ -211,6 +215,14 @@ function readFlag(reader: ByteReader): boolean {
   const value = reader.u8();
   if (value > 1) throw new DecodeError('invalid boolean', at);
   return value === 1;
+}
+
+/** Reads the optional last byte of a challenge or a proof. */
+function readConsent(reader: ByteReader): { readonly allowsPlaintext?: true } {
+  if (reader.remaining === 0) return {};
+  const at = reader.offset;
+  if (reader.u8() !== 1) throw new DecodeError('invalid consent to plain text', at);
+  return { allowsPlaintext: true };
 }
 
 function readCopy(reader: ByteReader, length: number): Uint8Array {

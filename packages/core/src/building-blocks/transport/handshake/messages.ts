@@ -47,6 +47,8 @@ export interface Challenge {
   readonly group: GroupId;
   readonly identity: PeerIdentity;
   readonly nonce: Uint8Array;
+  /** Present if the sender consents to a link that is not encrypted. The proofs cover it. */
+  readonly allowsPlaintext?: true;
 }
 
 /**
@@ -66,6 +68,8 @@ export interface Prove {
    * {@link PROOF_BYTES} long.
    */
   readonly proofs: readonly Uint8Array[];
+  /** Present if the sender consents to a link that is not encrypted. The proofs cover it. */
+  readonly allowsPlaintext?: true;
 }
 
 /**

@@ -1,9 +1,11 @@
+import type { EncryptionPolicy } from '../../../contracts/transport/link.ts';
 import type { BondCredentials, PeerIdentity } from '../../../contracts/transport/transport.ts';
 import type { Hasher } from '../../../ports/hasher.ts';
 import type { Random } from '../../../ports/random.ts';
 import type { GroupId } from '../../../vocabulary/ids.ts';
 import { BondRefused } from '../refusals.ts';
 import { commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from './checks.ts';
+import { plaintextConsent, refusePlaintext, relayAdvice } from './encryption.ts';
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
 import { computeProof, deriveBondId, deriveSecret } from './transcript.ts';
 
@@ -38,6 +40,8 @@ export interface OpenerDeps {
   readonly random: Random;
   /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
+  /** The link's rule for unencrypted connections. By default, they are accepted. */
+  readonly encryption?: EncryptionPolicy | undefined;
   /**
    * Called once, when the peer has claimed an identity but not yet authenticated. Returns the value for
    * `Prove.previous`, or throws BondRefused, for example because a bond with the peer exists.
@@ -125,11 +129,13 @@ export class Opener {
     this.#checkGroup(challenge);
     refuseForeign(this.#ownIdentity, peer);
     commonProtocol(this.#ownIdentity, peer);
+    refusePlaintext(this.#deps, this.#ownIdentity, peer, challenge.allowsPlaintext === true);
     const previous = this.#deps.approach(peer, deriveBondId(hasher, this.#open, challenge));
-    const conversation = { open: this.#open, challenge, previous, binding };
+    const consent = plaintextConsent(this.#deps, this.#ownIdentity, peer);
+    const conversation = { open: this.#open, challenge, previous, binding, ...consent };
     this.#previousBondId = previous;
     const proofs = keysOf(credentials).map((key) => computeProof(hasher, 'opener', key, conversation));
-    return { kind: 'prove', previous, proofs };
+    return { kind: 'prove', previous, proofs, ...consent };
   }
 
   #checkGroup({ group, identity }: Challenge): void {
@@ -148,7 +154,8 @@ export class Opener {
 
   #verify(proof: Uint8Array, challenge: Challenge, previous: Uint8Array): HandshakeResult {
     const { hasher, credentials, binding } = this.#deps;
-    const conversation = { open: this.#open, challenge, previous, binding };
+    const consent = plaintextConsent(this.#deps, this.#ownIdentity, challenge.identity);
+    const conversation = { open: this.#open, challenge, previous, binding, ...consent };
     const key = keysOf(credentials).find((each) =>
       hasher.equal(proof, computeProof(hasher, 'acceptor', each, conversation)),
     );
@@ -156,7 +163,7 @@ export class Opener {
       throw new BondRefused(
         'BAD_PROOF',
         'the peer did not prove that it knows the group key: another program has that address, or the keys ' +
-          'differ; use the same group key on all nodes, or list both keys during a rotation',
+          `differ; use the same group key on all nodes, or list both keys during a rotation${relayAdvice(this.#deps)}`,
       );
     }
     return {

@@ -9,6 +9,8 @@ export interface TranscriptInputs {
   readonly challenge: Challenge;
   /** The id of the previous bond, as sent in `Prove.previous`. */
   readonly previous: Uint8Array;
+  /** The opener's consent to an unencrypted link, as sent in `Prove.allowsPlaintext`. */
+  readonly allowsPlaintext?: true | undefined;
   /**
    * The channel binding: bytes known only to the two ends of the connection, such as a TLS exporter value, or
    * empty.
@@ -23,14 +25,15 @@ export interface TranscriptInputs {
  * for another purpose.
  */
 function encodeTranscript(label: string, conversation: TranscriptInputs): Uint8Array {
-  return new ByteWriter(2048)
+  const writer = new ByteWriter(2048)
     .text(`smalti ${label}`)
     .varint(HANDSHAKE_VERSION)
     .bytes(encodeHandshake(conversation.open))
     .bytes(encodeHandshake(conversation.challenge))
     .bytes(conversation.previous)
-    .bytes(conversation.binding)
-    .finish();
+    .bytes(conversation.binding);
+  if (conversation.allowsPlaintext) writer.u8(1);
+  return writer.finish();
 }
 
 /** Computes one side's authentication proof with one key. */
