@@ -47,6 +47,7 @@ export {
 export { brand } from './errors/brand.ts';
 export { unreachable, violated } from './errors/invariant.ts';
 export { awaitNextPart, withUnknownOutcome } from './errors/unknown-outcome.ts';
+export { decodeActivation, encodeActivation, isActivated, NEWEST_ACTIVATION } from './formats/activation.ts';
 export {
   type CommandEnvelope,
   decodeEnvelope,

@@ -135,11 +135,11 @@ describe('the maps of a defined machine', () => {
   });
 
   it.each([
-    ['keys', { to: 'b' }, 'a.keys ignores the option to'],
-    ['values', { limit: 1 }, 'a.values ignores the option limit'],
-    ['entries', 'b', 'a.entries ignores an argument that is not an object'],
+    ['keys', { to: 'b' }, 'a.keys does not take the option to'],
+    ['values', { limit: 1 }, 'a.values does not take the option limit'],
+    ['entries', 'b', 'a.entries does not take an argument that is not an object'],
   ] as const)(
-    'keep the result of %s(%o), and warn once, even to a logger that throws',
+    'keep the result of %s(%o), before the activation, and warn once, even to a logger that throws',
     (method, range, text) => {
       const { run, machine } = scripted();
       const warn = vi.fn(() => expect.fail());

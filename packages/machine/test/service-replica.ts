@@ -8,7 +8,13 @@ import {
   type Snapshot,
   silentLogger,
 } from '@smalti/core';
-import { type RoundCall, type ServiceHooks, type ServiceHost, serviceOf } from '@smalti/core/internal';
+import {
+  NEWEST_ACTIVATION,
+  type RoundCall,
+  type ServiceHooks,
+  type ServiceHost,
+  serviceOf,
+} from '@smalti/core/internal';
 import type { DefinedMachine, MachineCommand } from '../src/index.ts';
 import { Disk } from './disk.ts';
 
@@ -27,6 +33,7 @@ export class ServiceReplica {
   now = 0;
   version = 1;
   term = 1;
+  activation = NEWEST_ACTIVATION;
   readonly #pending: (() => void)[] = [];
 
   constructor(create: () => DefinedMachine, host: Partial<ServiceHost> = {}) {
@@ -65,7 +72,12 @@ export class ServiceReplica {
   }
 
   get context(): ApplyContext {
-    return { at: cursor(this.term, this.log.length + 1), time: 7, version: this.version } as ApplyContext;
+    return {
+      at: cursor(this.term, this.log.length + 1),
+      time: 7,
+      version: this.version,
+      activation: this.activation,
+    } as ApplyContext;
   }
 
   roundCall(call: unknown, mayRun = true): RoundCall {

@@ -70,6 +70,7 @@ export type {
   SkippedCommand,
 } from './api/skips.ts';
 export type {
+  ActivationStatus,
   BondStatus,
   ClockStatus,
   FoundingStatus,

@@ -86,6 +86,7 @@ export type {
 } from '@smalti/node';
 export type { LoggerLike, NodePlatform } from '@smalti/platform-node';
 export type {
+  ActivationStatus,
   AdminOperation,
   AdminOperationOptions,
   Answer,

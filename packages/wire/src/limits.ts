@@ -1,5 +1,5 @@
 /** The newest version of the group protocol that this package supports. */
-export const GROUP_PROTOCOL = 5;
+export const GROUP_PROTOCOL = 6;
 /** The oldest version of the group protocol that this package supports. */
 export const OLDEST_GROUP_PROTOCOL = 1;
 

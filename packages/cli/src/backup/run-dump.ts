@@ -122,9 +122,18 @@ function dumpSource(
     const expected = sections.find((each) => each.name === StateSection.machine)?.items ?? 0;
     return await replayWrites(source, '', async (logged) => {
       const { unappliedCommand } = logged;
-      const { version, index, time, rows } =
+      const { version, activation, index, time, rows } =
         unappliedCommand === null ? logged : await replayWithConfig(settings, source, unappliedCommand);
-      const header = { name, version, cluster, group, index, time, leadMs: source.leadAt(time) };
+      const header = {
+        name,
+        version,
+        cluster,
+        group,
+        index,
+        time,
+        leadMs: source.leadAt(time),
+        ...(activation > 0 && { activation }),
+      };
       const counts = await writeDump(header, rows, (bytes, done) => {
         progress(done, done > expected ? 0 : expected, 'writing rows', 'entries');
         return destination.write(bytes);

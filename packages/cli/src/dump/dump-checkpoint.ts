@@ -16,7 +16,15 @@ const BATCH_BYTES = 1024 * 1024;
  * Describes a dump as a checkpoint without sections. Every store supports its format, and a paged group
  * converts it by itself.
  */
-export function rootOfDump({ name, version, cluster, group, index, time }: DumpHeader): CheckpointRoot {
+export function rootOfDump({
+  name,
+  version,
+  cluster,
+  group,
+  index,
+  time,
+  activation,
+}: DumpHeader): CheckpointRoot {
   return {
     format: NODE_CHECKPOINT_FORMAT,
     cluster,
@@ -25,6 +33,7 @@ export function rootOfDump({ name, version, cluster, group, index, time }: DumpH
     time,
     machine: { signature: signatureOf(name), version },
     configuration: new Uint8Array(0),
+    ...(activation !== undefined && { activation }),
     sections: [],
   };
 }

@@ -2,11 +2,12 @@
  * Writes and checks the three kinds of line in a dump: the header, a row, and the end line with the counts.
  */
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/offline';
 import { cell } from '../terminal/format.ts';
 
-const DUMP_FORMAT = 1;
+/** Format 2 adds the activation to the header. A state without one is still written in format 1. */
+const DUMP_FORMAT = 2;
 /** Lines are written together once they have this many characters. */
 const PIECE_LENGTH = 256 * 1024;
 /** An index or a time up to this value leaves the new cluster enough room to count on. */
@@ -22,6 +23,8 @@ export interface DumpHeader {
   readonly time: number;
   /** The calendar offset, or null if the source does not store it. */
   readonly leadMs: number | null;
+  /** The source's activation, if it has one. */
+  readonly activation?: number;
 }
 
 export interface DumpSummary extends DumpHeader {
@@ -45,6 +48,10 @@ const HEADER_FIELDS: Record<string, Field> = {
   time: integerFrom(0),
   leadMs: ['null or a number of milliseconds', (value) => value === null || isCount(value)],
 };
+const FORMAT_2_HEADER_FIELDS: Record<string, Field> = {
+  ...HEADER_FIELDS,
+  activation: [`${NEWEST_ACTIVATION}`, (value) => value === NEWEST_ACTIVATION],
+};
 const ROW_FIELDS: Record<string, Field> = { map: TEXT, key: TEXT, value: ['a JSON value', () => true] };
 const END_FIELDS: Record<string, Field> = {
   end: ['true', (value) => value === true],
@@ -64,7 +71,8 @@ export async function writeDump(
   write: (bytes: Uint8Array, rows: number) => Promise<void>,
 ): Promise<ReadonlyMap<string, number>> {
   const counts = new Map<string, number>();
-  let text = `${JSON.stringify({ smalti: 'dump', format: DUMP_FORMAT, ...header })}\n`;
+  const format = header.activation === undefined ? 1 : DUMP_FORMAT;
+  let text = `${JSON.stringify({ smalti: 'dump', format, ...header })}\n`;
   let total = 0;
   for await (const stored of rows) {
     const row = toJsonRow(stored);
@@ -81,10 +89,15 @@ export async function writeDump(
 
 export function checkHeader(line: Line): DumpHeader {
   if (isCount(line.format) && line.format > DUMP_FORMAT) {
-    const text = `the dump has format ${line.format}, but this release reads format ${DUMP_FORMAT}: use the release that wrote it, or a newer one`;
+    const text = `the dump has format ${line.format}, but this release reads formats up to ${DUMP_FORMAT}: use the release that wrote it, or a newer one`;
     throw new SmaltiError('STORAGE_VERSION', text);
   }
-  const header = checkFields<DumpHeader>('the header', line, HEADER_FIELDS);
+  const fields = line.format === DUMP_FORMAT ? FORMAT_2_HEADER_FIELDS : HEADER_FIELDS;
+  const {
+    smalti: _kind,
+    format: _format,
+    ...header
+  } = checkFields<DumpHeader & Line>('the header', line, fields);
   if ((header.leadMs ?? 0) > header.time)
     throw new TypeError('"leadMs" in the header exceeds "time": set it to null');
   return header;

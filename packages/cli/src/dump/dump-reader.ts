@@ -219,11 +219,11 @@ export class DumpReader {
 export async function verifyDump(file: BackupFile, progress: ProgressCallback): Promise<DumpSummary> {
   const reader = new DumpReader(file, progress);
   try {
-    const { name, version, cluster, group, index, time, leadMs } = await reader.readHeader();
+    const header = await reader.readHeader();
     const counts = Object.fromEntries(await reader.readRows());
     // Only the sorted rows show a duplicate key.
     for await (const _ of reader.sortedRows('comparing keys'));
-    return { name, version, cluster, group, index, time, leadMs, counts };
+    return { ...header, counts };
   } finally {
     await reader.close();
   }

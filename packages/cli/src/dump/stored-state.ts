@@ -56,6 +56,7 @@ export interface ReplayedState {
   /** Group time. */
   readonly time: number;
   readonly version: number;
+  readonly activation: number;
   /** The rows come in the order of their keys, and can be read once. */
   readonly rows: AsyncIterable<StoredRow>;
   /**

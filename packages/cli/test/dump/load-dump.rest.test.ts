@@ -22,6 +22,8 @@ import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
 
 /** Every later release must read this sample. */
 const SAMPLE = readFileSync(join(import.meta.dirname, 'format-1.jsonl'), 'utf8');
+/** Format 2 differs only in its header. */
+const ACTIVATED_SAMPLE = SAMPLE.replace('"format":1', '"format":2').replace('}\n', ',"activation":6}\n');
 const LINES = SAMPLE.trim().split('\n');
 const WITH_DUPLICATE = SAMPLE.replace('b\\u0000\\ud800', 'a');
 const withLines = (...numbers: number[]): string => numbers.map((number) => LINES[number - 1]).join('\n');
@@ -49,6 +51,9 @@ describe('the reader of dumps', () => {
     ['shuffled, and without a final newline', withLines(1, 7, 4, 6, 2, 5, 3, 8)],
     ['with a line that spans two reads', SAMPLE.replace('"title":', `$&${' '.repeat(1024 * 1024)}`)],
   ])('reads the sample %s', async (_, dump) => expect(await rewrite(dump)).toBe(SAMPLE));
+
+  it('keeps the activation of format 2', async () =>
+    expect(await rewrite(ACTIVATED_SAMPLE)).toBe(ACTIVATED_SAMPLE));
 
   it('derives the index of tasks from the tasks', async () => {
     expect(await rewrite(withLines(1, 2, 3, 5, 6, 7, 8).replace('"@tasks":1', '"@tasks":0'))).not.toContain(
@@ -88,7 +93,9 @@ describe('the reader of dumps', () => {
     [/pretty-printed/, SAMPLE.replace('{', '{\n')],
     [/CR alone/, LINES.join('\r')],
     [/must begin with its header/, withLines(2, 1, 8)],
-    [/:1: the dump has format 2/, SAMPLE.replace('"format":1', '"format":2,"more":1')],
+    [/:1: the dump has format 3/, SAMPLE.replace('"format":1', '"format":3,"more":1')],
+    [/:1: "activation" in the header is missing/, SAMPLE.replace('"format":1', '"format":2')],
+    [/:1: "activation" in the header is 7, but must be 6/, ACTIVATED_SAMPLE.replace(':6}', ':7}')],
     [/:1: "index" in the header is -1/, SAMPLE.replace('912', '-1')],
     [/:3: this is a second header/, withLines(1, 2, 1)],
     [/:3: the dump has already ended in line 2/, withLines(1, 8, 2)],

@@ -136,7 +136,7 @@ describe('the replay of a stored state', () => {
       ]);
       const state = stateWith(entries, format);
       const rows = ['@service  true', 'a w 1', 'a x 2', 'a y 0', 'b y 2'];
-      const expected = { index: 15, time: 2_000, version: 2, unappliedCommand: null, rows };
+      const expected = { index: 15, time: 2_000, version: 2, activation: 0, unappliedCommand: null, rows };
       expect(await replayWrites(state, '', collect)).toEqual(expected);
       expect(await collect(await replayHandlers(state, service()))).toEqual(expected);
       expect((await replayWrites(state, '@', collect)).rows).toEqual(['@service  true']);

@@ -1,5 +1,5 @@
 import { type ApplyContext, type Index, type Term, toGroupId, toNetworkId } from '@smalti/core';
-import { SERVICE, versionsOf } from '@smalti/core/internal';
+import { NEWEST_ACTIVATION, SERVICE, versionsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check } from '../suite/expect.ts';
 import type { StateMachineFactory } from './factory.ts';
@@ -58,7 +58,7 @@ export function randomCalls<C, Q, R>(
     if (version < newest && raises.chance(VERSION_RAISE_PROBABILITY))
       version += 1 + raises.below(newest - version);
     const at = { index: (i + 1) as Index, term: term as Term };
-    const context = { at, time, group: GROUP, network: NETWORK, version };
+    const context = { at, time, group: GROUP, network: NETWORK, version, activation: NEWEST_ACTIVATION };
     const tick = factory.abilities.includes('time') && random.chance(TICK_PROBABILITY);
     // Copy the bytes, because the codec may reuse its buffer.
     return { command: tick ? null : Uint8Array.from(commands.encode(factory.command(random))), context };

@@ -25,6 +25,8 @@ export const EntryKind = {
   version: 9,
   /** Makes every replica skip the command in an earlier entry. Payload: see `Skip`. */
   skip: 10,
+  /** Starts the rules of a newer release for all later entries. See {@link ApplyContext.activation}. */
+  activation: 11,
 } as const;
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 

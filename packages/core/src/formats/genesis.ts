@@ -13,6 +13,8 @@ export interface Genesis {
   readonly configuration: Configuration;
   /** The initial state machine version: the oldest version that the bootstrapping node supports. */
   readonly machineVersion: number;
+  /** The activation with which the cluster begins. It is absent if a founder ran release 0.8.0 or older. */
+  readonly activation?: number;
 }
 
 /** The payload of entry 1. */
@@ -21,6 +23,7 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   writer.text(genesis.cluster).text(genesis.group);
   writeConfiguration(writer, genesis.configuration);
   writer.varint(genesis.machineVersion);
+  if (genesis.activation) writer.varint(genesis.activation);
   return writer.finish();
 }
 
@@ -38,7 +41,8 @@ export function decodeGenesis(bytes: Uint8Array): Genesis {
   }
   const configuration = readConfiguration(reader);
   const machineVersion = reader.varint();
+  const activation = reader.offset < bytes.length ? reader.varint() : 0;
   reader.end();
   if (machineVersion < 1) throw new DecodeError('invalid state machine version 0', 0);
-  return { cluster, group, configuration, machineVersion };
+  return { cluster, group, configuration, machineVersion, ...(activation > 0 && { activation }) };
 }

@@ -55,10 +55,6 @@ export class WriteSet extends HandlerScope {
   readonly reject = (reason: string, message: string = reason): never =>
     this.rejectWith(new RejectCommand(String(reason), String(message)));
 
-  protected override get mayRefuse(): boolean {
-    return true;
-  }
-
   override encode(value: unknown, map: string, key: string): string {
     try {
       return super.encode(value, map, key);

@@ -36,8 +36,6 @@ export interface HandlerTable {
   /** Only a service uses this version. */
   readonly logWritesSince: number;
   readonly maps: readonly string[];
-  /** The maps whose call of `mapOf` had an argument, which has no effect. */
-  readonly mapsWithArguments: readonly string[];
   readonly indexes: readonly IndexDeclaration[];
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
@@ -90,12 +88,10 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     throw invalid(
       `logWritesSince is ${logWritesSince}, but must be an integer from 1 to version, which is ${version}`,
     );
-  const mapsWithArguments: string[] = [];
   const indexes: IndexDeclaration[] = [];
   const maps = parseMembers('state', state).map(([map, declared]) => {
     if (!isOptionsObject(declared) || declared.kind !== 'map')
       throw invalid(`state.${map} must be declared with mapOf(); a map always starts empty`);
-    if (declared.hasArgument) mapsWithArguments.push(map);
     indexes.push(...parseIndexes(map, declared, MEMBER_NAME_PATTERN));
     if (indexes.length > 0 && known !== SERVICE_OPTIONS)
       throw invalid(
@@ -118,7 +114,6 @@ function parseDeclaration(declaration: Declaration, known: typeof MACHINE_OPTION
     oldestVersion,
     logWritesSince,
     maps,
-    mapsWithArguments,
     indexes,
     commands: commandsByName,
     queries: operations('queries', queries),

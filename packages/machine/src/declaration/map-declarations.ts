@@ -21,8 +21,11 @@ const FIELD_PATTERN = /^-?[^.-][^.]*(\.[^.]+)*$/;
  */
 export function mapOf<V>(): IndexableMap<V>;
 export function mapOf(extra?: unknown): object {
-  // An exception would keep a released machine from starting, so its replicas only warn.
-  return withIndexMethods(extra === undefined ? { kind: 'map' } : { kind: 'map', hasArgument: true });
+  if (extra !== undefined)
+    throw invalid(
+      'mapOf takes no argument, because a map has no options or schema, starts empty, and its rows never expire: remove the argument',
+    );
+  return withIndexMethods({ kind: 'map' });
 }
 
 function withIndexMethods(declared: { readonly indexes?: readonly GivenIndex[] } & Record<string, unknown>) {

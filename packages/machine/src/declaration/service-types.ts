@@ -60,8 +60,8 @@ export interface ServiceContext extends QueryContext, CommandContext {
    * output of the command's schema.
    *
    * @param key at most 1,024 bytes.
-   * @param delayMs a negative delay counts as 0. The leader warns once of a delay that looks like a
-   * timestamp.
+   * @param delayMs a negative delay counts as 0.
+   * @throws RangeError if the delay is 10^12 ms or more, as a timestamp is.
    * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or
    *   the command's schema refuses the input. The schema runs again when the task is due.
    * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.

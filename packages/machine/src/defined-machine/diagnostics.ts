@@ -2,11 +2,12 @@
 // stored map that is no longer declared. Each warning is logged once. A warning never changes the outcome of
 // a handler, because replicas would then differ.
 import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
-import type { MachineDiagnostics } from '@smalti/core/internal';
+import { type MachineDiagnostics, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { decodeText, fromCharCodes } from '../values/binary-string.ts';
 
 export class Diagnostics implements MachineDiagnostics {
+  readonly activation = NEWEST_ACTIVATION;
   /** The name of the last command, if its handler failed. */
   failedCommand: string | null = null;
   readonly #handlerTable: HandlerTable;
@@ -31,10 +32,12 @@ export class Diagnostics implements MachineDiagnostics {
 
   warnTo(logger: Pick<Logger, 'warn'>): void {
     this.#logger = logger;
-    for (const name of this.#handlerTable.mapsWithArguments) {
-      const text = `mapOf ignores its argument for the map ${name}: a map has no options, starts empty, and its rows never expire`;
-      this.warn(`mapOf ${name}`, text);
-    }
+  }
+
+  /** Warns of a mistake in a command that was logged before the activation, and so cannot be rejected. */
+  warnBeforeActivation(command: string, mistake: string): void {
+    const text = `${mistake}. The command ${command} has run nevertheless, but is rejected once all members are upgraded`;
+    this.warn(`mistake in ${command}`, text);
   }
 
   checkMaps(): void {

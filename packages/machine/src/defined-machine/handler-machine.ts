@@ -9,7 +9,7 @@ import {
   RejectCommand,
   type Snapshot,
 } from '@smalti/core';
-import { BEFORE_READ, DIAGNOSTICS } from '@smalti/core/internal';
+import { BEFORE_READ, DIAGNOSTICS, isActivated, ServiceReason } from '@smalti/core/internal';
 import type { Handler, HandlerTable } from '../declaration/handler-table.ts';
 import type {
   CommandContext,
@@ -75,7 +75,8 @@ export class HandlerMachine implements DefinedMachine {
     return this.#table.commands.get(name)?.grows ?? true;
   }
 
-  apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
+  apply({ name, since, input }: MachineCommand, applied: ApplyContext): unknown {
+    const { time, at, version } = applied;
     // Check the version before looking up the handler, so that replicas give the same result whether or not
     // their code has the command.
     if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION_MESSAGE);
@@ -86,6 +87,10 @@ export class HandlerMachine implements DefinedMachine {
       rejection ??= new RejectCommand(String(reason), String(message));
       throw rejection;
     };
+    // Replicas of release 0.8.0 ignore a mistake, so the entries before the activation keep that result.
+    scope.refuse = /* mark: refuses-from-activation */ isActivated(applied)
+      ? (mistake) => reject(ServiceReason.exception, mistake)
+      : (mistake) => this.diagnostics.warnBeforeActivation(name, mistake);
     try {
       const context = this.extendContext({ time, at: { ...at }, version, reject });
       const result = run(this.createCommandState(scope), inputCodec.decode(input), context);

@@ -6,7 +6,7 @@ import { PagedState } from '../store/paged-state.ts';
 import type { Store } from '../store/store.ts';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
 import { decodeStored, encodeStored, setOwn } from '../values/value-codec.ts';
-import { type CheckedMethod, describeExtraArgument, EXTRA_ARGUMENT_ADVICE } from './extra-arguments.ts';
+import { type CheckedMethod, describeExtraArgument, describeInvalidRange } from './extra-arguments.ts';
 
 /** A value that was read from a map. It is a copy, so changing it would have no effect on the state. */
 export type Immutable<V> = V extends string | number | bigint | boolean | Date | Uint8Array
@@ -18,8 +18,8 @@ export type Immutable<V> = V extends string | number | bigint | boolean | Date |
 /**
  * Selects the entries of a map to iterate over. Keys are ordered by their UTF-8 bytes.
  *
- * `keys`, `values` and `entries` ignore any other option, and the node warns of that once. For `to` and
- * `limit`, use {@link ReadonlyMachineMap.scan}.
+ * `keys`, `values` and `entries` refuse any other option. For `to` and `limit`, use
+ * {@link ReadonlyMachineMap.scan}.
  */
 export interface KeyRange {
   /** Selects only the keys that start with this text. */
@@ -79,9 +79,8 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
 /**
  * A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating.
  *
- * Its writes take no options, such as `ttlMs` or `prefix`. In a command of a service, an option throws a
- * `TypeError`. Where every replica runs the command, as with `defineMachine`, the option is ignored, and the
- * node warns of that once.
+ * Its writes take no options, such as `ttlMs` or `prefix`. An argument that a method does not take rejects
+ * the command with the reason `exception`, also with `defineMachine`.
  */
 export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   /**
@@ -91,7 +90,7 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   set(key: string, value: Immutable<V>): void;
   /**
    * Stores and returns the result of `change`, which receives the current value, or undefined if there is
-   * none.
+   * none. If `change` returns undefined, as it does without a `return`, the command is rejected.
    */
   update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
   /** Deletes the key, and returns true if it existed. */
@@ -115,6 +114,11 @@ export class HandlerScope {
   reads: ReadRecorder | null = null;
   /** Logs a warning, once for each subject and replica. */
   readonly warn: (subject: string, text: string) => void;
+  /**
+   * Handles a call that would have another effect than its caller meant. Where every replica runs the
+   * handler, an exception would stop them all, so the machine replaces this function.
+   */
+  refuse: (mistake: string) => void = throwTypeError;
   readonly #beforeRead: (() => void) | undefined;
   #store: Store | PagedState | null;
   readonly #undoLog: [key: string, previous: string | undefined][] = [];
@@ -144,26 +148,9 @@ export class HandlerScope {
     return encodeStored(value);
   }
 
-  /**
-   * True if replicas never run the handler, so that a new exception cannot make them diverge from those of an
-   * older release.
-   */
-  protected get mayRefuse(): boolean {
-    return false;
-  }
-
-  /**
-   * Reports an argument that a method does not take. `call` names the method in the message.
-   * @throws TypeError if the argument changes the meaning of a write, and {@link mayRefuse} is true.
-   */
-  checkExtraArgument(call: string, method: CheckedMethod, extra: unknown, key?: unknown): void {
-    const found = describeExtraArgument(method, extra, key);
-    if (found === null) return;
-    const advice = EXTRA_ARGUMENT_ADVICE[method];
-    if (found.changesWrite && this.mayRefuse)
-      throw new TypeError(`${call} does not take ${found.text}: ${advice}`);
-    const caution = this.mayRefuse ? '' : '. Change a command only in a new version';
-    this.warn(`${call} extra`, `${call} ignores ${found.text}: ${advice}${caution}`);
+  /** Refuses the call if there is a mistake. */
+  check(mistake: string | null): void {
+    if (mistake !== null) this.refuse(mistake);
   }
 
   /** Returns true if the key existed. */
@@ -207,10 +194,13 @@ export class HandlerScope {
   }
 }
 
+function throwTypeError(mistake: string): never {
+  throw new TypeError(mistake);
+}
+
 /** No WTF-8 text contains this byte, so it sorts after every key with a given prefix. */
 export const PREFIX_END = '\xff';
 
-const KEY_RANGE_OPTIONS = ['prefix', 'from', 'reverse'];
 const SCAN_OPTION_TYPES = new Map([
   ['prefix', 'string'],
   ['from', 'string'],
@@ -236,12 +226,13 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return this.scope.store.count(this.#prefix, this.#prefix + PREFIX_END);
   }
 
-  has(key: string): boolean {
+  has(key: string, extra?: unknown, next?: unknown): boolean {
+    this.checkExtra('has', extra, next);
     return this.#read(key) !== undefined;
   }
 
-  get(key: string, extra?: unknown): unknown {
-    this.checkExtra('get', extra, key);
+  get(key: string, extra?: unknown, next?: unknown): unknown {
+    this.checkExtra('get', extra, next);
     const stored = this.#read(key);
     return stored === undefined ? undefined : decodeStored(stored);
   }
@@ -270,8 +261,9 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return this.entries();
   }
 
-  protected checkExtra(method: CheckedMethod, extra: unknown, key?: unknown, name: string = method): void {
-    if (extra !== undefined) this.scope.checkExtraArgument(`${this.#name}.${name}`, method, extra, key);
+  protected checkExtra(method: CheckedMethod, extra: unknown, next?: unknown, name: string = method): void {
+    if (extra !== undefined)
+      this.scope.check(describeExtraArgument(`${this.#name}.${name}`, method, extra, next));
   }
 
   protected storeKey(key: string): string {
@@ -303,16 +295,10 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     }
   }
 
-  /** A mistake in the range causes only a warning, because logged commands must keep their results. */
-  #entriesInRange(method: string, range: KeyRange = {}, extra?: unknown): Iterable<[string, string]> {
+  #entriesInRange(method: string, range?: KeyRange, extra?: unknown): Iterable<[string, string]> {
     this.checkExtra('scan', extra, undefined, method);
-    const entries = this.#storedEntries(range);
-    const ignored = describeIgnoredOptions(range);
-    if (ignored !== null) {
-      const call = `${this.#name}.${method}`;
-      const text = `${call} ignores ${ignored}, and may select more keys than intended: it takes { prefix, from, reverse }. Use scan for to and limit, and change a command only in a new version`;
-      this.scope.warn(call, text);
-    }
+    const entries = this.#storedEntries(range === undefined ? {} : range);
+    if (range !== undefined) this.scope.check(describeInvalidRange(`${this.#name}.${method}`, range));
     return entries;
   }
 
@@ -363,12 +349,16 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   update(key: string, change: (value: unknown) => unknown, extra?: unknown): unknown {
     this.checkExtra('update', extra);
     const value = change(this.get(key));
+    if (value === undefined)
+      this.scope.refuse(
+        `the function of ${this.#name}.update returned undefined, which would replace the row: return the new value, or call delete to remove the row`,
+      );
     this.set(key, value);
     return value;
   }
 
-  delete(key: string, extra?: unknown): boolean {
-    this.checkExtra('delete', extra, key);
+  delete(key: string, extra?: unknown, next?: unknown): boolean {
+    this.checkExtra('delete', extra, next);
     return this.scope.write(this.#copyStoreKey(key), undefined);
   }
 
@@ -389,12 +379,6 @@ export function createState(maps: readonly string[], View: typeof MapReader, sco
   const state = {};
   for (const name of maps) setOwn(state, name, new View(scope, name));
   return state;
-}
-
-function describeIgnoredOptions(range: unknown): string | null {
-  if (!isOptionsObject(range)) return 'an argument that is not an object';
-  const unknown = Object.keys(range).find((key) => !KEY_RANGE_OPTIONS.includes(key));
-  return unknown === undefined ? null : `the option ${unknown}`;
 }
 
 function validateScan(range: unknown): string | null {

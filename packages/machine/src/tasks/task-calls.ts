@@ -16,6 +16,7 @@ import type {
   TaskListOptions,
 } from '../declaration/service-types.ts';
 import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
+import { describeExtraArgument } from '../maps/extra-arguments.ts';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import { reserveHook, scheduleHook } from './failure-hooks.ts';
@@ -206,7 +207,7 @@ export function taskFunctions(
   let count = 0;
   return {
     schedule(key, delayMs, name, value, extra?: unknown) {
-      scope.checkExtraArgument('schedule', 'schedule', extra);
+      scope.check(describeExtraArgument('schedule', 'schedule', extra));
       if (repetitions.has(repetitionName(checkKey(key))))
         throw invalid(
           `the task key ${key}`,
@@ -223,10 +224,10 @@ export function taskFunctions(
         throw new RangeError(
           `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
         );
-      if (delayMs >= MIN_TIMESTAMP_MS) {
-        const text = `${name} was scheduled with the delay ${delayMs} ms, which is more than 30 years: if that is a timestamp, subtract the context's time`;
-        scope.warn(`delay of ${name}`, text);
-      }
+      if (delayMs >= MIN_TIMESTAMP_MS)
+        throw new RangeError(
+          `cannot schedule ${name} with the delay ${delayMs} ms, which is more than 30 years: if that is a timestamp, subtract the context's time`,
+        );
       const input = inputCodec.encode(value);
       const schema = commands.get(name)?.schema;
       const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);
@@ -237,8 +238,8 @@ export function taskFunctions(
       if (hook !== null) reserveHook(scope, task, hook, context);
       new Tasks(scope).set(task);
     },
-    cancel(key, extra?: unknown) {
-      scope.checkExtraArgument('cancel', 'cancel', extra, key);
+    cancel(key, extra?: unknown, next?: unknown) {
+      scope.check(describeExtraArgument('cancel', 'cancel', extra, next));
       return new Tasks(scope).delete(checkKey(key));
     },
   };

@@ -100,6 +100,8 @@ export interface GroupStatus {
   readonly checkpoints: CheckpointStatus | null;
   /** The active state machine version (`inForce`), and the `newest` version that this program supports. */
   readonly machineVersion: MachineVersionStatus;
+  /** The [activation](docs/reference/words.md#activation) that is `inForce`, and this release's `newest`. */
+  readonly activation: ActivationStatus;
   /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
   /**
@@ -160,6 +162,19 @@ export interface MachineVersionStatus {
   /**
    * On the leader: the members that keep `newest` from becoming active, because they run an older program or
    * are absent. Omitted if there are none.
+   */
+  readonly blockedBy?: readonly PeerId[];
+}
+
+/** Shows whether a group follows the rules of this release. An upgrade is complete once it does. */
+export interface ActivationStatus {
+  /** The activation at this node's applied index, or 0 if the group follows the rules of release 0.8.0. */
+  readonly inForce: number;
+  /** The activation of this release. The leader logs it once every member runs this release. */
+  readonly newest: number;
+  /**
+   * On the leader: the members that delay `newest`, because they run an older release, are absent, or are
+   * loading their state. Omitted if there are none.
    */
   readonly blockedBy?: readonly PeerId[];
 }

@@ -26,6 +26,7 @@ import {
   memberId,
   memberIncarnation,
   membersOf,
+  NEWEST_ACTIVATION,
 } from '@smalti/core/internal';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
@@ -193,11 +194,15 @@ export class Bootstrap {
       isListableAddress(transport, each.address) ? each : { ...each, address: '' },
     );
     const cluster = toHex(random.bytes(16)) as ClusterId;
+    // With discovery, the connected nodes that are not initial members join right afterwards.
+    const protocols = this.#deps.connectedPeers().map(({ peer }) => peer.protocol.max);
+    const isActivated = /* mark: founders-protocol */ protocols.every((each) => each >= NEWEST_ACTIVATION);
     const genesis: Genesis = {
       cluster,
       group: groups[0] as GroupId,
       configuration: { voters: members, outgoing: [], learners: [] },
       machineVersion: this.#deps.machineVersion,
+      ...(isActivated && { activation: NEWEST_ACTIVATION }),
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };

@@ -63,6 +63,11 @@ export class Invitations {
     for (const id of /* mark: recorded-members */ restored.joined) this.#joinedIds.add(id);
   }
 
+  /** The ids of the nodes that this node has yet to add. */
+  get invitees(): PeerId[] {
+    return [...this.#options.configuredPeers.keys()].filter((id) => this.awaits(id));
+  }
+
   /** Returns true if this node has yet to add the node with this id. */
   awaits(id: PeerId): boolean {
     if (!this.isForming || id === memberId(this.#context.self)) return false;

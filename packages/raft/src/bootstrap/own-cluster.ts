@@ -136,6 +136,11 @@ export class OwnCluster {
     return this.#isBootstrappedAlone;
   }
 
+  /** The listed peers that this restored node has yet to add. */
+  get invitees(): PeerId[] {
+    return this.#invitations.invitees;
+  }
+
   get group(): GroupId {
     return this.#genesisEntry?.genesis.group ?? (this.#options.groups[0] as GroupId);
   }
@@ -297,6 +302,7 @@ export class OwnCluster {
   #adoptCluster(genesisEntry: GenesisEntry): void {
     this.#bootstrap = null;
     this.#genesisEntry = genesisEntry;
+    if (genesisEntry.genesis.activation) this.#deps.presences.setActivation(genesisEntry.genesis.activation);
     this.#deps.wire.setCluster(genesisEntry.framer, this.#options.platform.hasher);
     this.#deps.begin(genesisEntry);
   }

@@ -41,6 +41,7 @@ export interface StateComponents {
   readonly machine: Pick<SnapshotStateMachine<never, never, unknown>, 'signature' | 'createSnapshot'>;
   /** The active state machine version at the checkpoint marker entry. */
   readonly version: number;
+  readonly activation: number;
   readonly sessions: SessionTable;
   readonly genesisEntry: GenesisEntry;
   /** The log's configurations, including the one that is active at the checkpoint marker entry. */
@@ -104,7 +105,7 @@ function createHeader(
   at: Cursor,
   time: number,
 ): CheckpointHeader {
-  const { machine, version, genesisEntry } = deps;
+  const { machine, version, activation, genesisEntry } = deps;
   const inForce = deps.log.configurations.findLast(({ index }) => index <= at.index);
   invariant(inForce !== undefined, `a configuration is in force at ${at.index}`);
   return {
@@ -115,5 +116,6 @@ function createHeader(
     time,
     machine: { signature: machine.signature, version },
     configuration: inForce.frame,
+    .../* mark: captured-activation */ (activation > 0 && { activation }),
   };
 }

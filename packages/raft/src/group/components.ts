@@ -19,6 +19,7 @@ import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Message } from '../engine/messages.ts';
+import type { Activator } from '../machine/activator.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CommandSkipper } from '../machine/command-skipper.ts';
 import type { Watches } from '../machine/watches.ts';
@@ -116,6 +117,7 @@ export interface ReplicaComponents {
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
+  readonly activator: Activator;
   readonly work: ReplicaWork;
   readonly commitWatch: CommitWatch;
   readonly stallDetector: StallDetector;

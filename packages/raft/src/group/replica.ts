@@ -24,6 +24,7 @@ import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
 import type { LeaderIdentity } from '../engine/state/core.ts';
 import { awaitVotersMs, progressSampleMs } from '../engine/timing.ts';
+import { Activator } from '../machine/activator.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
 import { recordInitialItems } from '../machine/machine-calls.ts';
@@ -64,6 +65,7 @@ export class Replica implements ReplicaComponents {
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
+  readonly activator: Activator;
   readonly work: ReplicaWork;
   readonly stallDetector: StallDetector;
   readonly commitWatch: CommitWatch;
@@ -100,6 +102,7 @@ export class Replica implements ReplicaComponents {
     this.#retry = new Retry(group.platform.clock, repeatMs, () => group.wake());
     this.ancestry = this.#makeAncestryKeeper(identity);
     this.#versionRaiser = new VersionRaiser(group, this.applier.version, this.#reports, this.#retry);
+    this.activator = this.#makeActivator(restored);
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
       group.note('warn', `the command in entry ${entry.index} is skipped, as requested on ${by}: ${reason}`);
@@ -186,6 +189,21 @@ export class Replica implements ReplicaComponents {
     });
   }
 
+  #makeActivator(restored: Restored): Activator {
+    const group = this.#group;
+    const atStart = checkpointOf(restored)?.root.activation ?? this.genesisEntry.genesis.activation ?? 0;
+    return new Activator({
+      context: group,
+      committed: () => Math.max(atStart, this.applier.activation),
+      hasState: () => !group.health.isLoading,
+      invitees: () => group.ownCluster.invitees,
+      skipsInLog: this.#skipsInLog,
+      bonds: group.bonds,
+      reports: this.#reports,
+      retry: this.#retry,
+    });
+  }
+
   #makeApplier(): Applier {
     const group = this.#group;
     const { machine, log, network, checkpoints } = group.options;
@@ -252,6 +270,7 @@ export class Replica implements ReplicaComponents {
     const state = () => ({
       machine,
       version: applier.version.current,
+      activation: applier.activation,
       sessions: applier.sessions,
       genesisEntry,
       log,
@@ -474,6 +493,7 @@ export class Replica implements ReplicaComponents {
     const appliedVersion = this.checkpoints?.format?.version ?? 0;
     this.#group.presences.setMarkerVersion(Math.max(appliedVersion, this.#skipsInLog.markerVersion));
     this.#group.presences.setLogHasEpochs(this.ancestry.logHasEpochs);
+    this.#group.presences.setActivation(this.activator.stored);
     this.stallDetector.poll();
     this.stalls.poll();
     this.crowding.poll();

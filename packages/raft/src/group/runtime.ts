@@ -48,7 +48,7 @@ import { ScriptRounds } from '../calls/rounds/script-rounds.ts';
 import { ServiceRounds } from '../calls/rounds/service-rounds.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
-import { genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/start/restore.ts';
+import { checkpointOf, genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/start/restore.ts';
 import { type Consensus, UNINITIALIZED_CONSENSUS } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { Watches } from '../machine/watches.ts';
@@ -246,6 +246,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       // The first connections may precede the replica.
       this.presences.announce({ stalled: true, loading: true });
     }
+    this.presences.setActivation(checkpointOf(restored)?.root.activation ?? 0);
     this.ownCluster.start(genesisEntryOf(restored));
     this.transportGroup = this.options.transport.attach(
       this.ownCluster.credentials(),
@@ -442,6 +443,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     // Commands that no majority can apply would only time out, and fill the disks that the nodes may be
     // waiting for.
     const isHeld = replica.stalls.isGroupStalled && health.isReadable && this.applied().index < driver.commit;
+    replica.activator.proposeIfDue();
     const mayAppend = replica.tickBeforeCommands() && !(/* mark: commands-are-held */ isHeld);
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after
     // that read.

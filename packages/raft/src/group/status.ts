@@ -5,6 +5,7 @@ import {
   memberId,
   memberIncarnation,
   membersOf,
+  NEWEST_ACTIVATION,
   versionsOf,
 } from '@smalti/core/internal';
 import { quarantinedError } from '../api/errors.ts';
@@ -19,6 +20,7 @@ import type { GroupComponents } from './components.ts';
 /** The fields of a {@link GroupStatus} that a server reads for every frame to a client. */
 export interface BriefStatus extends Pick<GroupStatus, 'applied' | 'stall'> {
   readonly machineVersion: { readonly inForce: number };
+  readonly activation: { readonly inForce: number };
   readonly checkpoints: { readonly diverged: string | null } | null;
 }
 
@@ -28,6 +30,7 @@ export function collectBriefStatus(group: GroupComponents): Required<BriefStatus
     applied: group.applied(),
     stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
     machineVersion: { inForce: replica?.applier.version.current ?? 1 },
+    activation: { inForce: replica?.applier.activation ?? 0 },
     checkpoints: replica?.checkpoints == null ? null : { diverged: replica.checkpoints.quarantineMessage },
   };
 }
@@ -41,6 +44,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
   const isOver = health.fault !== null || health.removalError !== null;
   const leader = view === null || isOver ? null : view.leader;
   const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
+  const activationBlockers = replica?.activator.blockers() ?? [];
   const settingsBlockers = group.membership.settingsBlockers().map(memberId);
   const role = view !== null && isOver ? 'follower' : view?.role;
   const processWarning = describeTerminations(platform.watchdog);
@@ -90,6 +94,11 @@ export function collectStatus(group: GroupComponents): GroupStatus {
       inForce: brief.machineVersion.inForce,
       newest: versionsOf(machine).newest,
       ...(versionBlockers.length === 0 ? {} : { blockedBy: versionBlockers }),
+    },
+    activation: {
+      inForce: brief.activation.inForce,
+      newest: NEWEST_ACTIVATION,
+      ...(activationBlockers.length === 0 ? {} : { blockedBy: activationBlockers }),
     },
     machineFailure,
     skipped: replica?.skips.skipped ?? [],

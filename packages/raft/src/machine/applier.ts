@@ -42,6 +42,7 @@ import type { Platform } from '../api/options.ts';
 import type { Driver } from '../driver/driver.ts';
 import { decodeCalendarOffset } from '../engine/time/calendar.ts';
 import { decodeTimeJump } from '../engine/time/time-jumps.ts';
+import { readActivation } from './activator.ts';
 import { ActiveVersion } from './active-version.ts';
 import { HeapGuard } from './heap-guard.ts';
 import type { InstallableState } from './machine-calls.ts';
@@ -121,6 +122,8 @@ export interface ApplierDeps {
 export class Applier {
   /** The active state machine version at the applied index. */
   readonly version: ActiveVersion;
+  /** The activation at the applied index. Like the version, it is replicated state. */
+  activation = 0;
   readonly #deps: ApplierDeps;
   readonly #machine: AnyCheckedMachine;
   readonly #pendingCommands: PendingCommands;
@@ -251,6 +254,7 @@ export class Applier {
     this.#deps.onInstalled?.(at, root?.time ?? 0);
     this.#sessions = sessions;
     this.version.installed(root?.machine.version ?? 1);
+    this.activation = /* mark: installed-activation */ root?.activation ?? 0;
     this.#targetIndex = Math.max(this.#targetIndex, at.index) as Index;
     this.#runAssembly.clear();
     this.#heldEntries = [];
@@ -374,8 +378,13 @@ export class Applier {
       this.#deps.onSyncEntryApplied(payloadOf(entry), { index: entry.index, term: entry.term });
     }
     if (entry.kind === EntryKind.tick) return this.#runOrFail(entry, () => this.#applyTick(entry));
-    if (entry.kind === EntryKind.version || entry.kind === EntryKind.genesis)
-      return this.#runOrFail(entry, () => this.version.applied(entry));
+    if (entry.kind === EntryKind.version) return this.#runOrFail(entry, () => this.version.applied(entry));
+    if (entry.kind === EntryKind.activation) return this.#runOrFail(entry, () => this.#activate(entry));
+    if (entry.kind === EntryKind.genesis)
+      return this.#runOrFail(entry, () => {
+        this.version.applied(entry);
+        this.#activate(entry);
+      });
     if (entry.kind === EntryKind.skip)
       return this.#runOrFail(entry, () => this.#skipsInLog.checkSkipped(entry));
     if (isKnownKind(entry.kind)) return true;
@@ -390,6 +399,10 @@ export class Applier {
     } catch (error) {
       return this.#fail(error, entry);
     }
+  }
+
+  #activate(entry: Entry): void {
+    this.activation = Math.max(this.activation, readActivation(entry));
   }
 
   #applyTick(entry: Entry): void {
@@ -551,14 +564,21 @@ export class Applier {
   }
 
   /**
-   * Returns the context in which a later, unapplied entry will be applied, assuming that the machine version
-   * does not change before that entry.
+   * Returns the context in which a later, unapplied entry will be applied, assuming that neither the machine
+   * version nor the activation changes before that entry.
    */
   createContext(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
     const { group, network } = this.#deps.names;
     const { current: version, supported } = this.version;
     if (version < supported.oldest) this.version.refuse();
-    return { at: { index, term }, time: stamp, group, network, version };
+    return {
+      at: { index, term },
+      time: stamp,
+      group,
+      network,
+      version,
+      activation: /* mark: context-activation */ this.activation,
+    };
   }
 
   #fail(error: unknown, entry: Entry, command: EntryName | null = null): boolean {

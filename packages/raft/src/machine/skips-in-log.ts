@@ -13,7 +13,7 @@ import {
   sameCursor,
 } from '@smalti/core';
 import { decodeMarker, decodeOutcome } from '@smalti/core/checkpoint';
-import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
+import { decodeActivation, decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
 import type { Consensus } from '../context/context.ts';
 import { recordOf } from '../engine/log/records.ts';
 
@@ -49,8 +49,8 @@ export interface LogSearchDeps {
 /**
  * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must
  * know every skip in its log before it applies that entry. An uncommitted skip may still be truncated, so
- * applying waits until it is committed. This class also indexes markers, agreed checkpoints and records with
- * epochs beyond the applied index.
+ * applying waits until it is committed. This class also indexes markers, agreed checkpoints, activations and
+ * records with epochs beyond the applied index.
  */
 export class SkipsInLog {
   /** The number of entries that the searches have read. */
@@ -62,6 +62,7 @@ export class SkipsInLog {
   #agreedCheckpoints: AgreedAt[] = [];
   #markers: { readonly at: Cursor; readonly version: number }[] = [];
   #epochRecords: { readonly at: Cursor; readonly cluster: ClusterId }[] = [];
+  #activations: { readonly at: Cursor; readonly activation: number }[] = [];
   #lastMarker = 0 as Index;
   #isSearchComplete = false;
   #searchedAfter = 0 as Index;
@@ -117,6 +118,7 @@ export class SkipsInLog {
       else if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
       else if (entry.kind === EntryKind.outcome) this.#noteOutcome(entry);
       else if (entry.kind === EntryKind.empty) this.#noteRecord(entry);
+      else if (entry.kind === EntryKind.activation) this.#noteActivation(entry);
     }
   }
 
@@ -218,6 +220,11 @@ export class SkipsInLog {
     return this.#markers.findLast((each) => this.#isStillInLog(each))?.version ?? 0;
   }
 
+  /** The newest activation in the log, committed or not, or 0 if none is known. */
+  get activation(): number {
+    return this.#activations.findLast((each) => this.#isStillInLog(each))?.activation ?? 0;
+  }
+
   /**
    * Returns the index of the cluster's newest switch or table with epochs, committed or not, or 0 if none is
    * known.
@@ -236,6 +243,15 @@ export class SkipsInLog {
       at: cursorOf(entry),
       cluster: record.cluster,
     });
+  }
+
+  #noteActivation(entry: Entry): void {
+    try {
+      const activation = decodeActivation(payloadOf(entry));
+      this.#activations = this.#insertInLogOrder(this.#activations, { at: cursorOf(entry), activation });
+    } catch {
+      // Ignore the error here: the applier stops at this entry and reports the error.
+    }
   }
 
   #noteMarker(entry: Entry): void {

@@ -1,6 +1,6 @@
 import type { Bond, MemberKey, SnapshotStore } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
-import { OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire';
+import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
@@ -48,6 +48,7 @@ export class Presences {
   #ownPresence = INITIAL_PRESENCE;
   #markerVersion = 0;
   #logHasEpochs = false;
+  #activation = 0;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
@@ -167,8 +168,16 @@ export class Presences {
     for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
   }
 
+  /** Records the activation in this node's log or checkpoint. It too counts before it is committed. */
+  setActivation(activation: number): void {
+    if (activation === this.#activation) return;
+    this.#activation = activation;
+    for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
+  }
+
   /** The oldest group protocol version whose nodes can decode this node's log and checkpoints. */
   get minPeerProtocol(): number {
+    if (/* mark: activation-gate */ this.#activation > 0) return Math.min(this.#activation, GROUP_PROTOCOL);
     if (this.#logHasEpochs) return MIN_LAYOUT_2_PROTOCOL;
     const stored = this.#checkpointStore?.manifests().findLast(({ agreed }) => agreed)?.format ?? 0;
     if (Math.max(this.#markerVersion, stored) >= 2) return MIN_FORMAT_2_PROTOCOL;
@@ -217,6 +226,8 @@ function closeIfOlderThan(bond: Bond, minProtocol: number): boolean {
 }
 
 function describeMismatch(id: string, minProtocol: number): string {
+  if (minProtocol > MIN_LAYOUT_2_PROTOCOL)
+    return `this group has activated the rules of peer protocol ${minProtocol}, which ${id} lacks: upgrade that node to a release after 0.8.0`;
   if (minProtocol === MIN_LAYOUT_2_PROTOCOL)
     return `this group's archive has layout 2, which ${id} cannot write: upgrade that node to a release after 0.6.0`;
   return minProtocol === MIN_FORMAT_2_PROTOCOL

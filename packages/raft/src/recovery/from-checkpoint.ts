@@ -25,7 +25,7 @@ import {
   TreeBuilder,
 } from '@smalti/core/checkpoint';
 import { SessionTable } from '@smalti/core/client-session';
-import { encodeGenesis, Framer } from '@smalti/core/internal';
+import { encodeGenesis, Framer, type Genesis } from '@smalti/core/internal';
 
 /** The identity and the first member of a new cluster. */
 export interface Founder {
@@ -92,7 +92,7 @@ function createClusterData(
   anchor: Cursor,
   sessions: ItemSource | null,
 ): Founding {
-  const birth = createGenesisEntry(old.time, old.machine.version, founder, hasher);
+  const birth = createGenesisEntry(old.time, { machineVersion: old.machine.version }, founder, hasher);
   const chunks = new Map<ChunkName, Uint8Array>();
   const chunkSection = (name: string, items: readonly SnapshotItem[]): Section => {
     const builder = new TreeBuilder(old.format, hasher, (chunk) => chunks.set(chunk.name, chunk.bytes));
@@ -134,12 +134,12 @@ function requireSection(old: CheckpointRoot, name: 'machine' | 'sessions'): Sect
  */
 export function createGenesisEntry(
   time: number,
-  machineVersion: number,
+  { machineVersion, activation = 0 }: Pick<Genesis, 'machineVersion' | 'activation'>,
   { cluster, group, member }: Founder,
   hasher: Hasher,
 ): Entry {
   const configuration = { voters: [member], outgoing: [], learners: [] };
-  const genesis = { cluster, group, configuration, machineVersion };
+  const genesis = { cluster, group, configuration, machineVersion, activation };
   const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
   const [entry] = new Framer(cluster, hasher).seal([draft], toIndex(1), toTerm(1), time);
   return entry as Entry;

@@ -25,7 +25,8 @@ const COPY_BATCH_BYTES = 1024 * 1024;
 /**
  * Creates a new cluster from one surviving replica: its checkpoint and the whole log after it, including
  * uncommitted entries. Every entry keeps its index, and is committed in the new cluster. The state, machine
- * version, group time and client sessions carry over; the old members and checkpoint agreements do not.
+ * version, activation, group time and client sessions carry over; the old members and checkpoint agreements
+ * do not.
  *
  * Memory use does not grow with the state, and no state machine is needed. `from` is not modified. After an
  * error, `to` must be discarded.
@@ -76,7 +77,7 @@ async function beginWithGenesisEntry(
     from.configurations[0]?.frame ?? new Uint8Array(0),
     hasher,
   );
-  const genesisEntry = createGenesisEntry(old.stamp, genesis.machineVersion, founder, hasher);
+  const genesisEntry = createGenesisEntry(old.stamp, genesis, founder, hasher);
   await awaitCallback((done) =>
     to.write({ entries: [genesisEntry], hardState: hardState(genesisEntry.index) }, done),
   );

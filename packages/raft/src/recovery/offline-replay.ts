@@ -87,11 +87,13 @@ export class OfflineReplay {
       fault: (error) => this.#settle(error),
     });
     this.#applier.version.installed(root.machine.version);
+    this.#applier.activation = /* mark: replayed-activation */ root.activation ?? 0;
   }
 
-  /** The log index, the group time and the machine version after the last applied entry. */
-  get position(): { readonly index: number; readonly time: number; readonly version: number } {
-    return { index: this.#applier.at.index, time: this.#time, version: this.#applier.version.current };
+  /** The log index, the group time, the machine version and the activation after the last applied entry. */
+  get position(): Readonly<Record<'index' | 'time' | 'version' | 'activation', number>> {
+    const { at, version, activation } = this.#applier;
+    return { index: at.index, time: this.#time, version: version.current, activation };
   }
 
   /**

@@ -5,6 +5,7 @@ import {
   checkOptions,
   diagnosticsOf,
   loneHost,
+  NEWEST_ACTIVATION,
   prepareAlone,
   SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
@@ -180,7 +181,13 @@ export class TestService<Commands, Queries> {
 
   #execute(call: MachineCommand): unknown {
     const { commands, results, version } = this.#machine;
-    const context = { ...GROUP, at: { index: ++this.#index, term: 1 } as Cursor, time: this.now, version };
+    const context = {
+      ...GROUP,
+      at: { index: ++this.#index, term: 1 } as Cursor,
+      time: this.now,
+      version,
+      activation: NEWEST_ACTIVATION,
+    };
     const prepared = prepareAlone(this.#hooks, commands.encode(call), context);
     try {
       return results.decode(results.encode(this.#machine.apply(commands.decode(prepared), context)));

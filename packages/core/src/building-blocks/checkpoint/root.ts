@@ -1,5 +1,6 @@
 import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
+import { NEWEST_ACTIVATION } from '../../formats/activation.ts';
 import { type Cursor, toIndex, toTerm } from '../../vocabulary/cursor.ts';
 import { type ClusterId, type GroupId, toClusterId, toGroupId } from '../../vocabulary/ids.ts';
 import { ChunkKind } from './chunk-codec.ts';
@@ -11,6 +12,15 @@ import type { Tree } from './tree-builder.ts';
 export const MAX_ROOT_BYTES = 256 * 1024;
 /** The maximum number of sections in a checkpoint. */
 export const MAX_SECTIONS = 64;
+
+/**
+ * A root stores its activation as a suffix of the machine's signature. Plugins of release 0.8.0 can therefore
+ * still decode it, while that release's nodes, restores and dumps all refuse it, and show the suffix. This
+ * release refuses a later activation in the same way, because that suffix stays in the signature.
+ */
+function suffixOf(activation: number): string {
+  return activation > 0 ? ` (activation ${activation}: upgrade Smalti)` : '';
+}
 
 /** The metadata of a checkpoint. */
 export interface CheckpointHeader {
@@ -39,6 +49,8 @@ export interface CheckpointHeader {
    * (`anchor`). Only the group's runtime interprets the frame.
    */
   readonly configuration: Uint8Array;
+  /** The {@link ApplyContext.activation} at the checkpoint marker entry. It is absent if there is none. */
+  readonly activation?: number;
 }
 
 /** A named tree of items, such as the state machine's data or the client session table. */
@@ -59,12 +71,13 @@ export interface CheckpointRoot extends CheckpointHeader {
  * @throws RangeError if the sections are too many, unsorted or badly named, or if the root exceeds 256 KiB.
  */
 export function encodeRoot(root: CheckpointRoot): Uint8Array {
-  const { format, cluster, group, anchor, time, machine, configuration, sections } = root;
+  const { format, cluster, group, anchor, time, machine, configuration, activation = 0, sections } = root;
   checkSections(sections);
   const writer = new ByteWriter(1024).u8(ChunkKind.root);
   writeFormat(writer, checkFormat(format));
   writer.text(cluster).text(group).varint(anchor.index).varint(anchor.term).varint(time);
-  writer.text(machine.signature).varint(machine.version).bytes(configuration).varint(sections.length);
+  writer.text(machine.signature + suffixOf(activation));
+  writer.varint(machine.version).bytes(configuration).varint(sections.length);
   for (const { name, top, items, bytes } of sections) {
     writer.text(name).varint(items);
     if (top !== null) writer.varint(bytes).raw(nameToBytes(top));
@@ -93,7 +106,7 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
       group: toGroupId(reader.text(64)),
       anchor: readAnchor(reader),
       time: reader.varint(),
-      machine: { signature: reader.text(), version: reader.varint() },
+      ...readMachineAndActivation(reader),
       configuration: reader.bytes(),
     };
     const root = { ...header, sections: readSections(reader) };
@@ -111,6 +124,16 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
  */
 export function rootVersionOf(bytes: Uint8Array): number {
   return bytes[0] === ChunkKind.root ? (bytes[1] ?? 0) : 0;
+}
+
+function readMachineAndActivation(reader: ByteReader): Pick<CheckpointHeader, 'machine' | 'activation'> {
+  const [signature, version] = [reader.text(), reader.varint()];
+  const suffix = suffixOf(NEWEST_ACTIVATION);
+  if (!signature.endsWith(suffix)) return { machine: { signature, version } };
+  return {
+    machine: { signature: signature.slice(0, -suffix.length), version },
+    activation: NEWEST_ACTIVATION,
+  };
 }
 
 function readAnchor(reader: ByteReader): Cursor {

@@ -23,6 +23,12 @@ export interface ApplyContext {
    * machine must behave as that version does, even if its code supports a newer one.
    */
   readonly version: number;
+  /**
+   * The [activation](docs/reference/words.md#activation) that is in force at this entry: 6 once every member
+   * has run release 0.9.0 or newer, and 0 before. The runtime always sets it. To change the rules of your own
+   * machine, use `version`.
+   */
+  readonly activation?: number;
 }
 
 /**

@@ -14,9 +14,10 @@ import type {
   StateMachine,
 } from '../../contracts/machine/state-machine.ts';
 import { SmaltiError } from '../../errors/smalti-error.ts';
+import { NEWEST_ACTIVATION } from '../../formats/activation.ts';
 import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import { CheckedSnapshot } from './checked-snapshot.ts';
-import { GuardedQuery } from './machine-hooks.ts';
+import { diagnosticsOf, GuardedQuery } from './machine-hooks.ts';
 import { type ClosePorts, warnOfSlowClose } from './slow-calls.ts';
 
 const METHODS = [
@@ -108,6 +109,7 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
 
   private constructor(inner: StateMachine<Command, Query, Result>) {
     const name = inner.descriptor?.name;
+    refuseOlderDefinition(inner);
     this.inner = inner;
     this.descriptor = inner.descriptor;
     this.signature = inner.signature;
@@ -365,6 +367,14 @@ function refusePromises(results: unknown[], method: string): unknown[] {
   }
   if (mismatch !== undefined) throw mismatch;
   return results;
+}
+
+/** A definition from an older package would ignore the activation, and so differ from the other replicas. */
+function refuseOlderDefinition(machine: Pick<StateMachine<never, never, unknown>, 'descriptor'>): void {
+  const diagnostics = diagnosticsOf(machine);
+  if (diagnostics === undefined || (diagnostics.activation ?? 0) >= NEWEST_ACTIVATION) return;
+  const text = `the machine ${machine.descriptor.name} comes from an older release of Smalti: upgrade the package that defines it (smalti or @smalti/machine)`;
+  throw new PluginMismatch('PLUGIN_MISMATCH', text);
 }
 
 /**

@@ -24,9 +24,9 @@ export const SERVICE = Symbol.for('smalti.machine.service');
 /**
  * A service declares this contract version, and a node runs no service with another one, because the two can
  * come from different releases. Raise it in each release that changes the interfaces in this file. It is
- * neither stored nor sent. Release 0.6.0 has version 2, and 0.7.0 has version 3.
+ * neither stored nor sent. Release 0.8.0 has version 4.
  */
-export const SERVICE_CONTRACT_VERSION = 4;
+export const SERVICE_CONTRACT_VERSION = 5;
 /** A client that knows only the type of a service sends this text in place of a signature. */
 export const ANY_SERVICE = 'a service from defineService';
 

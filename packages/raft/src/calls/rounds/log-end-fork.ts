@@ -99,6 +99,6 @@ function unappliedTicks({ driver, applier }: ForkedReplica): readonly Entry[] | 
 }
 
 function changesMachine({ kind }: Entry): boolean {
-  const { command, version, skip, genesis } = EntryKind;
-  return kind === command || kind === version || kind === skip || kind === genesis;
+  const { command, version, activation, skip, genesis } = EntryKind;
+  return kind === command || kind === version || kind === activation || kind === skip || kind === genesis;
 }

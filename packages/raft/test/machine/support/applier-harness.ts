@@ -195,6 +195,7 @@ export class ApplierHarness {
     const deps = {
       machine,
       version: version.current,
+      activation: applier.activation,
       sessions,
       genesisEntry: script.genesisEntry,
       log,
