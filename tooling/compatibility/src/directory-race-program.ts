@@ -1,6 +1,6 @@
 /**
  * This program starts a node whose log store waits in its factory until the test lets it proceed. It runs on
- * release 0.7.0 and on today's code, as a `LibraryProcess`.
+ * the last release and on today's code, as a `LibraryProcess`.
  */
 import { mkdtempSync } from 'node:fs';
 import { openSmalti } from 'smalti';

@@ -8,6 +8,7 @@ import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
 import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
 import type { Api as Api6 } from '../released/0.6.0/library/member.ts';
 import type { Api as Api7 } from '../released/0.7.0/library/member.ts';
+import type { Api as Api8 } from '../released/0.8.0/library/member.ts';
 import { findRelease, RELEASES, type Release, recordedFile, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -19,12 +20,12 @@ export interface Program<Api extends Functions> {
   readonly api?: Api;
 }
 
-/** Describes the program that was written against the library of release `version`. */
+/** Describes the program that uses what release `version` added to the library. */
 function libraryProgram<Api extends Functions>(version: string) {
   return {
     today: { path: recordedFile(findRelease(version), 'library/member.ts') } as Program<Api>,
     /**
-     * Copies the program, and the earlier ones that it imports, to a folder where `import 'smalti'` resolves
+     * Copies the program, and the others that it imports, to a folder where `import 'smalti'` resolves
      * to `release`.
      */
     on(release: Release, scratch: string): Program<Api> {
@@ -44,6 +45,7 @@ export const LIBRARY_0_4 = libraryProgram<Api4>('0.4.0');
 export const LIBRARY_0_5 = libraryProgram<Api5>('0.5.0');
 export const LIBRARY_0_6 = libraryProgram<Api6>('0.6.0');
 export const LIBRARY_0_7 = libraryProgram<Api7>('0.7.0');
+export const LIBRARY_0_8 = libraryProgram<Api8>('0.8.0');
 
 interface Reply {
   readonly id: number;

@@ -1,5 +1,5 @@
 /**
- * A service with a large state, whose load can be held back, for release 0.7.0 and today's code. Its parent
+ * A service with a large state, whose load can be held back, for the last release and today's code. Its parent
  * process calls the functions of `api` over IPC.
  */
 import { randomBytes } from 'node:crypto';

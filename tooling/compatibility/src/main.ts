@@ -1,8 +1,8 @@
 /**
- * Builds a release from its commit, and records the files that the compatibility tests need.
+ * Builds the last release from its commit, and records the files that the compatibility tests need.
  *
- * Usage: pnpm --filter @smalti/compatibility keep VERSION [--source DIR] [program] [packages] [messages] [calls] [exports] [sources]
- *        [log] [data] [members] [surface]
+ * Usage: pnpm --filter @smalti/compatibility keep [--source DIR] [program] [packages] [messages] [calls] [exports] [sources]
+ *        [log] [data] [members] [readings] [surface]
  *
  * `--source` names a checkout of the commit that is already built.
  */
@@ -16,10 +16,11 @@ import { recordMembers } from './record-members.ts';
 import { recordMessages } from './record-messages.ts';
 import { recordPackages } from './record-packages.ts';
 import { recordProgram } from './record-program.ts';
+import { recordReadings } from './record-readings.ts';
 import { recordSources } from './record-sources.ts';
 import { recordSurface } from './record-surface.ts';
 import { withReleaseSource } from './release-source.ts';
-import { findRelease, type Release, recordedFile } from './released.ts';
+import { LAST_RELEASE, type Release, recordedFile } from './released.ts';
 
 /** These steps read a build of the release. */
 const BUILD_STEPS: Readonly<Record<string, (release: Release, source: string) => Promise<void>>> = {
@@ -35,15 +36,15 @@ const BUILD_STEPS: Readonly<Record<string, (release: Release, source: string) =>
 const PROGRAM_STEPS: Readonly<Record<string, (release: Release) => Promise<void>>> = {
   data: recordData,
   members: recordMembers,
+  readings: recordReadings,
   surface: recordSurface,
 };
 
-const { values, positionals } = parseArgs({
+const { values, positionals: given } = parseArgs({
   options: { source: { type: 'string' } },
   allowPositionals: true,
 });
-const [version = '(none given)', ...given] = positionals;
-const release = findRelease(version);
+const release = LAST_RELEASE;
 const knownSteps = [...Object.keys(BUILD_STEPS), ...Object.keys(PROGRAM_STEPS)];
 const unknownStep = given.find((name) => !knownSteps.includes(name));
 if (unknownStep !== undefined) {

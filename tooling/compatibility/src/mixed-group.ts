@@ -33,7 +33,10 @@ export class MixedGroup implements AsyncDisposable {
     this.#clientCount = clients;
   }
 
-  /** @param released the release's program, which is used as the admin CLI. */
+  /**
+   * @param release the release whose data the group starts with.
+   * @param released the program that is used as the admin CLI.
+   */
   static async plan(
     release: Release,
     released: string,

@@ -1,17 +1,17 @@
 /**
- * Runs each release beside today's code, for longer than the tests do:
+ * Runs the last release beside today's code, for longer than the tests do:
  *
  * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded
  *   again, while clients write. The leader is restarted each time. No write may be lost, and no client may
  *   wait longer than a change of leader takes.
- * - From 0.3.0 on, library members are upgraded and rolled back in the same way, with locks held, jobs in
+ * - Library members are upgraded and rolled back in the same way, with locks held, jobs in
  *   flight, a schedule, scripts and the release's clients.
  * - With today's core and host packages, the release's plugins pass today's conformance suites and most of
  *   the release's own.
- * - New plugins of every kind that the release knows pass their suites with its packages, installed from a
+ * - New plugins of every kind pass their suites with its packages, installed from a
  *   registry on this machine.
  *
- * Usage: pnpm test:upgrade [--release 0.2.0] [--clients 8] [--rounds 2]
+ * Usage: pnpm test:upgrade [--clients 8] [--rounds 2]
  */
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -28,7 +28,7 @@ import {
   withPath,
 } from '@smalti/repo-scripts/release';
 import { MixedGroup } from './mixed-group.ts';
-import { findRelease, hasClient, RELEASES, type Release, releasedProgram } from './released.ts';
+import { LAST_RELEASE, type Release, releasedProgram } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
 import { upgradeUnderLoad } from './rolling-upgrade.ts';
 
@@ -56,29 +56,25 @@ const GENERATOR_PACKAGE = 'create-smalti-plugin';
 
 const { values } = parseArgs({
   options: {
-    release: { type: 'string' },
     clients: { type: 'string', default: '8' },
     rounds: { type: 'string', default: '2' },
   },
 });
 
-for (const release of values.release === undefined ? RELEASES : [findRelease(values.release)])
-  await tryRelease(release);
+await tryRelease(LAST_RELEASE);
 
 async function tryRelease(release: Release): Promise<void> {
   using machine = new FreshMachine('old-beside-new');
   try {
     await upgradeAndBack(release, releasedProgram(release, machine.directory));
-    if (hasClient(release)) {
-      const options = {
-        clients: LIBRARY_CLIENTS,
-        rollbacks: Number(values.rounds),
-        lastEnd: 'crash',
-      } as const;
-      console.log(
-        `library members were upgraded with ${await upgradeUnderLoad(release, machine.directory, options)}`,
-      );
-    }
+    const options = {
+      clients: LIBRARY_CLIENTS,
+      rollbacks: Number(values.rounds),
+      lastEnd: 'crash',
+    } as const;
+    console.log(
+      `library members were upgraded with ${await upgradeUnderLoad(release, machine.directory, options)}`,
+    );
     const packages = join(machine.directory, 'packages');
     const old = unpackPackages(release, packages);
     const repository = readRepository();

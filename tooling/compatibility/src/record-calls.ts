@@ -23,7 +23,7 @@ import {
   VERSION_7_REQUESTS,
 } from './call-samples.ts';
 import { fromHex, type RecordedMessage, toHex, withBytes } from './record-messages.ts';
-import { addedUpTo, hasClient, type Release, recordJson } from './released.ts';
+import { addedUpTo, type Release, recordJson } from './released.ts';
 
 /** A command or query, in hex. */
 export interface RecordedCall {
@@ -85,7 +85,6 @@ export function withDocuments(result: Keyspace.KvResult): object {
  * Records the release's frames, and calls of every operation that together have every field, word and flag.
  */
 export async function recordCalls(release: Release, source: string): Promise<void> {
-  if (!hasClient(release)) return;
   const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
   const keyspace: typeof Keyspace = await load('keyspace/dist/index.js');
   const { encodeClientFrame, encodeNodeFrame, encodePlain } = await load('client/dist/internal.js');

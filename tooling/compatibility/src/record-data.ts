@@ -26,17 +26,7 @@ import {
   LIBRARY_0_6,
   LibraryProcess,
 } from './library-process.ts';
-import {
-  hasClient,
-  hasLibrary,
-  hasVersion5,
-  hasVersion6,
-  hasVersion7,
-  pack,
-  type Release,
-  recordedFile,
-  releasedProgram,
-} from './released.ts';
+import { pack, type Release, recordedFile, releasedProgram } from './released.ts';
 import { SettableClock } from './shifted-clock.ts';
 
 const LONG_TTL_MS = 100 * 365 * 86_400_000;
@@ -53,7 +43,7 @@ const TIMING = { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 4_000, d
 /** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINT_OPTIONS = { everyBytes: 16_384, keepBytes: 0 };
 /**
- * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the
+ * The nodes' clocks are this far ahead at first, then half as far behind, and after the
  * checkpoint right. So the checkpoint and the log each have a calendar offset.
  */
 const CLOCK_ERROR_MS = 20_000;
@@ -70,8 +60,8 @@ redis.call('PUBLISH', KEYS[1], 'counted')
 return redis.call('SET', KEYS[1], sum)`;
 
 /**
- * Runs the release's program to create a backup, the data directories of a three-node group and, from 0.3.0
- * on, an archive. Packs them with a record of their contents.
+ * Runs the release's program to create a backup, the data directories of a three-node group and an archive.
+ * Packs them with a record of their contents.
  */
 export async function recordData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
@@ -82,7 +72,7 @@ export async function recordData(release: Release): Promise<void> {
     checkpoints: CHECKPOINT_OPTIONS,
     timing: TIMING,
     // On a busy machine, the slow script exceeds the default limit.
-    flags: ['--policy', 'none', ...(hasVersion5(release) ? ['--script-time-limit', '4s'] : [])],
+    flags: ['--policy', 'none', '--script-time-limit', '4s'],
   });
   try {
     const folder = join(scratch, 'data');
@@ -107,12 +97,11 @@ async function makeData(
   const operator = new Operator(cluster, program);
   for (const node of cluster.nodes) node.program = program;
   const archive = join(folder, 'archive');
-  const archiving = hasClient(release) ? ['--archive', archive] : [];
-  if (hasVersion5(release)) clock.setOffset(CLOCK_ERROR_MS);
+  const archiving = ['--archive', archive];
+  clock.setOffset(CLOCK_ERROR_MS);
   launchUnreachable(cluster, first, '--bootstrap', ...archiving);
   await first.ready();
   const setClocks = async (offsetMs: number, leader: ClusterNode): Promise<void> => {
-    if (!hasVersion5(release)) return;
     const calendarOffsetOf = async (): Promise<number> =>
       JSON.parse((await http(leader.http, '/status')).body).clock.leadMs ?? 0;
     const before = await calendarOffsetOf();
@@ -125,23 +114,20 @@ async function makeData(
   await setClocks(-CLOCK_ERROR_MS / 2, first);
   const session = await withClient(first, async (client) => {
     await writeMany(client);
-    if (hasLibrary(release)) await writeCollections(client);
+    await writeCollections(client);
     return await writeAllSorts(client);
   });
   // Both nodes join after the log was compacted, so they start from a checkpoint.
   await until('its log was compacted', async () => (await first.status()).log.first > 1);
   // The second node leads after the backup, and must not take another checkpoint.
   writeFileSync(cluster.config, JSON.stringify({ timing: TIMING, checkpoints: { keepBytes: 0 } }));
-  // Only the leader archives the log, so from 0.4.0 on every node has the archive.
-  const more = hasVersion5(release) ? archiving : [];
-  launchUnreachable(cluster, second, '--join', first.listen, ...more);
-  launchUnreachable(cluster, third, '--join', `${first.listen},${second.listen}`, ...more);
+  launchUnreachable(cluster, second, '--join', first.listen, ...archiving);
+  launchUnreachable(cluster, third, '--join', `${first.listen},${second.listen}`, ...archiving);
   await Promise.all([second.ready(), third.ready()]);
   await operator.mustRun('promote', 'n2', 'n3');
 
   /** Writes through the release's library, from a process that crashes while it holds locks and jobs. */
-  const storeThroughLibrary = async (prefix: string): Promise<Stored | null> => {
-    if (!hasLibrary(release)) return null;
+  const storeThroughLibrary = async (prefix: string): Promise<Stored> => {
     await using writer = await LibraryProcess.observe(
       LIBRARY_0_2.on(release, scratch),
       cluster,
@@ -157,8 +143,7 @@ async function makeData(
    * Writes what machine version 4 added, through two clients that crash while one holds a lock and the other
    * waits for it.
    */
-  const storeThroughClient = async (prefix: string): Promise<ClientStored | null> => {
-    if (!hasClient(release)) return null;
+  const storeThroughClient = async (prefix: string): Promise<ClientStored> => {
     await using writer = await LibraryProcess.connect(LIBRARY_0_3.on(release, scratch), cluster);
     await using waiter = await LibraryProcess.connect(LIBRARY_0_3.on(release, scratch), cluster);
     const stored = await writer.call('store', prefix);
@@ -172,16 +157,14 @@ async function makeData(
   };
 
   /** Writes what machine version 5 added, through a client that crashes while it holds jobs. */
-  const storeVersion5 = async (prefix: string): Promise<Version5Stored | null> => {
-    if (!hasVersion5(release)) return null;
+  const storeVersion5 = async (prefix: string): Promise<Version5Stored> => {
     await using writer = await LibraryProcess.connect(LIBRARY_0_4.on(release, scratch), cluster);
     await withClient(first, (client) => call(client, 'EVAL', SLOW_SCRIPT, '1', `${prefix}:split`));
     return await writer.call('store', prefix);
   };
 
   /** Writes what machine version 6 added. */
-  const storeVersion6 = async (prefix: string): Promise<Version6Stored | null> => {
-    if (!hasVersion6(release)) return null;
+  const storeVersion6 = async (prefix: string): Promise<Version6Stored> => {
     await withClient(first, async (client) => {
       await call(client, 'HSET', `${prefix}:fields`, 'expiring', '1', 'lasting', '2');
       await call(client, 'HPEXPIRE', `${prefix}:fields`, String(LONG_TTL_MS), 'FIELDS', '1', 'expiring');
@@ -191,8 +174,7 @@ async function makeData(
   };
 
   /** Writes what machine version 7 added. */
-  const storeVersion7 = async (prefix: string): Promise<Version7Stored | null> => {
-    if (!hasVersion7(release)) return null;
+  const storeVersion7 = async (prefix: string): Promise<Version7Stored> => {
     await using writer = await LibraryProcess.connect(LIBRARY_0_6.on(release, scratch), cluster);
     return await writer.call('store', prefix);
   };
@@ -213,22 +195,20 @@ async function makeData(
   const version6Checkpoint = await storeVersion6('checkpoint');
   const version7Checkpoint = await storeVersion7('checkpoint');
   const guardedAt = performance.now();
-  if (hasClient(release)) await withClient(first, guardAndScript);
+  await withClient(first, guardAndScript);
   const backup = join(folder, 'state.backup');
   const summary = await operator.mustRun('backup', backup, '--fresh', '--json');
   const backedUp = await readContent(third);
-  if (hasClient(release)) {
-    // This transaction is replayed from the log, and needs the guard in the checkpoint.
-    await withClient(first, guardAndScript);
-    assert.ok(
-      performance.now() - guardedAt < GUARD_TTL_MS,
-      'the guard has expired: record again on an idle machine',
-    );
-    await until('the archive has the checkpoint of the backup', async () => {
-      const { out } = await operator.run(['verify', archive, '--json'], []);
-      return JSON.parse(out).index === JSON.parse(summary).index;
-    });
-  }
+  // This transaction is replayed from the log, and needs the guard in the checkpoint.
+  await withClient(first, guardAndScript);
+  assert.ok(
+    performance.now() - guardedAt < GUARD_TTL_MS,
+    'the guard has expired: record again on an idle machine',
+  );
+  await until('the archive has the checkpoint of the backup', async () => {
+    const { out } = await operator.run(['verify', archive, '--json'], []);
+    return JSON.parse(out).index === JSON.parse(summary).index;
+  });
 
   // Put a membership change, a leadership transfer and more commands into the log after the newest
   // checkpoint.
@@ -244,21 +224,20 @@ async function makeData(
   const version5Log = await storeVersion5('log');
   const version6Log = await storeVersion6('log');
   const version7Log = await storeVersion7('log');
-  const point = hasVersion5(release) ? await createRestorePoint(second) : null;
+  const point = await createRestorePoint(second);
   const log = await storeThroughLibrary('log');
   const clientLog = await storeThroughClient('log');
   assert.equal(
-    await newestCheckpointIndex(release, operator, second, scratch),
+    await newestCheckpointIndex(second),
     JSON.parse(summary).index,
     'a later checkpoint covers the entries that are to be replayed',
   );
   const [status] = await cluster.converge();
   const stored = await readContent(third);
-  if (hasVersion5(release))
-    await until('the archive has the whole log', async () => {
-      const { out } = await operator.run(['verify', archive, '--json'], []);
-      return JSON.parse(out).log.index >= (status?.applied ?? Number.POSITIVE_INFINITY);
-    });
+  await until('the archive has the whole log', async () => {
+    const { out } = await operator.run(['verify', archive, '--json'], []);
+    return JSON.parse(out).log.index >= (status?.applied ?? Number.POSITIVE_INFINITY);
+  });
   // One node stops gracefully, and the others are killed.
   await first.stop();
   await Promise.all([second.kill(), third.kill()]);
@@ -273,16 +252,13 @@ async function makeData(
     summary,
     stored,
     backedUp,
-    ...(checkpoint && log && { library: { checkpoint, log } }),
-    ...(clientCheckpoint &&
-      clientLog && { client: { checkpoint: clientCheckpoint, log: clientLog }, scripts }),
-    ...(version5Checkpoint &&
-      version5Log &&
-      point && { version5: { checkpoint: version5Checkpoint, log: version5Log }, point }),
-    ...(version6Checkpoint &&
-      version6Log && { version6: { checkpoint: version6Checkpoint, log: version6Log } }),
-    ...(version7Checkpoint &&
-      version7Log && { version7: { checkpoint: version7Checkpoint, log: version7Log } }),
+    library: { checkpoint, log },
+    client: { checkpoint: clientCheckpoint, log: clientLog },
+    scripts,
+    version5: { checkpoint: version5Checkpoint, log: version5Log },
+    point,
+    version6: { checkpoint: version6Checkpoint, log: version6Log },
+    version7: { checkpoint: version7Checkpoint, log: version7Log },
   };
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }
@@ -291,7 +267,7 @@ async function makeData(
  * Returns a calendar time that lies shortly after one write and shortly before another, with the content at
  * that time.
  */
-function createRestorePoint(node: ClusterNode): Promise<StoredFacts['point']> {
+function createRestorePoint(node: ClusterNode): Promise<NonNullable<StoredFacts['point']>> {
   return withClient(node, async (client) => {
     await call(client, 'SET', 'point', 'before');
     await pause(POINT_MARGIN_MS);
@@ -303,15 +279,8 @@ function createRestorePoint(node: ClusterNode): Promise<StoredFacts['point']> {
   });
 }
 
-/** Returns the index of the newest checkpoint. From 0.3.0 on, a backup would take a new one. */
-async function newestCheckpointIndex(
-  release: Release,
-  operator: Operator,
-  node: ClusterNode,
-  scratch: string,
-): Promise<number> {
-  if (!hasClient(release))
-    return JSON.parse(await operator.mustRun('backup', join(scratch, 'newest.backup'), '--json')).index;
+/** Returns the index of the newest checkpoint. A backup would take a new one. */
+async function newestCheckpointIndex(node: ClusterNode): Promise<number> {
   const { kept }: { kept: { marker: number }[] } = JSON.parse(
     (await http(node.http, '/status')).body,
   ).checkpoints;

@@ -74,8 +74,8 @@ export async function recordLog(release: Release, source: string): Promise<void>
 }
 
 async function recordStore(release: Release, source: string, kind: StoreKind): Promise<void> {
-  const load = (name: string) =>
-    import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
+  const load = (name: string, entry = 'index.js') =>
+    import(pathToFileURL(join(source, 'packages', name, 'dist', entry)).href);
   const packages: StoragePackages = {
     'platform-node': () => load('platform-node'),
     'storage-wal': () => load('storage-wal'),
@@ -85,7 +85,8 @@ async function recordStore(release: Release, source: string, kind: StoreKind): P
   const folder = mkdtempSync(join(tmpdir(), 'smalti-log-'));
   mkdirSync(join(folder, 'log'));
   const open = (): Promise<LogStore> => kind.open(packages, folder);
-  const framer = new core.Framer(core.toClusterId('c1'.repeat(16)), nodeHasher);
+  const { Framer } = await load('core', 'internal.js');
+  const framer = new Framer(core.toClusterId('c1'.repeat(16)), nodeHasher);
 
   let store = await open();
   await writeSampleLogs(

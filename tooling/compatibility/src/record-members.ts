@@ -6,18 +6,10 @@ import { freePort, until } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.3.0/library/stored.ts';
 import type { StoredNotes } from '../released/0.6.0/library/service.ts';
 import { LIBRARY_0_3, LIBRARY_0_5, LIBRARY_0_6, LibraryProcess } from './library-process.ts';
+import { type BoardsFacts, recordBoards } from './record-boards.ts';
 import { type ChoresFacts, recordChores } from './record-chores.ts';
 import { TOKEN } from './recorded-group.ts';
-import {
-  hasClient,
-  hasDumps,
-  hasVersion6,
-  hasVersion7,
-  pack,
-  type Release,
-  recordedFile,
-  releasedProgram,
-} from './released.ts';
+import { pack, type Release, recordedFile, releasedProgram } from './released.ts';
 import type { Observation } from './surface/observation.ts';
 import { observeService } from './surface/observe.ts';
 import { run } from './surface/run.ts';
@@ -31,6 +23,7 @@ export interface MemberFacts {
   /** How the release answered an operator of that service. */
   readonly serviceSurface?: Observation;
   readonly chores?: ChoresFacts;
+  readonly boards?: BoardsFacts;
 }
 
 /**
@@ -38,7 +31,6 @@ export interface MemberFacts {
  * SQLite, and `paged` uses paging.
  */
 export async function recordMembers(release: Release): Promise<void> {
-  if (!hasClient(release)) return;
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-members-'));
   const folder = join(scratch, 'members');
   mkdirSync(folder);
@@ -56,15 +48,14 @@ export async function recordMembers(release: Release): Promise<void> {
   const facts: MemberFacts = {
     bank: { checkpoint: receipt, log: await bank.call('storeAccounts', 'log') },
     sqlite: [stored, await sqlite.call('store', 'log')],
-    ...(hasVersion7(release) && (await recordService(release, scratch, folder))),
-    ...(hasDumps(release) && { chores: await recordChores(release, scratch, folder) }),
+    ...(await recordService(release, scratch, folder)),
+    chores: await recordChores(release, scratch, folder),
+    boards: await recordBoards(release, scratch, folder),
   };
   await Promise.all([bank.kill(), sqlite.kill()]);
-  if (hasVersion6(release)) {
-    await using paged = new LibraryProcess(LIBRARY_0_5.on(release, scratch));
-    await paged.call('storeDocuments', join(folder, 'paged'));
-    await paged.kill();
-  }
+  await using paged = new LibraryProcess(LIBRARY_0_5.on(release, scratch));
+  await paged.call('storeDocuments', join(folder, 'paged'));
+  await paged.kill();
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
   pack(folder, recordedFile(release, 'members.tar.gz'));
   rmSync(scratch, { recursive: true });

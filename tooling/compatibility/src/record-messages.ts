@@ -2,17 +2,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type { Compressor } from '@smalti/core';
-import {
-  COMPRESSION_MESSAGES,
-  GROUP_MESSAGES,
-  HANDSHAKES,
-  LATER_FIELDS,
-  LATER_HANDSHAKES,
-  PLAIN_SYNC_TEXT,
-  PROTOCOL_2_MESSAGES,
-  PROTOCOL_3_MESSAGES,
-} from './message-samples.ts';
-import { addedUpTo, hasVersion5, isAtLeast, type Release, recordJson } from './released.ts';
+import { GROUP_MESSAGES, HANDSHAKES, PLAIN_SYNC_TEXT } from './message-samples.ts';
+import { type Release, recordJson } from './released.ts';
 
 /** A message, and the release's encoding of it in hex. */
 export interface RecordedMessage {
@@ -22,16 +13,8 @@ export interface RecordedMessage {
 }
 
 export interface RecordedMessages {
+  /** These include one compressed sync message for each codec. */
   readonly group: readonly RecordedMessage[];
-  /** The messages of group protocol 2, which release 0.2.0 added. */
-  readonly protocol2?: readonly RecordedMessage[];
-  /** The messages of group protocol 3, which release 0.3.0 added. */
-  readonly protocol3?: readonly RecordedMessage[];
-  /**
-   * The messages of compression, which release 0.4.0 added. They include one compressed sync message for each
-   * codec.
-   */
-  readonly compression?: readonly RecordedMessage[];
   readonly handshake: readonly RecordedMessage[];
 }
 
@@ -51,32 +34,17 @@ export function withBytes(value: unknown): unknown {
 
 /** Records the bytes that the release sends for each kind of message. */
 export async function recordMessages(release: Release, source: string): Promise<void> {
-  const load = (name: string) =>
-    import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
-  const { encodeGroupMessage, encodeMessage } = await load('wire');
-  const { encodeHandshake } = await load('core');
+  const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
+  const { encodeMessage } = await load('wire/dist/index.js');
+  const { encodeHandshake } = await load('core/dist/building-blocks/transport/index.js');
+  const { compressor } = (await load('platform-node/dist/index.js')).nodePlatform();
   const keep = (all: readonly object[], encode: (message: unknown) => Uint8Array): RecordedMessage[] =>
     all.map((message) => ({ message, bytes: toHex(encode(withBytes(message))) }));
   const kept: RecordedMessages = {
-    group: keep(GROUP_MESSAGES, (message) => encodeGroupMessage(CLUSTER_CRC, message)),
-    ...(isAtLeast(release, '0.2.0') && {
-      protocol2: keep(PROTOCOL_2_MESSAGES, (message) => encodeMessage(CLUSTER_CRC, message)),
-    }),
-    ...(isAtLeast(release, '0.3.0') && {
-      protocol3: keep([...PROTOCOL_3_MESSAGES, ...addedUpTo(release, LATER_FIELDS).flat()], (message) =>
-        encodeMessage(CLUSTER_CRC, message),
-      ),
-    }),
-    ...(hasVersion5(release) && {
-      compression: keep(
-        [
-          ...COMPRESSION_MESSAGES,
-          ...(await compressedSamples((await load('platform-node')).nodePlatform().compressor)),
-        ],
-        (message) => encodeMessage(CLUSTER_CRC, message),
-      ),
-    }),
-    handshake: keep([...HANDSHAKES, ...addedUpTo(release, LATER_HANDSHAKES)], encodeHandshake),
+    group: keep([...GROUP_MESSAGES, ...(await compressedSamples(compressor))], (message) =>
+      encodeMessage(CLUSTER_CRC, message),
+    ),
+    handshake: keep(HANDSHAKES, encodeHandshake),
   };
   recordJson(release, 'messages', kept);
 }

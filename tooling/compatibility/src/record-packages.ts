@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { publishedPackages, readRepository } from '@smalti/repo-checks';
 import { publicManifest } from '@smalti/repo-scripts/release';
-import { hasLibrary, pack, type Release, recordedFile } from './released.ts';
+import { pack, type Release, recordedFile } from './released.ts';
 
 /**
  * These packages are not archived, because plugins and their conformance suites do not need them. The
@@ -29,7 +29,7 @@ export async function recordPackages(release: Release, source: string): Promise<
   const repository = readRepository(source);
   const isNeeded = (path: string): boolean => !path.endsWith('.map');
   for (const each of publishedPackages(repository)) {
-    if (hasLibrary(release) && OMITTED_PACKAGES.includes(each.manifest.name)) continue;
+    if (OMITTED_PACKAGES.includes(each.manifest.name)) continue;
     const to = join(folder, each.manifest.name);
     mkdirSync(to, { recursive: true });
     for (const name of ['bin', 'dist'].filter((part) => (each.manifest.files as string[]).includes(part))) {

@@ -2,52 +2,29 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { addedUpTo, hasClient, hasLibrary, pack, type Release, recordedFile } from './released.ts';
+import { pack, type Release, recordedFile } from './released.ts';
 
-/** Release 0.1.0 loads this library with a `require` call that a bundler does not follow. */
-const UNBUNDLED_LIBRARY = 'sorted-btree';
-
-/** From 0.4.0 on, an S3 archive with an IAM role loads this optional peer dependency. No test needs it. */
+/** An S3 archive with an IAM role loads this optional peer dependency. No test needs it. */
 const OPTIONAL_PEER_DEPENDENCY = ['@aws-sdk/credential-provider-node'];
 
-/** The entry points of the `smalti` package, by the release that added them. */
-const ENTRY_POINTS = {
-  '0.1.0': ['main'],
-  '0.2.0': ['index'],
-  '0.3.0': ['client', 'testing'],
-  '0.6.0': ['toolkit'],
-};
+/** The entry points of the `smalti` package that the tests use. */
+const ENTRY_POINTS = ['main', 'index', 'client', 'testing', 'toolkit'];
 
-/**
- * Bundles the `smalti` command, and the library if the release has one, with their dependencies and licenses.
- * From 0.3.0 on the library takes plugins, so the bundle also has the SQLite store.
- */
+/** Bundles the `smalti` command, the library and the SQLite store, with their dependencies and licenses. */
 export async function recordProgram(release: Release, source: string): Promise<void> {
   const program = mkdtempSync(join(tmpdir(), 'smalti-program-'));
-  const app = hasLibrary(release) ? join(source, 'packages', 'smalti') : join(source, 'apps', 'node-cluster');
-  const entries = addedUpTo(release, ENTRY_POINTS).flat();
-  const input = Object.fromEntries(entries.map((name) => [name, join(app, 'dist', `${name}.js`)]));
-  if (hasClient(release)) {
-    const sqlite = join(source, 'packages', 'storage-sqlite', 'dist');
-    input.sqlite = join(sqlite, 'index.js');
-    // The store starts its worker from the file of this name beside it.
-    input['sqlite-thread'] = join(sqlite, 'sqlite-thread.js');
-    installAlias(program, '@smalti/storage-sqlite', 'sqlite');
-  }
+  const app = join(source, 'packages', 'smalti');
+  const input = Object.fromEntries(ENTRY_POINTS.map((name) => [name, join(app, 'dist', `${name}.js`)]));
+  const sqlite = join(source, 'packages', 'storage-sqlite', 'dist');
+  input.sqlite = join(sqlite, 'index.js');
+  // The store starts its worker from the file of this name beside it.
+  input['sqlite-thread'] = join(sqlite, 'sqlite-thread.js');
+  installAlias(program, '@smalti/storage-sqlite', 'sqlite');
   const made = await rolldown({ input, platform: 'node', external: OPTIONAL_PEER_DEPENDENCY });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
   // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder
   // import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));
-  if (!hasLibrary(release)) {
-    const required = join(program, 'node_modules', UNBUNDLED_LIBRARY);
-    const runs = (path: string): boolean => !/\.(d\.ts|min\.js|md)$/.test(path);
-    cpSync(join(app, 'node_modules', UNBUNDLED_LIBRARY), required, {
-      recursive: true,
-      dereference: true,
-      filter: runs,
-    });
-  }
   const modules = output.flatMap((each) => (each.type === 'chunk' ? each.moduleIds : []));
   for (const folder of new Set(modules.flatMap(libraryFolderOf)))
     copyLicense(folder, join(program, 'licenses'));

@@ -11,18 +11,15 @@ export async function recordSources(release: Release, source: string): Promise<v
 }
 
 /**
- * Unpacks the sources and the declarations of each release into `<version>/sources` and `<version>/exports`
- * of an empty folder. Their imports resolve to today's packages there.
+ * Unpacks the sources and the declarations of a release into `sources` and `exports` of an empty folder. Their
+ * imports resolve to today's packages there.
  */
-export function unpackSources(releases: readonly Release[], folder: string): void {
+export function unpackSources(release: Release, folder: string): void {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
   symlinkSync(join(import.meta.dirname, '..', 'node_modules'), join(folder, 'node_modules'), 'junction');
-  for (const release of releases) {
-    for (const name of ['sources', 'exports']) {
-      const to = join(folder, release.version, name);
-      mkdirSync(to, { recursive: true });
-      unpack(recordedFile(release, `${name}.tar.gz`), to);
-    }
+  for (const name of ['sources', 'exports']) {
+    mkdirSync(join(folder, name));
+    unpack(recordedFile(release, `${name}.tar.gz`), join(folder, name));
   }
 }
 
@@ -30,12 +27,11 @@ function copySources(source: string, folder: string): void {
   for (const name of PLUGINS) {
     cpSync(join(source, 'packages', name, 'src'), join(folder, name), { recursive: true });
   }
-  for (const examples of globSync('tooling/{examples,docs-examples}/src', { cwd: source })) {
-    cpSync(join(source, examples), join(folder, 'examples'), { recursive: true });
-  }
+  cpSync(join(source, 'tooling', 'docs-examples', 'src'), join(folder, 'examples'), { recursive: true });
   const guides = join(folder, 'guides');
   mkdirSync(guides);
-  for (const document of globSync(['docs/**/*.md', 'packages/*/*.md'], { cwd: source }).sort()) {
+  const userDocs = { cwd: source, exclude: ['docs/internals/**'] };
+  for (const document of globSync(['README.md', 'docs/**/*.md', 'packages/*/README.md'], userDocs).sort()) {
     const name = document
       .replace(/^packages\/|^docs\/|\.md$/g, '')
       .replaceAll('/', '-')

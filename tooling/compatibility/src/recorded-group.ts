@@ -82,7 +82,9 @@ function configurationOf(release: Release, directory: string): object {
   if (!isAtLeast(release, '0.6.0')) return fourth;
   const sixth = { ...fourth, 'client-query-timeout': '3s', 'require-checked-input': true };
   if (!isAtLeast(release, '0.7.0')) return sixth;
-  return { ...sixth, 'archive-layout': '2', 'action-drain-timeout': '3s' };
+  const seventh = { ...sixth, 'archive-layout': '2', 'action-drain-timeout': '3s' };
+  if (!isAtLeast(release, '0.8.0')) return seventh;
+  return { ...seventh, 'directory-timeout': '1s' };
 }
 
 /**

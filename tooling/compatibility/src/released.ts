@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
 
-/** A release that today's code must stay compatible with. */
+/** A release whose stored data today's code must open. */
 export interface Release {
   readonly version: string;
   readonly commit: string;
@@ -20,7 +20,11 @@ export const RELEASES: readonly Release[] = [
   { version: '0.5.0', commit: '5a7bcd49' },
   { version: '0.6.0', commit: 'f59b1e4b' },
   { version: '0.7.0', commit: '269cd7f4' },
+  { version: '0.8.0', commit: 'c46918d8' },
 ];
+
+/** The only release whose programs, plugins, nodes and clients must work with today's code. */
+export const LAST_RELEASE = RELEASES.at(-1) as Release;
 
 /**
  * The releases for tests that are slow and differ little between releases: the last one, or all with
@@ -70,6 +74,11 @@ export function hasVersion7(release: Release): boolean {
 /** Returns whether the release has archive layout 2, dumps, and held and repeating tasks. */
 export function hasDumps(release: Release): boolean {
   return isAtLeast(release, '0.7.0');
+}
+
+/** Returns whether the release has the indexes of maps and the rates of actions. */
+export function hasIndexes(release: Release): boolean {
+  return isAtLeast(release, '0.8.0');
 }
 
 /**
@@ -166,8 +175,8 @@ export function unpack(file: string, folder: string): void {
 }
 
 /**
- * Unpacks the `smalti` package of a release into `scratch`, once, and returns its folder. If the release
- * {@link hasLibrary}, a program that is copied into the folder gets that release from `import 'smalti'`.
+ * Unpacks the `smalti` package of a release into `scratch`, once, and returns its folder. A program that is
+ * copied into the folder gets that release from `import 'smalti'`.
  */
 export function releasedPackage(release: Release, scratch: string): string {
   const folder = join(scratch, `smalti-${release.version}`);

@@ -154,11 +154,7 @@ class LoadedGroup implements AsyncDisposable {
     await member.kill();
     this.#journal.append({ type: 'killed', process: this.#processNames.get(member) ?? '' });
     this.#processNames.delete(member);
-    // While release 0.3.0 replays its log, it refuses scripts with `ERR`, as if the group had an older
-    // machine version.
-    if (code === 'released') this.#scripts.avoided.add(place.redis);
     await this.start(place, code);
-    this.#scripts.avoided.clear();
     await this.untilProgress();
   }
 
@@ -273,8 +269,6 @@ const NOT_APPLIED = ['LOADING', 'TRYAGAIN'];
  * replicated script cache.
  */
 class ScriptLoad {
-  /** No connection is opened to these addresses. */
-  readonly avoided = new Set<string>();
   readonly #addresses: readonly string[];
   readonly #replies = new Map<string, unknown>();
   readonly #errors = new Map<string, ErrorReply>();
@@ -331,11 +325,10 @@ class ScriptLoad {
     for (let n = 0; !this.#isStopped; n++) {
       const id = `${address} ${n}`;
       try {
-        if (client?.open !== true)
-          client = this.avoided.has(address) ? undefined : await RespClient.connect(address);
-        const reply = await client?.call('EVALSHA', SCRIPT_SHA, '2', 'scripted', 'script count', id);
+        if (client?.open !== true) client = await RespClient.connect(address);
+        const reply = await client.call('EVALSHA', SCRIPT_SHA, '2', 'scripted', 'script count', id);
         if (reply instanceof ErrorReply) this.#errors.set(id, reply);
-        else if (reply !== undefined) this.#replies.set(id, reply);
+        else this.#replies.set(id, reply);
       } catch {
         // The member is down. A script that lost its connection may have run, or not.
       }

@@ -13,7 +13,7 @@ import * as keyspace from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
 import { type RecordedCall, type RecordedCalls, runCall, withDocuments } from '../src/record-calls.ts';
 import { fromHex, toHex, withBytes } from '../src/record-messages.ts';
-import { hasClient, RELEASES, recordedJson } from '../src/released.ts';
+import { hasClient, LAST_RELEASE, RELEASES, type Release, recordedJson } from '../src/released.ts';
 import { findRemoved, reduceDocument } from '../src/surface/observation.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
@@ -27,11 +27,33 @@ function reduceToShape(result: keyspace.KvResult) {
   return { kind: result.kind, fields: reduceDocument(withDocuments(result)) };
 }
 
-describe.each(RELEASES.filter(hasClient))('the client protocol of $version', (release) => {
+function readCalls(release: Release) {
   const kept: RecordedCalls = JSON.parse(recordedJson(release, 'calls'));
   const operations = [...new Set(kept.calls.map(({ op }) => op))].map(
     (op) => [op, kept.calls.filter((call) => call.op === op)] as const,
   );
+  return { kept, operations };
+}
+
+describe.each(RELEASES.filter(hasClient))('in the machine version of $version', (release) => {
+  const { kept, operations } = readCalls(release);
+
+  it.each(operations)('%s has the same log entries and results', (op, calls) => {
+    for (const call of calls) {
+      const codec = call.isQuery ? kvQueries : kvCommands;
+      expect(codec.decode(fromHex(call.logged))).toMatchObject(decodePlain(fromHex(call.sent)) as object);
+      const then = kvResults.decode(fromHex(call.result));
+      const now = runCall(keyspace, kept.setup, call, kept.machineVersion);
+      // A released machine version is frozen. Only a JSON document may gain fields.
+      if (JSON.stringify(reduceDocument(withDocuments(then))).includes('"document"'))
+        expect(findRemoved(reduceToShape(then), reduceToShape(now), op)).toEqual([]);
+      else expect(toHex(kvResults.encode(now)), `the result of ${call.logged}`).toBe(call.result);
+    }
+  });
+});
+
+describe(`the client protocol of ${LAST_RELEASE.version}`, () => {
+  const { kept, operations } = readCalls(LAST_RELEASE);
   const deliberate = deliberateChanges('results');
 
   it.each(operations)('%s has the same names on the wire', (_, calls) => {
@@ -40,21 +62,15 @@ describe.each(RELEASES.filter(hasClient))('the client protocol of $version', (re
       const codec = isQuery ? kvQueries : kvCommands;
       // Today's node reads the release's client, and today's client sends what the release's node reads.
       expect(toHex(codec.encode(call))).toBe(logged);
-      expect(codec.decode(fromHex(logged))).toMatchObject(call);
       expect(toHex(encodePlain(call))).toBe(sent);
     }
   });
 
-  it.each(operations)('%s has the same results', (op, calls) => {
+  it.each(operations)('%s has results of the same shape in the newest machine version', (op, calls) => {
     const differences = (call: RecordedCall): string[] => {
       const then = kvResults.decode(fromHex(call.result));
       const newest = runCall(keyspace, kept.setup, call, new KvMachine().version);
-      const found = findRemoved(reduceToShape(then), reduceToShape(newest), op);
-      // The release's machine version is frozen. Only a JSON document may gain fields.
-      const frozen = runCall(keyspace, kept.setup, call, kept.machineVersion);
-      if (!JSON.stringify(reduceDocument(withDocuments(then))).includes('"document"'))
-        expect(toHex(kvResults.encode(frozen)), `the result of ${call.logged}`).toBe(call.result);
-      return [...found, ...findRemoved(reduceToShape(then), reduceToShape(frozen), op)];
+      return findRemoved(reduceToShape(then), reduceToShape(newest), op);
     };
     expect(calls.flatMap(differences).filter((line) => !deliberate.includes(line))).toEqual([]);
   });

@@ -1,31 +1,24 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { breaksBetween } from '../src/exports/compare.ts';
 import { readBuiltDeclarations } from '../src/exports/packages.ts';
+import { rollUp } from '../src/exports/roll-up.ts';
 import { Surface } from '../src/exports/surface.ts';
 import { recordedExports } from '../src/record-exports.ts';
-import { findRelease, RELEASES } from '../src/released.ts';
+import { LAST_RELEASE, scratchFolder } from '../src/released.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
 const today = Surface.of(readBuiltDeclarations(join(import.meta.dirname, '..', '..', '..')));
-const breaks = RELEASES.map((release) => ({
-  version: release.version,
-  found: breaksBetween(Surface.of(recordedExports(release)), today),
-}));
-const deliberate = deliberateChanges('exports');
-
-it.each(breaks)('packages export everything that release $version exported', ({ found }) => {
-  // Each line found here is a breaking change. CONTRIBUTING.md explains what to do.
-  expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
-});
-
-it('every deliberate change of the exports is still a difference from some release', () => {
-  expect(deliberate.filter((line) => !breaks.some(({ found }) => found.includes(line)))).toEqual([]);
-});
-
-// The remaining tests check the comparison itself, on edited copies of one release's exports.
-const released = recordedExports(findRelease('0.1.0'));
+const released = recordedExports(LAST_RELEASE);
 const surface = Surface.of(released);
+
+it(`packages export everything that release ${LAST_RELEASE.version} documented`, () => {
+  // Each difference is a breaking change, or an outdated entry of the list. CONTRIBUTING.md explains what to do.
+  expect(breaksBetween(surface, today)).toEqual(deliberateChanges('exports'));
+});
+
+// The remaining tests check the comparison itself, on edited copies of the release's exports.
 
 /**
  * Returns the differences found after editing the release's exports. Each text to replace must occur exactly
@@ -108,8 +101,8 @@ describe('a program is broken by', () => {
     [
       'a parameter that is new',
       raft,
-      'transfer(to?: string, options?: CallOptions)',
-      'transfer(to: string, options: CallOptions, why: string)',
+      'transfer(to?: string, options?: AdminOperationOptions)',
+      'transfer(to: string, options: AdminOperationOptions, why: string)',
       'Members.transfer(why): is new, and needed',
     ],
     ['an error code that is gone', core, "'NO_COMMANDS' | ", '', "ErrorCode: is 'NO_COMMANDS' no more"],
@@ -133,6 +126,44 @@ describe('a program is broken by', () => {
   it.each(BREAKS)('%s', (_, module, _text, _other, line) => {
     expect(found).toContain(`${module} ${line}`);
   });
+});
+
+it('an undocumented entry point counts only where a documented export leads to it', () => {
+  const modules = (parts: Record<string, string>) =>
+    Surface.of(
+      new Map(
+        Object.entries({ smalti: "import { Job } from '@smalti/collections'; export { Job };", ...parts }),
+      ),
+    );
+  const collections = (members: string, more = '') => ({
+    '@smalti/collections': `export { Job, ${more} }; interface Job { ${members} } declare function helper(): void;`,
+  });
+  const then = modules({
+    ...collections('id: string', 'helper'),
+    '@smalti/wire': 'export { encode }; declare function encode(): void;',
+  });
+  expect(breaksBetween(then, modules(collections('id: string')))).toEqual([]);
+  expect(breaksBetween(then, modules(collections('')))).toEqual(['@smalti/collections Job.id: is gone']);
+});
+
+it('deprecated exports and members are not recorded', () => {
+  using scratch = scratchFolder();
+  const files = {
+    index: `export { Queue, /** @deprecated */ Queue as Line, former } from './queue.ts';
+      export * from './aliases.ts';`,
+    aliases: "export { /** @deprecated */ type Queue as Row } from './queue.ts';",
+    queue: `export declare class Queue {
+        /** @deprecated Use \`put\`. */
+        add(): void;
+        put(): void;
+      }
+      /** @deprecated */
+      export declare function former(): void;`,
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(scratch.path, `${name}.d.ts`), text);
+  expect(rollUp(join(scratch.path, 'index.d.ts')).replace(/\s+/g, ' ')).toBe(
+    'export { Queue, }; declare class Queue { put(): void; } ',
+  );
 });
 
 it('a constructor is compared only if programs can call it', () => {
@@ -335,11 +366,11 @@ it('new fields in results, and new optional inputs, are not a break', () => {
       "readonly stage: 'disputed' | 'abandoned';",
       "readonly stage: 'disputed' | 'abandoned';\n    readonly planted: string;",
     ],
-    [raft, 'type GroupNews =\n', "type GroupNews = { readonly type: 'planted' } |\n"],
+    [raft, 'type GroupEventBody =', "type GroupEventBody = { readonly type: 'planted' } |"],
     [
       raft,
-      'transfer(to?: string, options?: CallOptions)',
-      'transfer(to?: string, options?: CallOptions, why?: string)',
+      'transfer(to?: string, options?: AdminOperationOptions)',
+      'transfer(to?: string, options?: AdminOperationOptions, why?: string)',
     ],
     [
       raft,
@@ -352,11 +383,11 @@ it('new fields in results, and new optional inputs, are not a break', () => {
 
 it.each([
   ['to: string', true],
-  ['to: string, options: CallOptions, why: string', false],
+  ['to: string, options: AdminOperationOptions, why: string', false],
   ['to: string, options: { planted: Wider }', true],
   ['to: string, options: { planted: Narrower }', false],
 ])('an earlier overload with the parameters (%s) breaks a program: %s', (params, isBreak) => {
-  const method = 'transfer(to?: string, options?: CallOptions)';
+  const method = 'transfer(to?: string, options?: AdminOperationOptions)';
   const types = 'interface Wider extends Timing { a?: 1 }\ninterface Narrower extends Timing { a: 1 }\n';
   const found = after([
     [raft, method, `transfer(${params}): number;\n${method}`],

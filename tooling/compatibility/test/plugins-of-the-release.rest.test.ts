@@ -3,15 +3,15 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { SAMPLED_RELEASES } from '../src/released.ts';
+import { LAST_RELEASE } from '../src/released.ts';
 import { installOldPlugins } from '../src/released-packages.ts';
 
 const SHORT = ['log-store/crash-completed', 'snapshot-store/commit', 'state-sync/gap', 'transport/bond'];
 
-it.each(SAMPLED_RELEASES)("plugins of $version run with today's core and host", (release) => {
+it(`plugins of ${LAST_RELEASE.version} run with today's core and host`, () => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-plugins-'));
   try {
-    installOldPlugins(release, scratch, 'old');
+    installOldPlugins(LAST_RELEASE, scratch, 'old');
     const suites = join(scratch, 'old-plugins.ts');
     copyFileSync(join(import.meta.dirname, '..', 'src', 'old-plugins.ts'), suites);
     const output = execFileSync(process.execPath, [suites, ...SHORT], { cwd: scratch, encoding: 'utf8' });

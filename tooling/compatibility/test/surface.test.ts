@@ -1,11 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { findRelease, recordedJson } from '../src/released.ts';
+import { LAST_RELEASE, recordedJson } from '../src/released.ts';
 import { findRemoved, reduceDocument } from '../src/surface/observation.ts';
 
-// These tests check the comparison itself, on edited copies of one release's recorded external interface.
-const release = findRelease('0.1.0');
-
-const text = recordedJson(release, 'surface');
+// These tests check the comparison itself, on edited copies of the last release's recorded external interface.
+const text = recordedJson(LAST_RELEASE, 'surface');
 const then = JSON.parse(text);
 
 describe('a program is broken by', () => {

@@ -44,10 +44,9 @@ it('raft brings its own core, and a plugin accepts an older one', () => {
   expect(manifestOf('@smalti/raft')?.dependencies?.['@smalti/core']).toBe(
     manifestOf('@smalti/core')?.version,
   );
-  const wal = '@smalti/storage-wal';
-  expect(manifestOf(wal)?.peerDependencies).toEqual({ '@smalti/core': `^${OLDEST_CORE[wal]}` });
-  expect(coreRangeOf('@smalti/storage-chunks', '0.1.5')).toBe('^0.1.5');
-  expect(coreRangeOf(wal, '0.1.100')).toBe(`^${OLDEST_CORE[wal]}`);
+  const range = coreRangeOf(String(manifestOf('@smalti/core')?.version));
+  expect(manifestOf('@smalti/storage-wal')?.peerDependencies).toEqual({ '@smalti/core': range });
+  expect([coreRangeOf('0.1.5'), coreRangeOf('0.1.100')]).toEqual(['^0.1.5', `^${OLDEST_CORE}`]);
 });
 
 it('packages name the repository of the workflow that publishes them', () => {

@@ -72,7 +72,8 @@ class Comparison {
 
   /** Compares a module's run-time exports. */
   compareValues(module: string): void {
-    if (!this.#current.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
+    const isPromised = this.#released.exportsOf(module).length > 0;
+    if (isPromised && !this.#current.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
     for (const [then, now] of this.#pairExports(module)) {
       if (!then.isValue) continue;
       if (now.isValue) this.#compareDeclarations(then, now, CONSUMED_ROLE);

@@ -1,13 +1,15 @@
 /**
- * Rolls up a module's exports into one text: its declarations and those they refer to, without comments. The
- * result does not depend on how the package is divided into files.
+ * Rolls up a module's exports into one text: its declarations and those they refer to, without comments, and
+ * without the exports and members that are marked `@deprecated`. The result does not depend on how the package
+ * is divided into files.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type ImportDeclaration, parseSync, type Statement, Visitor } from 'oxc-parser';
+import { type ImportDeclaration, parseSync, type Span, type Statement, Visitor } from 'oxc-parser';
 
 interface Declared {
   readonly text: string;
+  readonly isDeprecated: boolean;
   /** Every identifier in the declaration. */
   readonly mentions: ReadonlySet<string>;
 }
@@ -18,6 +20,7 @@ interface NameOrigin {
   readonly name: string;
   /** True for `export type`: programs cannot construct a class that is exported this way. */
   readonly isType?: boolean;
+  readonly isDeprecated?: boolean;
 }
 
 interface Module {
@@ -67,7 +70,17 @@ export function rollUp(entry: string): string {
     }
   };
 
-  const names = [...open(entry).exported].map(([name, source]) => {
+  /** Returns whether a name has the tag where it is exported, forwarded or declared. */
+  const isDeprecated = (origin: NameOrigin): boolean => {
+    if (origin.isDeprecated) return true;
+    if (!isAbsolutePath(origin.module)) return false;
+    const { declared, imported, exported } = open(origin.module);
+    const elsewhere = imported.get(origin.name) ?? exported.get(origin.name);
+    return declared.get(origin.name)?.isDeprecated ?? (elsewhere !== undefined && isDeprecated(elsewhere));
+  };
+
+  const current = [...open(entry).exported].filter(([, source]) => !isDeprecated(source));
+  const names = current.map(([name, source]) => {
     take(source);
     const specifier = source.name === name ? name : `${source.name} as ${name}`;
     return source.isType ? `type ${specifier}` : specifier;
@@ -121,16 +134,33 @@ function readModule(path: string): Module {
   const forwarded: string[] = [];
   const from = (source: string): string =>
     source.startsWith('.') ? join(dirname(path), source.replace(/\.[jt]s$/, '.d.ts')) : source;
+  const tagEnds = comments.filter(({ value }) => value.includes('@deprecated')).map(({ end }) => end);
+  const isTagged = ({ start }: Span): boolean =>
+    tagEnds.some((end) => end <= start && /^\s*(export\s+)?$/.test(text.slice(end, start)));
   const declare = (statement: Statement, isExported: boolean): void => {
     const name = nameOf(statement);
     if (name === null) return;
     const { start, end } = statement;
     const mentions = new Set<string>();
     new Visitor({ Identifier: (node) => mentions.add(node.name) }).visit({ ...program, body: [statement] });
-    const slices = comments.filter((each) => each.start >= start && each.end <= end);
-    const earlier = declared.get(name)?.text;
-    const own = withoutComments(text, start, end, slices);
-    declared.set(name, { text: earlier === undefined ? own : `${earlier}\n${own}`, mentions });
+    const members = membersOf(statement).filter(isTagged);
+    const slices = [...comments.filter((each) => each.start >= start && each.end <= end), ...members];
+    const earlier = declared.get(name);
+    const own = withoutSlices(
+      text,
+      start,
+      end,
+      slices.sort((a, b) => a.start - b.start),
+    );
+    declared.set(name, {
+      text:
+        earlier === undefined
+          ? own
+          : `${earlier.text}
+${own}`,
+      isDeprecated: isTagged(statement) && earlier?.isDeprecated !== false,
+      mentions,
+    });
     if (isExported) exported.set(name, { module: path, name });
   };
   const forward = (module: string, isType: boolean): void => {
@@ -151,11 +181,12 @@ function readModule(path: string): Module {
         break;
       case 'ExportNamedDeclaration':
         if (statement.declaration !== null) declare(statement.declaration, true);
-        for (const { local, exported: as, exportKind } of statement.specifiers) {
+        for (const specifier of statement.specifiers) {
+          const { local, exported: as, exportKind } = specifier;
           if (!('name' in local) || !('name' in as)) continue;
           const module = statement.source === null ? path : from(statement.source.value);
           const isType = statement.exportKind === 'type' || exportKind === 'type';
-          exported.set(as.name, { module, name: local.name, isType });
+          exported.set(as.name, { module, name: local.name, isType, isDeprecated: isTagged(specifier) });
         }
         break;
       case 'ExportAllDeclaration':
@@ -186,17 +217,18 @@ function nameOf(statement: Statement): string | null {
     : null;
 }
 
-function withoutComments(
-  text: string,
-  start: number,
-  end: number,
-  comments: readonly { readonly start: number; readonly end: number }[],
-): string {
+function membersOf(statement: Statement): readonly Span[] {
+  const hasMembers = statement.type === 'ClassDeclaration' || statement.type === 'TSInterfaceDeclaration';
+  return hasMembers ? statement.body.body : [];
+}
+
+/** @param slices are sorted by their start, and may contain each other. */
+function withoutSlices(text: string, start: number, end: number, slices: readonly Span[]): string {
   let at = start;
   let rest = '';
-  for (const comment of comments) {
-    rest += text.slice(at, comment.start);
-    at = comment.end;
+  for (const slice of slices) {
+    rest += text.slice(at, slice.start);
+    at = Math.max(at, slice.end);
   }
   return (rest + text.slice(at, end)).replace(/[ \t]+$/gm, '').replace(/\n{2,}/g, '\n');
 }

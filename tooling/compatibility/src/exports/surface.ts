@@ -1,5 +1,6 @@
 /** A queryable model of what packages export. */
 import { parseSync, type Statement } from 'oxc-parser';
+import { isDocumented } from './documented.ts';
 import { importedName, withNamedImports } from './roll-up.ts';
 import { type Reference, type Shape, ShapeReader } from './shape.ts';
 
@@ -30,7 +31,10 @@ interface Module {
   readonly declared: ReadonlyMap<string, Declaration>;
 }
 
-/** A set of modules by import specifier, each in the form that `rollUp` produces. */
+/**
+ * A set of modules by import specifier, each in the form that `rollUp` produces. An undocumented export counts as
+ * not exported, but references to it still resolve.
+ */
 export class Surface {
   readonly #modules: ReadonlyMap<string, Module>;
   #exportedNames: ReadonlySet<string> | undefined;
@@ -53,8 +57,12 @@ export class Surface {
   }
 
   exportsOf(module: string): readonly string[] {
+    return this.#namesOf(module).filter((name) => isDocumented(module, name));
+  }
+
+  #namesOf(module: string): readonly string[] {
     const { exported, forwarded = [] } = this.#modules.get(module) ?? {};
-    return [...(exported?.keys() ?? []), ...forwarded.flatMap((from) => this.exportsOf(from))];
+    return [...(exported?.keys() ?? []), ...forwarded.flatMap((from) => this.#namesOf(from))];
   }
 
   exported(module: string, name: string): Declaration | null {
@@ -77,7 +85,8 @@ export class Surface {
   exportsValue(declaration: Declaration): boolean {
     const name = nameOf(declaration);
     return [...this.#modules].some(
-      ([module, { values }]) => values.has(name) && this.find(module, name) === declaration,
+      ([module, { values }]) =>
+        values.has(name) && isDocumented(module, name) && this.find(module, name) === declaration,
     );
   }
 
@@ -87,7 +96,12 @@ export class Surface {
    */
   isExported(declaration: Declaration): boolean {
     this.#exportedNames ??= new Set(
-      [...this.#modules.values()].flatMap(({ exported }) => [...exported.values()]),
+      this.modules.flatMap((module) =>
+        this.exportsOf(module).flatMap((name) => {
+          const found = this.exported(module, name);
+          return found === null ? [] : [nameOf(found)];
+        }),
+      ),
     );
     return this.#exportedNames.has(nameOf(declaration));
   }

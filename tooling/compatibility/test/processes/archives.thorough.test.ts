@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, globSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { runRestore, runVerify } from '@smalti/cli/internal';
@@ -6,6 +6,7 @@ import { silentLogger } from '@smalti/core';
 import {
   Cluster,
   type ClusterNode,
+  FAST_ELECTIONS,
   freePort,
   Operator,
   PROGRAM,
@@ -14,67 +15,80 @@ import {
 } from '@smalti/integration-tests/processes';
 import { type ArchiveStatus, readKeyFile } from '@smalti/node/internal';
 import { openSmalti } from 'smalti';
-import { expect, it } from 'vitest';
-import { call, withClient } from '../../src/content.ts';
+import { afterEach, expect, it } from 'vitest';
+import { call, readContent, withClient } from '../../src/content.ts';
+import { type Reading, readArchive, unpackArchives } from '../../src/record-readings.ts';
 import { readFacts, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
   findRelease,
   hasClient,
-  hasDumps,
+  LAST_RELEASE,
   RELEASES,
   recordedFile,
+  recordedJson,
   releasedProgram,
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
+import { readSampleFacts, unpackSamples } from '../../src/sample-facts.ts';
 import { run } from '../../src/surface/run.ts';
+import { resetClocks, setClocksAfter } from '../clocks.ts';
 
 /** The pause before and after the moment that follows each write. */
 const WRITE_PAUSE_MS = 250;
 
-const WITH_LAYOUT_1 = RELEASES.filter((release) => hasClient(release) && !hasDumps(release));
+afterEach(resetClocks);
 
-it.each(WITH_LAYOUT_1)('the archive of $version is read as 0.6.0 reads it', async (release) => {
-  using scratch = scratchFolder();
-  unpack(recordedFile(release, 'data.tar.gz'), scratch.path);
-  const { point } = readFacts(release);
-  const byTime = point === undefined ? [] : [['--to', new Date(point.time).toISOString()]];
-  for (const flags of [[], ['--list'], ...byTime]) {
-    const words = ['verify', join(scratch.path, 'archive'), '--json', ...flags];
-    const [then, today] = [
-      await run(releasedProgram(findRelease('0.6.0'), scratch.path), words),
-      await run(PROGRAM, words),
-    ];
-    expect(today).toMatchObject({ code: 0, error: then.error });
-    // Release 0.6.0 counts only the root among the chunks.
-    const expected = JSON.parse(then.out, (key, value) => (key === 'parts' ? expect.any(Number) : value));
-    expect(JSON.parse(today.out)).toMatchObject(expected);
-  }
-});
+/** Expects today's command to list or select what a release's command did. It may add fields. */
+async function expectReading(folder: string, then: Reading): Promise<void> {
+  const now = await readArchive(PROGRAM, folder, then.archive, then.flags);
+  // Release 0.6.0 counts only the root among the chunks.
+  const result = JSON.parse(JSON.stringify(then.result), (key, value) =>
+    key === 'parts' ? expect.any(Number) : value,
+  );
+  expect(now, now.error).toMatchObject({ archive: then.archive, flags: then.flags, code: then.code, result });
+  expect(now.error !== '', now.error || then.error).toBe(then.error !== '');
+}
 
-it.each(RELEASES.filter(hasDumps))(
-  'the archives of $version are read as that release reads them',
+it.each(RELEASES.filter(hasClient))(
+  'the archives of $version are read as they were recorded',
   async (release) => {
+    setClocksAfter(readFacts(release).at);
     using scratch = scratchFolder();
-    for (const name of ['data.tar.gz', 'members.tar.gz']) unpack(recordedFile(release, name), scratch.path);
-    const verifyAlike = async (archive: string, ...flags: string[]) => {
-      const words = ['verify', join(scratch.path, archive), '--json', ...flags];
-      const [then, today] = [
-        await run(releasedProgram(release, scratch.path), words),
-        await run(PROGRAM, words),
-      ];
-      expect([then.code, today.code], then.error + today.error).toEqual([0, 0]);
-      expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
-      return JSON.parse(today.out);
-    };
-    const time = new Date(readFacts(release).point?.time ?? 0).toISOString();
-    for (const flags of [[], ['--list'], ['--to', time]]) await verifyAlike('archive', ...flags);
+    unpackArchives(release, scratch.path);
+    const readings: Reading[] = JSON.parse(recordedJson(release, 'readings'));
+    expect(readings.length).toBeGreaterThan(1);
+    for (const reading of readings) await expectReading(scratch.path, reading);
+  },
+);
 
-    const listed: { cluster: string; history: string }[] = await verifyAlike('forked-archive', '--list');
-    const clusters = new Map(listed.map(({ history, cluster }) => [history, cluster]));
-    expect(clusters.size).toBe(3);
-    for (const [history, cluster] of clusters)
-      await verifyAlike('forked-archive', '--cluster', cluster, '--history', history);
+const samples = readSampleFacts();
+
+it.each([...new Set(samples.states.map(({ archive }) => archive))])(
+  'the sample %s of layout 1 is read as 0.8.0 read it, and its states are restored',
+  async (name) => {
+    setClocksAfter(samples.at);
+    using scratch = unpackSamples();
+    for (const reading of samples.readings.filter(({ archive }) => archive === name))
+      await expectReading(scratch.path, reading);
+    for (const { flags, keys } of samples.states.filter(({ archive }) => archive === name)) {
+      await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: FAST_ELECTIONS });
+      const node = cluster.node('n1');
+      const place = [
+        '--data',
+        node.location.data,
+        '--id',
+        node.id,
+        '--listen',
+        node.listen,
+        '--key-file',
+        cluster.keyFile,
+      ];
+      await new Operator(cluster).mustRun('restore', join(scratch.path, name), ...place, ...flags);
+      cluster.launch();
+      await cluster.ready(WAIT_TIMEOUT_MS);
+      expect(Object.keys(await readContent(node)), flags.join(' ')).toEqual(keys);
+    }
   },
 );
 
@@ -154,60 +168,56 @@ async function indexAt(file: string, time: number): Promise<number> {
   return JSON.parse(json).index;
 }
 
-it('an archive that 0.7.0 has switched by itself is read as 0.7.0 reads it, and is continued', async () => {
-  using scratch = scratchFolder();
-  const archive = join(scratch.path, 'archive');
-  const [sixth, seventh] = (['0.6.0', '0.7.0'] as const).map((version) => {
-    mkdirSync(join(scratch.path, version));
-    return releasedProgram(findRelease(version), join(scratch.path, version));
-  }) as [string, string];
+it.each([
+  ['an archive that 0.7.0 has switched by itself', 'switched', [], ['sixth', 'seventh']],
+  [
+    'a switch that 0.8.0 has left without an end',
+    'bridge-without-end',
+    ['--archive-layout', '2'],
+    ['sixth', 'eighth'],
+  ],
+])('%s is continued as one history', async (_, name, flags, keys) => {
+  setClocksAfter(samples.at);
+  using scratch = unpackSamples();
+  const archive = join(scratch.path, name);
   await using cluster = await Cluster.plan({
     nodes: 1,
-    flags: ['--archive', archive, '--archive-every', '5s'],
+    flags: ['--archive', archive, '--archive-every', '5s', ...flags],
   });
-  const node = cluster.nodes[0] as ClusterNode;
-  /** Runs a release until it has archived a key, and returns the index of a checkpoint with that key. */
-  const writeWith = async (program: string, key: string): Promise<number> => {
-    node.program = program;
-    cluster.launch();
-    await node.ready(WAIT_TIMEOUT_MS);
-    const { headers } = await fetch(`http://${node.http}/kv/${key}`, { method: 'PUT', body: 'paid' });
-    const index = Number(headers.get('smalti-index'));
-    await until(
-      `${key} is archived`,
-      async () => ((await archiveOf(node)).index ?? 0) > index,
-      WAIT_TIMEOUT_MS,
-    );
-    const archived = (await archiveOf(node)).index as number;
-    await node.stop();
-    return archived;
-  };
-  const first = await writeWith(sixth, 'sixth');
-  await writeWith(seventh, 'seventh');
-  expect(readdirSync(archive)).toEqual(expect.arrayContaining(['log', 'v1', 'v2']));
-  for (const flags of [[], ['--list'], ['--to', String(first)]]) {
-    const words = ['verify', archive, '--json', ...flags];
-    const [then, today] = [await run(seventh, words), await run(PROGRAM, words)];
-    expect([then.code, today.code, today.error]).toEqual([0, 0, then.error]);
-    expect(JSON.parse(today.out)).toMatchObject(JSON.parse(then.out));
-  }
+  const node = cluster.node('n1');
+  cpSync(`${archive}-node`, node.location.data, { recursive: true });
+  cluster.launch();
+  await node.ready(WAIT_TIMEOUT_MS);
+  const { headers } = await fetch(`http://${node.http}/kv/today`, { method: 'PUT', body: 'paid' });
+  const index = Number(headers.get('smalti-index'));
+  await until(
+    'the key is archived',
+    async () => ((await archiveOf(node)).index ?? 0) > index,
+    WAIT_TIMEOUT_MS,
+  );
+  await until(
+    'the switch has ended',
+    () => globSync('v2/*/ends/*', { cwd: archive }).length > 0,
+    WAIT_TIMEOUT_MS,
+  );
+  await node.stop();
 
-  const last = await writeWith(PROGRAM, 'today');
-  for (const program of [seventh, PROGRAM])
+  for (const program of [releasedProgram(LAST_RELEASE, scratch.path), PROGRAM])
     expect(await run(program, ['verify', archive])).toMatchObject({ code: 0, error: '' });
-  expect(await restoreKeys(cluster, archive, first)).toEqual(new Set(['sixth']));
-  expect(await restoreKeys(cluster, archive, last)).toEqual(new Set(['sixth', 'seventh', 'today']));
+  expect(await restoreKeys(cluster, archive, index)).toEqual(new Set([...keys, 'today']));
 });
 
-it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every point restorable', async () => {
+it('a rolling upgrade with an archive of layout 1, a rollback and the switch to layout 2 leave every point restorable', async () => {
   using scratch = scratchFolder();
-  const [archive, released] = [
-    join(scratch.path, 'archive'),
-    releasedProgram(findRelease('0.6.0'), scratch.path),
-  ];
+  const [archive, released] = [join(scratch.path, 'archive'), releasedProgram(LAST_RELEASE, scratch.path)];
   await using cluster = await Cluster.plan({
     flags: ['--archive', archive, '--archive-every', '5s', '--policy', 'none', ...tokenFlags(scratch.path)],
   });
+  // This is the last release that wrote layout 1 to an empty location.
+  const release = findRelease('0.6.0');
+  setClocksAfter(readFacts(release).at);
+  unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
+  cpSync(join(cluster.directory, 'archive'), archive, { recursive: true });
   const [a, b, c] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const operator = new Operator(cluster);
   const untilArchive = (what: string, holds: (status: ArchiveStatus) => boolean) =>
@@ -241,7 +251,6 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   // Two nodes are upgraded, and one of them leads. The archive stays readable for the release.
   for (const node of [a, b]) await restart(node, PROGRAM, 'stop');
   await backUpOn(a);
-  expect(await operator.mustRun('status')).toMatch(/backups still use layout 1: .*n3/);
   await restart(a, released, 'kill');
   await restart(b, released, 'stop');
   await backUpOn(a);
@@ -260,14 +269,6 @@ it('a rolling upgrade from 0.6.0 under writes, with a rollback, leaves every poi
   await restart(await cluster.leader(), PROGRAM, 'kill', ['--archive-layout', '2']);
   await backUpOn(b);
   expect(await archiveOf(b)).toMatchObject({ layout: 2, waitsFor: null, error: null });
-  expect((await run(released, ['verify', archive])).error).toMatch(/STORAGE_VERSION .*layout v2/);
-
-  // The group refuses a rollback now, and that node's directory stays usable.
-  await c.stop();
-  c.program = released;
-  c.launch();
-  await until('the old node is refused', () => c.output.includes('upgrade the older one'), WAIT_TIMEOUT_MS);
-  await restart(c, PROGRAM, 'kill');
   await writer[Symbol.asyncDispose]();
   const writes = writer.acknowledged;
   const [first, last] = [writes[0]?.index ?? 0, writes.at(-1)?.index ?? 0];

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
-import { findRelease, releasedProgram } from '../../src/released.ts';
+import { findRelease, LAST_RELEASE, releasedProgram } from '../../src/released.ts';
 
-const RELEASE = findRelease('0.2.0');
+/** This release derived the id of a group from its strategies. */
+const DATA_RELEASE = findRelease('0.2.0');
 
 /** A small in-memory log window on the leader makes a restarted node catch up through a sync strategy. */
 const configModule = (settings: string) => `
@@ -24,8 +25,8 @@ async function strategiesOf(node: ClusterNode): Promise<string[]> {
 it('a group with the data of 0.2.0 gains and loses a strategy under load, and no write fails', async () => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
   using _ = { [Symbol.dispose]: () => rmSync(scratch, { recursive: true }) };
-  const released = releasedProgram(RELEASE, scratch);
-  await using group = await MixedGroup.plan(RELEASE, released, 3, 2);
+  const released = releasedProgram(LAST_RELEASE, scratch);
+  await using group = await MixedGroup.plan(DATA_RELEASE, released, 3, 2);
   const { nodes, cluster } = group;
   const config = join(cluster.directory, 'relay.mjs');
   writeFileSync(config, configModule(readFileSync(cluster.config, 'utf8')));

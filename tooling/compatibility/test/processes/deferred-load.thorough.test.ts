@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { LibraryProcess } from '../../src/library-process.ts';
 import type { Api } from '../../src/loading-program.ts';
 import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
-import { findRelease, releasedPackage, scratchFolder } from '../../src/released.ts';
+import { LAST_RELEASE, releasedPackage, scratchFolder } from '../../src/released.ts';
 
 const TODAY = join(import.meta.dirname, '../../src/loading-program.ts');
 /** Together these files exceed the size from which a load is deferred. */
@@ -50,13 +50,13 @@ async function createMember(folder: string, path: string) {
   };
 }
 
-it.each(['today', '0.7.0'])(
+it.each(['today', LAST_RELEASE.version])(
   'a member of a service loads its state over TLS, beside peers of %s',
   { timeout: 300_000 },
   async (release) => {
     using scratch = scratchFolder();
     const peerProgram =
-      release === 'today' ? TODAY : join(releasedPackage(findRelease(release), scratch.path), 'program.ts');
+      release === 'today' ? TODAY : join(releasedPackage(LAST_RELEASE, scratch.path), 'program.ts');
     if (peerProgram !== TODAY) cpSync(TODAY, peerProgram);
     await using leader = await createMember(scratch.path, peerProgram);
     await using other = await createMember(scratch.path, peerProgram);

@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Api } from '../../src/directory-race-program.ts';
 import { LibraryProcess } from '../../src/library-process.ts';
-import { findRelease, releasedPackage, scratchFolder } from '../../src/released.ts';
+import { LAST_RELEASE, releasedPackage, scratchFolder } from '../../src/released.ts';
 
 type Entry = Parameters<Api['start']>[0];
 type Store = Parameters<Api['start']>[1];
 interface Opener {
-  readonly release: 'today' | '0.7.0';
+  readonly release: 'today' | 'released';
   readonly entry: Entry;
 }
 
-const OPENERS = (['today', '0.7.0'] as const).flatMap((release) =>
+const OPENERS = (['today', 'released'] as const).flatMap((release) =>
   (['openSmalti', 'composeNode'] as const).map((entry): Opener => ({ release, entry })),
 );
 const PAIRS = OPENERS.flatMap((first) => OPENERS.map((second) => ({ first, second }))).filter(
@@ -32,11 +32,11 @@ let processes: Record<Opener['release'], [LibraryProcess<Api>, LibraryProcess<Ap
 
 beforeAll(() => {
   const today = join(import.meta.dirname, '../../src/directory-race-program.ts');
-  const released = join(releasedPackage(findRelease('0.7.0'), scratch.path), 'directory-race-program.ts');
+  const released = join(releasedPackage(LAST_RELEASE, scratch.path), 'directory-race-program.ts');
   cpSync(today, released);
   processes = {
     today: [new LibraryProcess({ path: today }), new LibraryProcess({ path: today })],
-    '0.7.0': [new LibraryProcess({ path: released }), new LibraryProcess({ path: released })],
+    released: [new LibraryProcess({ path: released }), new LibraryProcess({ path: released })],
   };
 });
 
@@ -48,8 +48,6 @@ afterAll(async () => {
 function racer({ release, entry }: Opener, position: 0 | 1, store: Store, data: string) {
   const child = processes[release][position];
   return {
-    /** `composeNode` of 0.7.0 runs although it is refused the lock, unless its store fails. */
-    ignoresLock: release === '0.7.0' && entry === 'composeNode' && store === 'no lock',
     start: () => child.call('start', entry, store, data),
     proceed: () => child.call('proceed'),
     stop: () => child.call('stop'),
@@ -57,8 +55,8 @@ function racer({ release, entry }: Opener, position: 0 | 1, store: Store, data: 
 }
 type Racer = ReturnType<typeof racer>;
 
-/** Each order returns the outcomes of both starts, or null if a node of 0.7.0 may ignore the lock in it. */
-const ORDERS: Record<string, (first: Racer, second: Racer) => Promise<string[] | null>> = {
+/** Each order returns the outcomes of both starts. */
+const ORDERS: Record<string, (first: Racer, second: Racer) => Promise<string[]>> = {
   async 'the second starts while the first runs'(first, second) {
     await first.start();
     const outcome = await first.proceed();
@@ -67,21 +65,18 @@ const ORDERS: Record<string, (first: Racer, second: Racer) => Promise<string[] |
   },
   async 'both open their stores, and the first finishes first'(first, second) {
     await first.start();
-    const isOpening = await second.start();
-    const outcomes = [await first.proceed(), await second.proceed()];
-    return isOpening && second.ignoresLock ? null : outcomes;
+    await second.start();
+    return [await first.proceed(), await second.proceed()];
   },
   async 'both open their stores, and the second finishes first'(first, second) {
     await first.start();
     await second.start();
-    const outcomes = [await second.proceed(), await first.proceed()];
-    return first.ignoresLock ? null : outcomes;
+    return [await second.proceed(), await first.proceed()];
   },
   async 'both finish at the same time'(first, second) {
     await first.start();
     await second.start();
-    const outcomes = await Promise.all([first.proceed(), second.proceed()]);
-    return first.ignoresLock || second.ignoresLock ? null : outcomes;
+    return await Promise.all([first.proceed(), second.proceed()]);
   },
 };
 
@@ -99,7 +94,6 @@ describe.each(PAIRS)('$first.entry of $first.release and $second.entry of $secon
         }
         const outcomes = await race(first, second);
         await Promise.all([first.stop(), second.stop()]);
-        if (outcomes === null) continue;
         // Two different stores may find each other's files, and may each win one of the two locks.
         if (one !== other)
           expect(outcomes, order).toContainEqual(expect.stringMatching(/^STORAGE_(LOCKED|FOREIGN)$/));

@@ -11,7 +11,7 @@ import {
   until,
 } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
-import { findRelease, releasedProgram } from '../../src/released.ts';
+import { LAST_RELEASE, releasedProgram } from '../../src/released.ts';
 
 function tlsFlags(directory: string): string[] {
   return (['cert', 'key'] as const).flatMap((kind) => {
@@ -22,10 +22,10 @@ function tlsFlags(directory: string): string[] {
 }
 
 describe.each(['TCP', 'TLS'])('a checkpoint of 20 MB over %s', { timeout: 180_000 }, (protocol) => {
-  it.each(['from', 'to'])('passes %s a member of 0.6.0', async (direction) => {
+  it.each(['from', 'to'])('passes %s a member of the last release', async (direction) => {
     await using cluster = await Cluster.plan({ nodes: 2, joining: true, checkpoints: { keepBytes: 0 } });
     const [provider, joiner] = cluster.nodes as [ClusterNode, ClusterNode];
-    const released = releasedProgram(findRelease('0.6.0'), cluster.directory);
+    const released = releasedProgram(LAST_RELEASE, cluster.directory);
     [provider.program, joiner.program] = direction === 'from' ? [released, PROGRAM] : [PROGRAM, released];
     const restart = async (flags: readonly string[]) => {
       for (const node of [joiner, provider]) if (node.alive) await node.stop();

@@ -2,12 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort, until } from '@smalti/integration-tests/processes';
-import { connectSmalti } from 'smalti';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { collect } from '../../released/0.2.0/library/tour.ts';
 import { Journal, lockViolations } from '../../src/journal.ts';
 import { LIBRARY_0_2, LibraryProcess } from '../../src/library-process.ts';
-import { hasLibrary, hasVersion5, RELEASES, type Release } from '../../src/released.ts';
+import { LAST_RELEASE } from '../../src/released.ts';
 
 const MEMBER = LIBRARY_0_2.today;
 const KEY = 'the key of the library processes';
@@ -29,7 +27,6 @@ async function open(
   program: typeof MEMBER,
   listen: string,
   peers: readonly string[],
-  more: { readonly http?: string },
 ): Promise<LibraryProcess> {
   const member = new LibraryProcess(program);
   started.push(member);
@@ -38,7 +35,6 @@ async function open(
     listen,
     peers,
     key: KEY,
-    ...more,
   });
   return member;
 }
@@ -51,36 +47,9 @@ async function newestVersion(members: readonly LibraryProcess[]): Promise<void> 
   });
 }
 
-/** Reads jobs through today's API. The old release stored these jobs. */
-async function expectOldJobs(release: Release, http: string, deadId: string): Promise<void> {
-  const smalti = await connectSmalti(http);
-  try {
-    const queue = smalti.queue<string>('stored:jobs');
-    const listed = [];
-    for (const state of ['waiting', 'delayed', 'dead'] as const)
-      for await (const job of queue.list(state)) listed.push(job);
-    expect(listed.map(({ state, value, attempts }) => [state, value, attempts])).toEqual([
-      ['waiting', 'retried', 1],
-      ['waiting', 'waiting 1', 0],
-      ['waiting', 'waiting 2', 0],
-      ['delayed', 'delayed', 0],
-      ['dead', 'dead', 2],
-    ]);
-    expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
-    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ
-    // only in the last digit, unless they are random.
-    const running = hasVersion5(release) ? await collect(queue.list('running')) : [];
-    const takenId = running[0]?.id ?? listed[0]?.id.replace(/1$/, '0') ?? null;
-    expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
-    expect(await queue.cancel(takenId)).toMatchObject({ changed: false });
-  } finally {
-    await smalti.close();
-  }
-}
-
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
 
-it("a program written against the library of 0.2.0 runs on today's", async () => {
+it('the tour runs on a member with every port', async () => {
   await using member = new LibraryProcess(MEMBER);
   await member.call('open', {
     id: 'alone',
@@ -98,125 +67,106 @@ it("a program written against the library of 0.2.0 runs on today's", async () =>
   await member.call('close');
 });
 
-it.each(RELEASES.filter(hasLibrary))(
-  'three library processes upgrade from $version under load, with locks held and jobs in every state',
-  async (release) => {
-    const released = LIBRARY_0_2.on(release, scratch);
-    const journal = new Journal(join(scratch, 'journal'));
-    const addresses = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
-    const running = new Map<string, string>();
+it(`three library processes upgrade from ${LAST_RELEASE.version} under load, with locks held and jobs in every state`, async () => {
+  const released = LIBRARY_0_2.on(LAST_RELEASE, scratch);
+  const journal = new Journal(join(scratch, 'journal'));
+  const addresses = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
+  const running = new Map<string, string>();
 
-    const start = async (
-      name: keyof typeof addresses,
-      program: typeof MEMBER,
-      more = {},
-    ): Promise<LibraryProcess> => {
-      const member = await open(program, addresses[name], Object.values(addresses), more);
-      const process = `${name} (${program === MEMBER ? 'today' : release.version})`;
-      running.set(name, process);
-      await member.call('startLoad', process, journal.file);
-      return member;
-    };
-    const upgrade = async (name: keyof typeof addresses, old: LibraryProcess): Promise<LibraryProcess> => {
-      await old.call('close');
-      await old.kill();
-      return await start(name, MEMBER);
-    };
-    /**
-     * Waits until every process has completed one more of each: a write, an enqueued job, a finished job and
-     * an acquisition of the contended lock.
-     */
-    const progress = async (): Promise<void> => {
-      const from = journal.read().length;
-      await until('every process makes progress', () => {
-        const seen = new Set(
-          journal
-            .read()
-            .slice(from)
-            .map(({ process, type }) => `${process} ${type}`),
-        );
-        const expected = [...running.values()].flatMap((process) =>
-          ['written', 'put', 'done', 'releasing'].map((type) => `${process} ${type}`),
-        );
-        const missing = expected.filter((each) => !seen.has(each));
-        if (missing.length > 0) throw new Error(`missing: ${missing.join(', ')}`);
-        return true;
-      });
-    };
-    const lead = (member: LibraryProcess): Promise<unknown> =>
-      until('leadership is transferred', async () => {
-        await member.call('lead');
-        const { id, leader } = await member.call('status');
-        return id === leader;
-      });
+  const start = async (name: keyof typeof addresses, program: typeof MEMBER): Promise<LibraryProcess> => {
+    const member = await open(program, addresses[name], Object.values(addresses));
+    const process = `${name} (${program === MEMBER ? 'today' : LAST_RELEASE.version})`;
+    running.set(name, process);
+    await member.call('startLoad', process, journal.file);
+    return member;
+  };
+  const upgrade = async (name: keyof typeof addresses, old: LibraryProcess): Promise<LibraryProcess> => {
+    await old.call('close');
+    await old.kill();
+    return await start(name, MEMBER);
+  };
+  /**
+   * Waits until every process has completed one more of each: a write, an enqueued job, a finished job and
+   * an acquisition of the contended lock.
+   */
+  const progress = async (): Promise<void> => {
+    const from = journal.read().length;
+    await until('every process makes progress', () => {
+      const seen = new Set(
+        journal
+          .read()
+          .slice(from)
+          .map(({ process, type }) => `${process} ${type}`),
+      );
+      const expected = [...running.values()].flatMap((process) =>
+        ['written', 'put', 'done', 'releasing'].map((type) => `${process} ${type}`),
+      );
+      const missing = expected.filter((each) => !seen.has(each));
+      if (missing.length > 0) throw new Error(`missing: ${missing.join(', ')}`);
+      return true;
+    });
+  };
+  const lead = (member: LibraryProcess): Promise<unknown> =>
+    until('leadership is transferred', async () => {
+      await member.call('lead');
+      const { id, leader } = await member.call('status');
+      return id === leader;
+    });
 
-    let [a, b, c] = await Promise.all([start('a', released), start('b', released), start('c', released)]);
-    await newestVersion([a, b, c]);
-    const { machineVersion: old } = await a.call('status');
-    await c.call('put', 'old', 'taken by the old release');
-    await c.call('hold', 'old');
-    const stored = await c.call('store', 'stored');
-    await lead(a);
-    await progress();
+  let [a, b, c] = await Promise.all([start('a', released), start('b', released), start('c', released)]);
+  await newestVersion([a, b, c]);
+  const { machineVersion: old } = await a.call('status');
+  await c.call('put', 'old', 'taken by the old release');
+  await c.call('hold', 'old');
+  const stored = await c.call('store', 'stored');
+  await lead(a);
+  await progress();
 
-    // The leader is upgraded first. The whole API works on a new follower of an old leader, and the other way
-    // round.
-    a = await upgrade('a', a);
-    await lead(b);
-    await a.call('tour', 'old leader');
-    await progress();
-    await lead(a);
-    await b.call('tour', 'new leader');
-    await progress();
+  // The leader is upgraded first. The whole API works on a new follower of an old leader, and the other way
+  // round.
+  a = await upgrade('a', a);
+  await lead(b);
+  await a.call('tour', 'old leader');
+  await progress();
+  await lead(a);
+  await b.call('tour', 'new leader');
+  await progress();
 
-    b = await upgrade('b', b);
-    await b.call('put', 'new', 'taken before the machine version rises');
-    await b.call('hold', 'new');
-    await progress();
-    expect(await Promise.all([a.call('isExcluded', 'old'), c.call('isExcluded', 'new')])).toEqual([
-      true,
-      true,
-    ]);
-    expect((await a.call('status')).machineVersion.inForce).toBe(old.inForce);
+  b = await upgrade('b', b);
+  await b.call('put', 'new', 'taken before the machine version rises');
+  await b.call('hold', 'new');
+  await progress();
+  expect(await Promise.all([a.call('isExcluded', 'old'), c.call('isExcluded', 'new')])).toEqual([true, true]);
+  expect((await a.call('status')).machineVersion.inForce).toBe(old.inForce);
 
-    // The last old process crashes while it holds a lock and a job, while another process waits for both.
-    const inherited = a.call('hold', 'old');
-    await progress();
-    await c.kill();
-    journal.append({ type: 'killed', process: running.get('c') ?? '' });
-    const http = await freeAddress();
-    [c] = await Promise.all([
-      start('c', MEMBER, { http }),
-      expect(inherited).resolves.toBe('taken by the old release'),
-    ]);
-    await newestVersion([a, b, c]);
-    await progress();
-    expect(await Promise.all([c.call('isExcluded', 'old'), c.call('isExcluded', 'new')])).toEqual([
-      true,
-      true,
-    ]);
-    await Promise.all([a.call('finish', 'old'), b.call('finish', 'new')]);
-    await c.call('tour', 'upgraded');
-    await expectOldJobs(release, http, stored.deadId);
-    await a.call('check', stored);
+  // The last old process crashes while it holds a lock and a job, while another process waits for both.
+  const inherited = a.call('hold', 'old');
+  await progress();
+  await c.kill();
+  journal.append({ type: 'killed', process: running.get('c') ?? '' });
+  [c] = await Promise.all([start('c', MEMBER), expect(inherited).resolves.toBe('taken by the old release')]);
+  await newestVersion([a, b, c]);
+  await progress();
+  expect(await Promise.all([c.call('isExcluded', 'old'), c.call('isExcluded', 'new')])).toEqual([true, true]);
+  await Promise.all([a.call('finish', 'old'), b.call('finish', 'new')]);
+  await c.call('tour', 'upgraded');
+  await a.call('check', stored);
 
-    await Promise.all([a, b, c].map((member) => member.call('stopProducing')));
-    await until('all jobs are done', async () => (await c.call('queueSizes', 'jobs')).jobs === 0);
-    for (const queue of ['jobs', 'old', 'new'])
-      expect(await c.call('queueSizes', queue)).toEqual({ jobs: 0, dead: 0 });
+  await Promise.all([a, b, c].map((member) => member.call('stopProducing')));
+  await until('all jobs are done', async () => (await c.call('queueSizes', 'jobs')).jobs === 0);
+  for (const queue of ['jobs', 'old', 'new'])
+    expect(await c.call('queueSizes', queue)).toEqual({ jobs: 0, dead: 0 });
 
-    const lines = journal.read();
-    const idsOf = (type: 'written' | 'put'): string[] =>
-      lines.flatMap((line) => (line.type === type ? [line.id] : []));
-    expect(lockViolations(lines)).toEqual([]);
-    expect(lines.filter(({ type }) => type === 'failed')).toEqual([]);
-    for (const member of [a, b, c]) {
-      const results = await member.call('results');
-      const [writes, done] = [new Set(results.writes), new Set(results.done)];
-      expect(idsOf('written').filter((id) => !writes.has(id))).toEqual([]);
-      expect(idsOf('put').filter((id) => !done.has(id))).toEqual([]);
-      expect(results.done).toHaveLength(done.size);
-    }
-  },
-  240_000,
-);
+  const lines = journal.read();
+  const idsOf = (type: 'written' | 'put'): string[] =>
+    lines.flatMap((line) => (line.type === type ? [line.id] : []));
+  expect(lockViolations(lines)).toEqual([]);
+  expect(lines.filter(({ type }) => type === 'failed')).toEqual([]);
+  for (const member of [a, b, c]) {
+    const results = await member.call('results');
+    const [writes, done] = [new Set(results.writes), new Set(results.done)];
+    expect(idsOf('written').filter((id) => !writes.has(id))).toEqual([]);
+    expect(idsOf('put').filter((id) => !done.has(id))).toEqual([]);
+    expect(results.done).toHaveLength(done.size);
+  }
+}, 240_000);

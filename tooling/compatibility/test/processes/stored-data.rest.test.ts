@@ -15,7 +15,9 @@ import {
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { isRolledBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { connectSmalti } from 'smalti';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { collect } from '../../released/0.2.0/library/helpers.ts';
 import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { call, type Item, readContent, type StoredFacts, withClient } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
@@ -26,26 +28,24 @@ import {
   LIBRARY_0_5,
   LIBRARY_0_6,
   LIBRARY_0_7,
+  LIBRARY_0_8,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import { awaitCallback } from '../../src/log-content.ts';
+import type { BoardsFacts } from '../../src/record-boards.ts';
 import type { ChoresFacts } from '../../src/record-chores.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
-import {
-  DATA_AGE_MS,
-  readFacts,
-  startRecordedGroup,
-  TOKEN,
-  WAIT_TIMEOUT_MS,
-} from '../../src/recorded-group.ts';
+import { readFacts, startRecordedGroup, TOKEN, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
   hasClient,
   hasDumps,
+  hasIndexes,
   hasLibrary,
   hasVersion5,
   hasVersion6,
   hasVersion7,
   isAtLeast,
+  LAST_RELEASE,
   RELEASES,
   type Release,
   recordedFile,
@@ -54,32 +54,19 @@ import {
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
-import { clockShiftOption } from '../../src/shifted-clock.ts';
 import { observeResponse } from '../../src/surface/http.ts';
+import { observeIndexes } from '../../src/surface/indexes.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
 import { observeService, observeSurface } from '../../src/surface/observe.ts';
 import { observeOperators } from '../../src/surface/operators.ts';
 import { run } from '../../src/surface/run.ts';
+import { resetClocks, setClocksAfter } from '../clocks.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
-const realNow = Date.now;
-
-function resetClocks(): void {
-  Date.now = realNow;
-  vi.unstubAllEnvs();
-}
-
-/**
- * Sets the clocks of this process and of its children to an hour after the release's data was written,
- * whatever today's date is. Some of the data expires by design, such as the totals of a job queue. Returns
- * the facts about the data.
- */
+/** Sets the clocks to the time at which the release's data is opened, and returns the facts about that data. */
 function travelTo(release: Release): StoredFacts {
-  resetClocks();
   const facts = readFacts(release);
-  const offsetMs = facts.at + DATA_AGE_MS - realNow();
-  Date.now = () => realNow() + offsetMs;
-  vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${clockShiftOption(String(offsetMs))}`);
+  setClocksAfter(facts.at);
   return facts;
 }
 
@@ -92,6 +79,29 @@ async function checkThroughLibrary(cluster: Cluster, stored: readonly Stored[]):
   await using reader = await LibraryProcess.observe(LIBRARY_0_2.today, cluster, 'reader');
   await Promise.all(stored.map((each) => reader.call('check', each)));
   await reader.call('close');
+}
+
+/** Lists and reads the jobs that the library stored, which the first releases did not track. */
+async function expectListedJobs(release: Release, http: string, { prefix, deadId }: Stored): Promise<void> {
+  await using smalti = await connectSmalti(http);
+  const queue = smalti.queue<string>(`${prefix}:jobs`);
+  const listed = [];
+  for (const state of ['waiting', 'delayed', 'dead'] as const)
+    listed.push(...(await collect(queue.list(state))));
+  expect(listed.map(({ state, value, attempts }) => [state, value, attempts])).toEqual([
+    ['waiting', 'retried', 1],
+    ['waiting', 'waiting 1', 0],
+    ['waiting', 'waiting 2', 0],
+    ['delayed', 'delayed', 0],
+    ['dead', 'dead', 2],
+  ]);
+  expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
+  // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ
+  // only in the last digit, unless they are random.
+  const running = hasVersion5(release) ? await collect(queue.list('running')) : [];
+  const takenId = running[0]?.id ?? listed[0]?.id.replace(/1$/, '0') ?? null;
+  expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
+  expect(await queue.cancel(takenId)).toMatchObject({ changed: false });
 }
 
 /** Checks job queues, schedules, rate limiters and the script cache through today's client. */
@@ -256,12 +266,13 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
     async () => {
       const stored = Object.values(facts.library ?? {});
       expect(stored).toHaveLength(2);
+      for (const each of stored) await expectListedJobs(release, cluster.node('n1').http, each);
       await checkThroughLibrary(cluster, stored);
       await new Operator(cluster).mustRun('remove', 'reader');
     },
   );
 
-  it('answers programs and operators as the release did', async () => {
+  it.runIf(release === LAST_RELEASE)('answers programs and operators as the release did', async () => {
     const then = JSON.parse(recordedJson(release, 'surface'));
     // A new leader exports the metrics of its archive only once it has listed that.
     const n1 = cluster.node('n1');
@@ -368,7 +379,7 @@ it.each(SAMPLED_RELEASES.filter(hasVersion6))(
 );
 
 it.each(SAMPLED_RELEASES.filter(hasVersion7))(
-  'a service of $version has its rows and tasks, and answers operators as the release did',
+  'a service of $version has its rows and tasks, and that of the last release answers operators as it did',
   async (release) => {
     travelTo(release);
     using scratch = scratchFolder();
@@ -381,7 +392,7 @@ it.each(SAMPLED_RELEASES.filter(hasVersion7))(
     const http = `127.0.0.1:${await freePort()}`;
     await member.call('openService', { data: join(scratch.path, 'service'), http });
     for (const notes of service) await member.call('checkNotes', notes);
-    if (!THOROUGH) return;
+    if (!THOROUGH || release !== LAST_RELEASE) return;
     const found = findRemoved(serviceSurface, await observeService(member, PROGRAM, http));
     expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
   },
@@ -434,13 +445,65 @@ describe.each(SAMPLED_RELEASES.filter(hasDumps))('held and repeating tasks of $v
     expect(newRows).toEqual(rows);
   });
 
-  it.runIf(THOROUGH)('are shown to operators as the release showed them', async () => {
-    const found = findRemoved(
-      facts.surface,
-      await observeOperators(LIBRARY_0_7.today, PROGRAM, scratch.path),
-    );
-    expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
+  it.runIf(THOROUGH && release === LAST_RELEASE)(
+    'are shown to operators as the release showed them',
+    async () => {
+      const found = findRemoved(
+        facts.surface,
+        await observeOperators(LIBRARY_0_7.today, PROGRAM, scratch.path),
+      );
+      expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
+    },
+  );
+});
+
+describe.each(SAMPLED_RELEASES.filter(hasIndexes))('indexes, cursors and rates of $version', (release) => {
+  let scratch: ReturnType<typeof scratchFolder>;
+  let facts: BoardsFacts;
+
+  beforeAll(() => {
+    travelTo(release);
+    scratch = scratchFolder();
+    unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
+    facts = JSON.parse(recordedJson(release, 'facts', 'members')).boards;
   });
+
+  afterAll(() => scratch[Symbol.dispose]());
+
+  it('are in its data directory', async () => {
+    await using member = new LibraryProcess(LIBRARY_0_8.today);
+    await member.call('open', { data: join(scratch.path, 'boards') });
+    for (const board of [facts.checkpoint, facts.log]) await member.call('check', board);
+    await expect(member.call('checkRate', 2)).resolves.toBeUndefined();
+  });
+
+  it.runIf(THOROUGH).each(['boards.backup', 'boards.jsonl'])('are restored from %s', async (name) => {
+    const [data, config] = [
+      join(scratch.path, `from-${name}`),
+      join(LIBRARY_0_8.today.path, '..', 'service.ts'),
+    ];
+    const { code, error } = await run(PROGRAM, [
+      'restore',
+      join(scratch.path, name),
+      '--data',
+      data,
+      '--config',
+      config,
+    ]);
+    expect(code, error).toBe(0);
+    await using member = new LibraryProcess(LIBRARY_0_8.today);
+    await member.call('open', { data });
+    await member.call('check', facts.checkpoint);
+    await member.call('checkRate', 1);
+  });
+
+  it.runIf(THOROUGH && release === LAST_RELEASE)(
+    'are shown to operators as the release showed them',
+    async () => {
+      const found = findRemoved(facts.surface, await observeIndexes(LIBRARY_0_8.today, PROGRAM));
+      expect(found.filter((line) => !deliberateChanges('surface').includes(line))).toEqual([]);
+    },
+  );
 });
 
 it.runIf(THOROUGH).each(RELEASES)(

@@ -80,7 +80,7 @@ export function publicManifest(
     if (!range.startsWith('workspace:')) return range;
     const version = requireVersion(name, versions.get(name));
     if (range === 'workspace:*') return version;
-    return name === '@smalti/core' ? coreRangeOf(manifest.name, version) : `^${version}`;
+    return name === '@smalti/core' ? coreRangeOf(version) : `^${version}`;
   };
   const resolved = DEPENDENCY_FIELDS.filter((field) => manifest[field] !== undefined).map((field) => {
     const ranges = Object.entries(manifest[field] as Record<string, string>)

@@ -2,14 +2,16 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FreshMachine } from '../machine.ts';
 
-/** The kinds of plugin that releases 0.1.0 and 0.2.0 have a conformance suite for. */
-const KINDS_SINCE_0_1 = ['storage', 'transport', 'state-sync', 'state-machine'];
-const KINDS = [...KINDS_SINCE_0_1, 'discovery', 'ticket-validator', 'archive', 'checkpoint-store'];
-/** The releases that lack what a template needs: `StreamLinks`, or `childProcessSnapshotStore`. */
-const TOO_OLD: Readonly<Record<string, RegExp>> = {
-  transport: /^0\.[1-6]\./,
-  'checkpoint-store': /^0\.[1-7]\./,
-};
+const KINDS = [
+  'storage',
+  'transport',
+  'state-sync',
+  'state-machine',
+  'discovery',
+  'ticket-validator',
+  'archive',
+  'checkpoint-store',
+];
 
 /** A release whose packages the registry serves. */
 interface EarlierRelease {
@@ -31,13 +33,11 @@ export async function tryPlugins(
 ): Promise<void> {
   const withWhat = release === undefined ? '' : ` with Smalti ${release.version}`;
   const nameOf = (kind: string): string => `my-${kind}${release === undefined ? '' : `-${release.version}`}`;
-  const known = release !== undefined && hasFirstSuites(release) ? KINDS_SINCE_0_1 : KINDS;
-  const kinds = known.filter((kind) => !TOO_OLD[kind]?.test(release?.version ?? ''));
   // npm caches the initializer in one place, so create the plugins sequentially.
-  for (const kind of kinds)
+  for (const kind of KINDS)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
-    kinds.map(async (kind) => {
+    KINDS.map(async (kind) => {
       const folder = join(machine.directory, nameOf(kind));
       if (release !== undefined) pinToRelease(release, folder);
       console.log(`a new ${kind} passes ${await tryPlugin(machine, env, folder)} cases${withWhat}`);
@@ -60,21 +60,9 @@ export async function tryPlugin(
   return passed;
 }
 
-function hasFirstSuites({ version }: EarlierRelease): boolean {
-  return version === '0.1.0' || version === '0.2.0';
-}
-
-/**
- * Makes a new plugin depend on an earlier release. The first storage suites do not know the ability `files`.
- */
+/** Makes a new plugin depend on an earlier release. */
 function pinToRelease(release: EarlierRelease, folder: string): void {
-  editFile(join(folder, 'package.json'), (text) =>
-    text.replace(/"(@smalti\/[\w-]+)": "[^"]+"/g, (_, name) => `"${name}": "${release.versionOf(name)}"`),
-  );
-  if (hasFirstSuites(release))
-    editFile(join(folder, 'test', 'compliance.test.ts'), (text) => text.replace(", 'files'", ''));
-}
-
-function editFile(path: string, change: (text: string) => string): void {
-  writeFileSync(path, change(readFileSync(path, 'utf8')));
+  const path = join(folder, 'package.json');
+  const pin = (_: string, name: string): string => `"${name}": "${release.versionOf(name)}"`;
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/"(@smalti\/[\w-]+)": "[^"]+"/g, pin));
 }

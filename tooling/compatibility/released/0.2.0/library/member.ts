@@ -1,12 +1,13 @@
 /**
- * A program written against the library of 0.2.0. It runs unchanged on that release and on every later one. Its parent process calls
+ * A program that uses what 0.2.0 added to the library. It runs on the last release and on today's code. Its parent process calls
  * the functions of `api` over IPC.
  */
 import assert from 'node:assert/strict';
 import { type Held, type Job, openSmalti, type Smalti, type SmaltiOptions } from 'smalti';
+import { tour } from '../../0.8.0/library/tour/index.ts';
+import { collect, take } from './helpers.ts';
 import { LEASE_MS, Load } from './load.ts';
 import { check, type Stored, store } from './stored.ts';
-import { collect, take, tour } from './tour.ts';
 
 let smalti: Smalti;
 let load: Load | undefined;

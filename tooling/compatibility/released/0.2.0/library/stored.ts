@@ -1,7 +1,7 @@
 /** Writes every kind of state that the library stores, and checks it after a later release has opened the data. */
 import assert from 'node:assert/strict';
 import type { Smalti } from 'smalti';
-import { collect, take } from './tour.ts';
+import { collect, take } from './helpers.ts';
 
 /** This outlasts every test run. */
 const CENTURY_MS = 100 * 365 * 86_400_000;

@@ -4,7 +4,7 @@ import { EventEmitter, once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Collections, Smalti } from 'smalti';
 import { Load as EarlierLoad, LEASE_MS } from '../../0.2.0/library/load.ts';
-import { collect } from '../../0.2.0/library/tour.ts';
+import { collect } from '../../0.2.0/library/helpers.ts';
 
 const PAUSE_MS = 40;
 

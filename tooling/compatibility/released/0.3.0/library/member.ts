@@ -1,5 +1,5 @@
 /**
- * A program written against the library of 0.3.0, as a member or as a client. It runs unchanged on that release and on every later one.
+ * A program that uses what 0.3.0 added to the library, as a member or as a client. It runs on the last release and on today's code.
  * Its parent process calls the functions of `api` over IPC.
  */
 import assert from 'node:assert/strict';
@@ -9,7 +9,6 @@ import { connectSmalti } from 'smalti/client';
 import { type Bank, bank, checkAccounts, storeAccounts } from './bank.ts';
 import { Load, resultsOf } from './load.ts';
 import { check, type Stored, store } from './stored.ts';
-import { tour } from './tour.ts';
 
 type Options = Partial<Omit<SmaltiOptions, 'machine'>>;
 
@@ -50,7 +49,6 @@ const api = {
     await group.checkpoints.take();
   },
 
-  tour: (prefix: string) => tour(smalti, prefix),
   store: (prefix: string) => store(smalti, prefix),
   /** Joins the wait queue of a lock, and returns at once. */
   async queueUp(lock: string) {

@@ -1,12 +1,11 @@
 /**
- * A program written against the library of 0.4.0, as a member or as a client. It runs unchanged on that release and on every later one.
+ * A program that uses what 0.4.0 added to the library, as a member or as a client. It runs on the last release and on today's code.
  * Its parent process calls the functions of `api` over IPC.
  */
 import assert from 'node:assert/strict';
 import { type Collections, openSmalti, type SmaltiOptions } from 'smalti';
 import { connectSmalti } from 'smalti/client';
 import { check, resume, type Stored, store } from './stored.ts';
-import { tour } from './tour.ts';
 
 let smalti: Collections & { close(): Promise<void> };
 
@@ -26,7 +25,6 @@ const api = {
   },
   close: () => smalti.close(),
 
-  tour: (prefix: string) => tour(smalti, prefix),
   store: (prefix: string) => store(smalti, prefix),
   check: (stored: Stored) => check(smalti, stored),
   resume: (stored: Stored) => resume(smalti, stored),

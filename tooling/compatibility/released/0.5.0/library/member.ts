@@ -1,5 +1,5 @@
 /**
- * A program written against the library of 0.5.0, as a member or as a client. It runs unchanged on that release and on every later one.
+ * A program that uses what 0.5.0 added to the library, as a member or as a client. It runs on the last release and on today's code.
  * Its parent process calls the functions of `api` over IPC.
  */
 import assert from 'node:assert/strict';

@@ -1,7 +1,7 @@
 /** Writes every kind of state that 0.5.0 added to the typed API, and checks it after a later release has opened the data. */
 import assert from 'node:assert/strict';
 import type { Collections } from 'smalti';
-import { collect, take } from '../../0.2.0/library/tour.ts';
+import { collect, take } from '../../0.2.0/library/helpers.ts';
 
 /** This outlasts every test run. */
 const CENTURY_MS = 100 * 365 * 86_400_000;

@@ -1,6 +1,7 @@
-/** Uses every collection, transactions, watches, locks and queues as the README of 0.2.0 describes them, and asserts the results. */
+/** Uses every collection, transactions, watches, locks and queues, and asserts the results. */
 import assert from 'node:assert/strict';
-import { bytesCodec, type Job, type Smalti, SmaltiError, textCodec } from 'smalti';
+import { bytesCodec, type Collections, type Job, SmaltiError, textCodec } from 'smalti';
+import { collect, take } from '../../../0.2.0/library/helpers.ts';
 
 interface User {
   readonly name: string;
@@ -9,24 +10,17 @@ interface User {
 
 const HOUR_MS = 3_600_000;
 
-/** @param prefix starts every name, so that one group can run the tour several times. */
-export async function tour(smalti: Smalti, prefix: string): Promise<void> {
-  for (const part of [maps, cells, sets, vecs, priorityQueues, watches, transactions, locks, queues, errors])
-    await part(smalti, `${prefix}:${part.name}`);
-}
+export const COLLECTIONS = [maps, cells, sets, vecs, priorityQueues, watches, transactions, locks, queues, errors];
 
-export async function collect<T>(values: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = [];
-  for await (const value of values) all.push(value);
-  return all;
-}
-
-async function maps(smalti: Smalti, name: string): Promise<void> {
+async function maps(smalti: Collections, name: string): Promise<void> {
   const users = smalti.map<User>(name);
+  // A client can `peek` only at a mirrored map.
+  const mirror = await users.mirror();
   const { at, changed } = await users.set('ada', { name: 'Ada' });
   assert.equal(changed, true);
   await smalti.reaches(at);
   assert.deepEqual(users.peek('ada'), { name: 'Ada' });
+  mirror.close();
   assert.equal((await users.set('ada', { name: 'Other' }, { if: 'absent' })).changed, false);
   await users.extend([['bob', { name: 'Bob' }]], { ttlMs: HOUR_MS });
   assert.deepEqual([await users.size(), await users.has('bob'), await users.get('eve')], [2, true, undefined]);
@@ -39,7 +33,7 @@ async function maps(smalti: Smalti, name: string): Promise<void> {
   assert.equal(await users.size(), 0);
 }
 
-async function cells(smalti: Smalti, name: string): Promise<void> {
+async function cells(smalti: Collections, name: string): Promise<void> {
   const greeting = smalti.cell(name, { codec: textCodec });
   await greeting.set('hello', { ttlMs: HOUR_MS });
   assert.equal((await greeting.compareExchange('hello', 'goodbye')).exchanged, true);
@@ -54,7 +48,7 @@ async function cells(smalti: Smalti, name: string): Promise<void> {
   assert.equal(await waiting, 1);
 }
 
-async function sets(smalti: Smalti, name: string): Promise<void> {
+async function sets(smalti: Collections, name: string): Promise<void> {
   const tags = smalti.set(name);
   await tags.add(['a', 'b', 'c']);
   await tags.delete('b');
@@ -63,7 +57,7 @@ async function sets(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual([await tags.has('a'), await tags.isSubsetOf(`${name}:all`)], [true, true]);
 }
 
-async function vecs(smalti: Smalti, name: string): Promise<void> {
+async function vecs(smalti: Collections, name: string): Promise<void> {
   const numbers = smalti.vec<number>(name);
   await numbers.extend([1, 2, 3]);
   await numbers.push(4);
@@ -78,7 +72,7 @@ async function vecs(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual([await numbers.indexOf(7), await numbers.get(0), await numbers.size()], [1, 0, 2]);
 }
 
-async function priorityQueues(smalti: Smalti, name: string): Promise<void> {
+async function priorityQueues(smalti: Collections, name: string): Promise<void> {
   const best = smalti.priorityQueue<string>(name, { capacity: 3 });
   for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) await best.set(key, i, key.toUpperCase());
   await best.updatePriority('b', 10);
@@ -89,7 +83,7 @@ async function priorityQueues(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual(await collect(best.entries()), [{ key: 'd', priority: 3, value: 'D' }]);
 }
 
-async function watches(smalti: Smalti, name: string): Promise<void> {
+async function watches(smalti: Collections, name: string): Promise<void> {
   const counts = smalti.map<number>(name);
   const { at } = await counts.set('before', 0);
   await counts.set('a', 1);
@@ -103,7 +97,7 @@ async function watches(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual(seen, ['set a', 'delete a']);
 }
 
-async function transactions(smalti: Smalti, name: string): Promise<void> {
+async function transactions(smalti: Collections, name: string): Promise<void> {
   const users = smalti.map<User>(name);
   const mails = smalti.queue<string>(`${name}:mails`);
   await users.set('ada', { name: 'Ada' });
@@ -126,7 +120,7 @@ async function transactions(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual([sent.applied, await mails.size(), await users.size()], [true, 0, 0]);
 }
 
-async function locks(smalti: Smalti, name: string): Promise<void> {
+async function locks(smalti: Collections, name: string): Promise<void> {
   const lock = smalti.lock(name, { note: 'the tour' });
   const held = await lock.acquire();
   held.check();
@@ -154,7 +148,7 @@ async function locks(smalti: Smalti, name: string): Promise<void> {
   assert.equal(resign.signal.aborted, true);
 }
 
-async function queues(smalti: Smalti, name: string): Promise<void> {
+async function queues(smalti: Collections, name: string): Promise<void> {
   const jobs = smalti.queue<string>(name, { attempts: 2 });
   await jobs.put('later', { delayMs: HOUR_MS });
   await jobs.putAll(['fails', 'works']);
@@ -182,17 +176,11 @@ async function queues(smalti: Smalti, name: string): Promise<void> {
   assert.deepEqual([attempts, await jobs.size(), await jobs.dead.size()], [[1, 2], 1, 0]);
 }
 
-async function errors(smalti: Smalti, name: string): Promise<void> {
+async function errors(smalti: Collections, name: string): Promise<void> {
   const hasCode = (code: string) => (error: unknown) => error instanceof SmaltiError && error.code === code;
   await smalti.cell(name, { codec: textCodec }).set('not JSON');
   await assert.rejects(smalti.cell(name).get(), hasCode('ENCODING'));
   await assert.rejects(smalti.map(name).set('a', 1), hasCode('REJECTED'));
   await assert.rejects(smalti.map(`${name}:map`).set('a', undefined), hasCode('ENCODING'));
   await assert.rejects(async () => smalti.lock(name, { ttlMs: 1 }).acquire(), hasCode('BAD_OPTION'));
-}
-
-export async function take<V>(taking: Promise<Job<V> | undefined>): Promise<Job<V>> {
-  const job = await taking;
-  assert.ok(job !== undefined, 'the queue has no job to take');
-  return job;
 }

@@ -1,16 +1,12 @@
-/** Uses what 0.4.0 added to the typed API as its manual describes it, and asserts the results. It runs on members and on clients. */
+/** Uses debouncing, cancellation, stored schedules, mirrors and costs, and asserts the results. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { Collections } from 'smalti';
-import { collect, take } from '../../0.2.0/library/tour.ts';
+import { collect, take } from '../../../0.2.0/library/helpers.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** @param prefix starts every name, so that one group can run the tour several times. */
-export async function tour(smalti: Collections, prefix: string): Promise<void> {
-  for (const part of [debouncing, attempts, cancelling, storedSchedules, snapshots, costs])
-    await part(smalti, `${prefix}:${part.name}`);
-}
+export const QUEUE_FEATURES = [debouncing, attempts, cancelling, storedSchedules, snapshots, costs];
 
 async function debouncing(smalti: Collections, name: string): Promise<void> {
   const jobs = smalti.queue<string>(name);

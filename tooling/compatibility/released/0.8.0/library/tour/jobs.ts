@@ -1,26 +1,11 @@
-/** Uses what 0.3.0 added to the typed API as its manual describes it, and asserts the results. It runs on members and on clients. */
+/** Uses counters, watch positions, results and limits of jobs, schedules, rate limiters and topics, and asserts the results. */
 import assert from 'node:assert/strict';
-import { type Collections, cborCodec, type Job, type Smalti, SmaltiError, UnrecoverableError } from 'smalti';
-import { collect, tour as earlierTour, take } from '../../0.2.0/library/tour.ts';
+import { type Collections, cborCodec, type Job, SmaltiError, UnrecoverableError } from 'smalti';
+import { collect, next, take } from '../../../0.2.0/library/helpers.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** @param prefix starts every name, so that one group can run the tour several times. */
-export async function tour(smalti: Collections, prefix: string): Promise<void> {
-  // The tour of 0.2.0 needs no member, except that it calls `peek` on this map.
-  const mirror = await smalti.map(`${prefix}:maps`).mirror();
-  await earlierTour(smalti as Smalti, prefix);
-  mirror.close();
-  const parts = [counters, pages, positions, jobResults, jobFailures, jobLimits, schedules, rateLimits, topics, fairLocks];
-  for (const part of parts) await part(smalti, `${prefix}:${part.name}`);
-}
-
-/** Returns the next value of an endless iterator. */
-export async function next<T>(values: AsyncIterator<T>): Promise<T> {
-  const { done, value } = await values.next();
-  assert.ok(done !== true, 'the iterator has ended');
-  return value;
-}
+export const JOBS = [counters, pages, positions, jobResults, jobFailures, jobLimits, schedules, rateLimits, topics, fairLocks];
 
 async function counters(smalti: Collections, name: string): Promise<void> {
   const visits = smalti.map<number>(name);

@@ -1,0 +1,16 @@
+/** The entry points that the API reference of the last release omits: commands, and the parts of `smalti`. */
+const UNDOCUMENTED = /^create-|^@smalti\/(cli|collections|keyspace|node|node-cluster|server|wire)(\/|$)/;
+
+/** The exports of those entry points that the user docs tell programs to import. */
+const DOCUMENTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
+  '@smalti/cli': ['runCommand'],
+  '@smalti/keyspace': ['KvMachine'],
+  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember'],
+  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember', 'openServers', 'protocols'],
+  '@smalti/server/command': ['runCommand'],
+};
+
+/** Returns whether programs may import `name` from `module`. */
+export function isDocumented(module: string, name: string): boolean {
+  return !UNDOCUMENTED.test(module) || DOCUMENTED_EXPORTS[module]?.includes(name) === true;
+}
