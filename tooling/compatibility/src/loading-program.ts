@@ -1,6 +1,6 @@
 /**
- * A service with a large state, whose load can be held back, for the last release and today's code. Its parent
- * process calls the functions of `api` over IPC.
+ * A service with a large state, whose load can be held back, for the last release and today's code. Its
+ * parent process calls the functions of `api` over IPC.
  */
 import { randomBytes } from 'node:crypto';
 import { defineService, mapOf, openSmalti, type SmaltiOptions } from 'smalti';

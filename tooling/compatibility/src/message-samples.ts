@@ -3,7 +3,10 @@ const hex = (text: string): { readonly hex: string } => ({ hex: text });
 const id = (text: string, bytes: number): string => text.repeat(bytes);
 const MAX_INT = Number.MAX_SAFE_INTEGER;
 
-/** Samples of each kind of group message, in the form that `encodeMessage` takes. Together they set every field. */
+/**
+ * Samples of each kind of group message, in the form that `encodeMessage` takes. Together they set every
+ * field.
+ */
 export const GROUP_MESSAGES: readonly object[] = [
   {
     type: 'append',

@@ -11,8 +11,8 @@ export async function recordSources(release: Release, source: string): Promise<v
 }
 
 /**
- * Unpacks the sources and the declarations of a release into `sources` and `exports` of an empty folder. Their
- * imports resolve to today's packages there.
+ * Unpacks the sources and the declarations of a release into `sources` and `exports` of an empty folder.
+ * Their imports resolve to today's packages there.
  */
 export function unpackSources(release: Release, folder: string): void {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));

@@ -14,7 +14,8 @@ const released = recordedExports(LAST_RELEASE);
 const surface = Surface.of(released);
 
 it(`packages export everything that release ${LAST_RELEASE.version} documented`, () => {
-  // Each difference is a breaking change, or an outdated entry of the list. CONTRIBUTING.md explains what to do.
+  // Each difference is a breaking change, or an outdated entry of the list. CONTRIBUTING.md explains what to
+  // do.
   expect(breaksBetween(surface, today)).toEqual(deliberateChanges('exports'));
 });
 
@@ -341,7 +342,9 @@ const CONTRACTS = [
 
 it('a contract that requires more of its implementations is a break, and one that offers more is not', () => {
   const wanted = CONTRACTS.map((name) => `${core} ${name}.planted: is new, and needed`);
-  expect(after(addMember(core, CONTRACTS, 'planted(): void'))).toEqual(wanted);
+  // The types of other packages that extend a contract are reported too.
+  const found = after(addMember(core, CONTRACTS, 'planted(): void'));
+  expect(found.filter((line) => line.startsWith(`${core} `))).toEqual(wanted);
   expect(after(addMember(core, CONTRACTS, 'planted?(): void'))).toEqual([]);
 });
 

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { LAST_RELEASE, recordedJson } from '../src/released.ts';
 import { findRemoved, reduceDocument } from '../src/surface/observation.ts';
 
-// These tests check the comparison itself, on edited copies of the last release's recorded external interface.
+// These tests check the comparison itself, on edited copies of the last release's recorded external
+// interface.
 const text = recordedJson(LAST_RELEASE, 'surface');
 const then = JSON.parse(text);
 

@@ -29,6 +29,12 @@ interface Role {
 const CONSUMED_ROLE: Role = { made: false, taken: true };
 const CONSTRUCTED_ROLE: Role = { made: true, taken: false };
 
+/**
+ * How often a generic type is compared within itself. A builder's methods return that type with ever longer
+ * arguments.
+ */
+const MAX_NESTING = 2;
+
 /** Returns the breaking changes, each as `where: what is wrong`. */
 export function breaksBetween(then: Surface, now: Surface): string[] {
   const comparison = new Comparison(then, now);
@@ -55,6 +61,8 @@ class Comparison {
   readonly #current: Surface;
   /** The pairs of declarations already compared, by role. */
   readonly #comparedPairs = new Set<string>();
+  /** The declarations whose comparison is in progress, by role. */
+  readonly #path: string[] = [];
   /** The pairs of differently named types whose comparison is in progress. */
   readonly #pairsInProgress = new Set<string>();
   /**
@@ -123,16 +131,19 @@ class Comparison {
     const key = keyOf(then.id, role);
     const full = [key, ...args.flat().map(formatShape)].join(' ');
     if (this.#comparedPairs.has(full)) return;
+    if (this.#path.filter((each) => each === key).length >= MAX_NESTING) return;
     this.#comparedPairs.add(key).add(full);
     if (!this.#released.isExported(then)) {
       if (role.taken && !this.#isPlainData(then)) this.handles.add(then.id);
     } else if (now.needed > then.needed || now.parameters < then.parameters) {
       this.#breaks.add(`${then.id}: has other type parameters`);
     }
-    // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
-    const inner = now.isClass || CONTEXT_NAME_PATTERN.test(then.id) ? { ...role, made: false } : role;
+    // Programs do not construct our classes, contexts or groups, so new members of those break nothing.
+    const inner = now.isClass || RUNTIME_TYPE_PATTERN.test(then.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
+    this.#path.push(key);
     this.#compareShapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
+    this.#path.pop();
   }
 
   /** Returns false for an object with a method or an instance of a class. */
@@ -363,8 +374,11 @@ class Comparison {
  */
 const OPERATION_TYPE_NAMES = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
 
-/** Matches the released names of the contexts that the runtime passes to plugins. Only it constructs them. */
-const CONTEXT_NAME_PATTERN = /Context$/;
+/**
+ * Matches the contexts of plugins, and a group with its status and events. Programs pass them on, but only
+ * the runtime constructs them.
+ */
+const RUNTIME_TYPE_PATTERN = /(Context| Group(Status|StatusSource|Event|EventBody)?)$/;
 
 /** An interface or class keeps its identity when it moves to another package. */
 function isSameDeclaration(then: Declaration, now: Declaration): boolean {

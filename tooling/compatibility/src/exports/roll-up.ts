@@ -1,7 +1,7 @@
 /**
  * Rolls up a module's exports into one text: its declarations and those they refer to, without comments, and
- * without the exports and members that are marked `@deprecated`. The result does not depend on how the package
- * is divided into files.
+ * without the exports and members that are marked `@deprecated`. The result does not depend on how the
+ * package is divided into files.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

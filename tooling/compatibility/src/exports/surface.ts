@@ -32,8 +32,8 @@ interface Module {
 }
 
 /**
- * A set of modules by import specifier, each in the form that `rollUp` produces. An undocumented export counts as
- * not exported, but references to it still resolve.
+ * A set of modules by import specifier, each in the form that `rollUp` produces. An undocumented export
+ * counts as not exported, but references to it still resolve.
  */
 export class Surface {
   readonly #modules: ReadonlyMap<string, Module>;

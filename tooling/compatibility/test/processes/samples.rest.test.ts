@@ -1,4 +1,5 @@
 /** Opens the data in `samples.tar.gz`, which no release after 0.8.0 can write. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
@@ -74,7 +75,10 @@ describe('logged commands whose calls are now refused keep the results of 0.8.0'
 
 /** Recovers a sample as the directory `recovered`. */
 async function recover(name: string, config: string): Promise<void> {
-  const command = ['recover', at(name), '--data', at('recovered'), ...configOf(config)];
+  // These are the key and the id of a node without a peer port.
+  writeFileSync(at('key'), 'smalti: a group without a port', { mode: 0o600 });
+  const node = ['--key-file', at('key'), '--id', 'local', '--listen', await freeAddress()];
+  const command = ['recover', at(name), '--data', at('recovered'), ...node, ...configOf(config)];
   const { words } = JSON.parse(await smalti(...command, '--dry-run', '--json'));
   await smalti(...command, '--yes', words);
 }
@@ -87,7 +91,10 @@ it('values that JSON changed are read as 0.8.0 read them, and its jobs keep thei
 });
 
 describe('indexes that 0.7.0 has bypassed give no wrong answer', () => {
-  /** The leader of 0.7.0 deleted one of 3,000 rows, and moved another. Such a map is too large to be sorted instead. */
+  /**
+   * The leader of 0.7.0 deleted one of 3,000 rows, and moved another. Such a map is too large to be sorted
+   * instead.
+   */
   const CHANGED_ROWS = 2_999;
 
   async function checkCards(data: string): Promise<number> {

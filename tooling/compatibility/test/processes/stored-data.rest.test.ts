@@ -63,7 +63,9 @@ import { run } from '../../src/surface/run.ts';
 import { resetClocks, setClocksAfter } from '../clocks.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
-/** Sets the clocks to the time at which the release's data is opened, and returns the facts about that data. */
+/**
+ * Sets the clocks to the time at which the release's data is opened, and returns the facts about that data.
+ */
 function travelTo(release: Release): StoredFacts {
   const facts = readFacts(release);
   setClocksAfter(facts.at);

@@ -1,7 +1,7 @@
 /**
- * The oldest version of `@smalti/core` that the official plugins work with, which starts the published range of
- * their peer dependency. The manifests cannot hold it, because `changeset version` would raise it with each
- * release.
+ * The oldest version of `@smalti/core` that the official plugins work with, which starts the published range
+ * of their peer dependency. The manifests cannot hold it, because `changeset version` would raise it with
+ * each release.
  */
 export const OLDEST_CORE = '0.1.7';
 
