@@ -85,6 +85,7 @@ export { type StartStage, startStage } from './runtime/readiness.ts';
 export { createResultTrimmer } from './runtime/result-trimmer.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';
+export { refuseWeakKey } from './runtime/weak-key.ts';
 export { serveSchedules } from './schedules/schedule-service.ts';
 export { Access } from './servers/access.ts';
 export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './servers/protocols.ts';

@@ -10,6 +10,7 @@ import {
   type ProcessSettings,
   paceCollector,
   processHeap,
+  refuseWeakKey,
   startWhenDirectoryIsFree,
 } from '@smalti/node/internal';
 import { adaptLogger, nodeClock } from '@smalti/platform-node';
@@ -85,6 +86,7 @@ export async function runNodeProcess(
           all,
         }),
     };
+    await refuseWeakKey(keys, settings);
     const signal = signals.stopping;
     const started = startWhenDirectoryIsFree(settings, { clock: nodeClock, logger, signal }, () =>
       KvNode.start(

@@ -8,6 +8,7 @@ import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine
 import { startWhenDirectoryIsFree } from '../runtime/directory-wait.ts';
 import { KvNode } from '../runtime/kv-node.ts';
 import type { NodeDeps } from '../runtime/node-deps.ts';
+import { refuseWeakKey } from '../runtime/weak-key.ts';
 import type { MemberSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
@@ -56,7 +57,9 @@ async function startMember<Machine extends AnyStateMachine>(
     return memberSettings(options, ...(await new StartWatch(data, clock, logger).during(ids)));
   };
   let settings = await readSettings();
-  const { keys, comments = [], doubt } = parseKeys(options);
+  const groupKeys = parseKeys(options);
+  await refuseWeakKey(groupKeys, settings);
+  const { keys, comments = [], doubt } = groupKeys;
   const { signal, meter, tracer } = options;
   if (doubt !== null) logger.warn(doubt);
   // Each of these options may also be null or false, which means absent.

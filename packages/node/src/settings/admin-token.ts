@@ -1,6 +1,6 @@
 import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
-import { NEW_SECRET_ADVICE, secretLines } from './secret-lines.ts';
+import { describeWeakLine, NEW_SECRET_ADVICE, secretLines } from './secret-lines.ts';
 import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -53,6 +53,8 @@ const PRINTABLE = /^[!-~]+$/;
 export function checkToken(where: string, shown: string | undefined, text: string): string {
   const token = withoutComments(text);
   const isRight = token.length >= MIN_LENGTH && token.length <= MAX_LENGTH && PRINTABLE.test(token);
+  const weakness = isRight ? describeWeakLine(text, 'password') : null;
+  if (weakness !== null) throw new UsageError(where, shown, weakness);
   if (isRight) return token;
   const rule = `must contain a token of ${MIN_LENGTH} to ${MAX_LENGTH} printable characters without spaces`;
   throw new UsageError(where, shown, `${rule}, but ${describeFlaw(token)}`);

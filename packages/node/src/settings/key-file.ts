@@ -1,6 +1,7 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
 import { IS_DIRECTORY_TEXT, whyUnreadable } from './flag-values.ts';
 import {
+  describeWeakLine,
   describeWrapping,
   NEW_SECRET_ADVICE,
   secretLines,
@@ -29,6 +30,8 @@ export interface GroupKeys {
    * different bytes; otherwise null.
    */
   readonly doubt: string | null;
+  /** Describes a key that a stranger can guess. Only an existing group may use such a key. */
+  readonly weakness?: string | null;
 }
 
 /**
@@ -79,7 +82,13 @@ export function readKeyFile(file: string): GroupKeys {
     throw new UsageError('--key-file', file, 'contains a duplicate key');
   const doubt = keyWarning(texts, encoding) ?? misreadLinesWarning(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
-  return { keys, comments: comments.map(latin1Bytes), exposed, doubt };
+  return {
+    keys,
+    comments: comments.map(latin1Bytes),
+    exposed,
+    doubt,
+    weakness: describeWeakLine(content, 'key'),
+  };
 }
 
 /**
@@ -104,10 +113,15 @@ export function parseKeyOption(key: string | Uint8Array): GroupKeys {
   const lines = isKeyFile ? withUnescaped(secrets).map(latin1Bytes) : [];
   // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
-  const doubt = isKeyFile
-    ? (commentKeyWarning(secrets) ?? misreadLinesWarning(text))
-    : unsplitLinesWarning(text);
-  return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(latin1Bytes), exposed: false, doubt };
+  const doubt = isKeyFile ? misreadLinesWarning(text) : unsplitLinesWarning(text);
+  const weakness = isKeyFile ? describeWeakLine(text, 'key') : null;
+  return {
+    keys: keys.slice(0, MAX_KEYS),
+    comments: comments.map(latin1Bytes),
+    exposed: false,
+    doubt,
+    weakness,
+  };
 }
 
 function latin1Bytes(line: string): Uint8Array {
@@ -115,7 +129,8 @@ function latin1Bytes(line: string): Uint8Array {
 }
 
 function misreadLinesWarning(text: string): string | null {
-  const doubts = secretWarnings(text, 'key');
+  const weakness = describeWeakLine(text, 'key');
+  const doubts = weakness === null ? secretWarnings(text, 'key') : [weakness];
   if (doubts.length === 0) return null;
   return `the group key: ${doubts.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
 }
@@ -124,11 +139,6 @@ function misreadLinesWarning(text: string): string | null {
 function unsplitLinesWarning(text: string): string | null {
   if (!/^[\t\r\n -~]*$/.test(text) || !text.trim().includes('\n') || text.includes('-----BEGIN')) return null;
   return `all lines of the group key together are used as one key, because one has fewer than ${MIN_KEY_BYTES} bytes, or there are more than ${MAX_KEYS}`;
-}
-
-function commentKeyWarning(keys: readonly string[]): string | null {
-  if (!keys.some((key) => /^#.*\s/.test(key))) return null;
-  return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/operating/security.md describes';
 }
 
 /** Splits a key file into trimmed lines. */
@@ -155,13 +165,8 @@ const ENCODING_NAMES: Readonly<Record<Exclude<TextEncoding, 'utf-8'>, string>> =
 const ENCODING_ADVICE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
 
 function keyWarning(texts: readonly string[], encoding: TextEncoding): string | null {
-  if (texts.some((text) => text.startsWith('-----BEGIN')))
-    return (
-      'the key file is in PEM format: each line counts as a key, and the first line is public knowledge. ' +
-      'Rotate to a random key, as docs/operating/security.md describes'
-    );
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
-  if (isPlain) return commentKeyWarning(texts);
+  if (isPlain) return null;
   const other = texts.some((text) => text.includes('\r'))
     ? 'has CR line endings, which do not separate keys'
     : 'has non-ASCII characters';

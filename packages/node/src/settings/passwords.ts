@@ -1,6 +1,6 @@
 import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
-import { secretLines, withUnescaped } from './secret-lines.ts';
+import { describeWeakLine, secretLines, withUnescaped } from './secret-lines.ts';
 import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -30,6 +30,10 @@ export function parsePasswords(
   const passwords = [texts].flat().flatMap((text) => secretLines(text.split(/[\r\n]/)).secrets);
   if (passwords.length === 0)
     throw new UsageError(where, file, `contains no password: ${PASSWORD_FILE_ADVICE}`);
+  for (const text of [texts].flat()) {
+    const weakness = describeWeakLine(text, 'password');
+    if (weakness !== null) throw new UsageError(where, file, weakness);
+  }
   if (passwords.length > MAX_PASSWORDS) {
     const rule = `contains more than ${MAX_PASSWORDS} passwords: each line counts as one`;
     throw new UsageError(where, file, rule);

@@ -33,53 +33,87 @@ export function withUnescaped(secrets: readonly string[]): readonly string[] {
 }
 
 /**
- * The lines of other file formats. Each pattern is specific enough that a generated secret practically never
+ * Lines that a stranger can guess. Each pattern is specific enough that a generated secret practically never
  * matches it.
  */
-const OTHER_FORMAT_PATTERNS: readonly (readonly [RegExp, string])[] = [
-  [/^-----BEGIN/, 'it starts a PEM block, and is public knowledge'],
+const GUESSABLE_LINES: readonly (readonly [RegExp, string])[] = [
+  [/^-----(?:BEGIN|END)/, 'it belongs to a PEM block, and is public knowledge: write only the secret'],
   [/^(?:\/\/|;|--)\s/, 'it looks like a comment: start a comment with #'],
-  [/^(?:[[{]|---|\[[a-z]+\])$|^[[{]\s*".*[\]}]$/, 'it looks like JSON, YAML or INI: write only the secret'],
+  [/^#+\s/, 'it looks like a comment, and there is no other line: add a line with the secret'],
+  [/^(?:[[\]{}]|---|\[[a-z]+\])$/, 'it looks like JSON, YAML or INI: write only the secret'],
+  [
+    /^(?:\$\{\w+\}|\$\([A-Z_]+\)|\$[A-Z_]+|%[A-Z_]+%)$/,
+    'it names a variable that was not expanded: give its value',
+  ],
+];
+
+/** Lines that may hold a strong secret, but probably more than that. */
+const DECORATED_LINES: readonly (readonly [RegExp, string])[] = [
+  [/^[[{]\s*".*[\]}]$/, 'it looks like JSON: write only the secret'],
   [
     /^(?:export )?(?:\w+[_-])?(?:password|secret|key|token)(?: ?=[^=]|: )|^requirepass\s/i,
     'it starts with the name of a setting: write only the secret',
   ],
 ];
 
+/** A shorter line after a full one counts as its end even if it lacks the padding of base64. */
+const MIN_UNPADDED_LENGTH = 16;
+
+/** The kind `password` includes tokens. Both are compared without their quotation marks. */
+type SecretKind = 'password' | 'key';
+
 /**
- * Describes the lines that are probably not read as their author intended. The result never shows a secret.
- * @param kind is `password` for passwords and tokens, which are compared without their quotation marks.
+ * Describes the first line that would be accepted as a secret although a stranger can guess it; null if there
+ * is none. The result never shows a secret.
  */
-export function secretWarnings(text: string, kind: 'password' | 'key'): string[] {
+export function describeWeakLine(text: string, kind: SecretKind): string | null {
+  const lines = parseLines(text, kind);
+  for (const { name, bare, isComment } of lines) {
+    const flaw = isComment ? undefined : GUESSABLE_LINES.find(([pattern]) => pattern.test(bare))?.[1];
+    if (flaw !== undefined) return `${name} counts as a secret, although ${flaw}`;
+  }
+  return describeWrapping(lines.map(({ line }) => line.replace(/^["']|["']$/g, '')));
+}
+
+/** Describes the lines that are probably not read as their author intended. The result never shows a secret. */
+export function secretWarnings(text: string, kind: SecretKind): string[] {
+  return parseLines(text, kind).flatMap(({ name, line, bare, isComment }) => {
+    if (isComment)
+      return /^#(?=.*[a-z\d])\S{8,}$/i.test(line)
+        ? `${name} looks like a secret, but is ignored as a comment: put a space after the #, or see docs/reference/secrets.md`
+        : [];
+    const slip = DECORATED_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
+    return slip === null ? [] : `all of ${name} is used as a secret, although ${slip}`;
+  });
+}
+
+function parseLines(text: string, kind: SecretKind) {
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
   const comments = new Set(secretLines(lines).comments);
-  const doubts = lines.flatMap((line, at) => {
-    const name = text.trim() === line ? 'the text' : `line ${at + 1}`;
-    if (comments.has(line))
-      return /^#(?=.*[a-z\d])\S{8,}$/i.test(line)
-        ? [
-            `${name} looks like a secret, but is ignored as a comment: put a space after the #, or see docs/reference/secrets.md`,
-          ]
-        : [];
-    const bare = kind === 'password' ? line.replace(/^(["'])(.*)\1$/, '$2') : line;
-    const slip = OTHER_FORMAT_PATTERNS.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
-    return slip === null ? [] : [`all of ${name} is used as a secret, although ${slip}`];
-  });
-  return [describeWrapping(lines) ?? [], doubts].flat();
+  return lines.map((line, at) => ({
+    line,
+    name: text.trim() === line ? 'the text' : `line ${at + 1}`,
+    bare: kind === 'password' ? line.replace(/^(["'])(.*)\1$/, '$2') : line,
+    isComment: comments.has(line),
+  }));
 }
 
 /**
  * Describes a secret that its generator has wrapped; null if there is none. `openssl` wraps at 64 columns,
- * `base64` at 76, and `xxd -p` at 60.
+ * `base64` and `basenc` at 76, and `xxd -p` at 60.
  */
 export function describeWrapping(lines: readonly string[]): string | null {
-  const at = lines.findIndex((tail, index) => {
-    const head = lines[index - 1] ?? '';
-    if (tail.length > head.length || (tail.length === head.length && !tail.endsWith('='))) return false;
-    if (/^[\da-f]+$/i.test(head)) return head.length === 60 && /^[\da-f]+$/i.test(tail);
-    const isBase64 = tail.length % 4 === 0 && /^[\w+/-]+\n[\w+/-]+={0,2}$/.test(`${head}\n${tail}`);
-    return isBase64 && [64, 76].includes(head.length);
-  });
+  const at = lines.findIndex((tail, index) => isWrapped(lines[index - 1] ?? '', tail));
   if (at < 0) return null;
-  return `line ${at + 1} looks like the end of a wrapped line, but counts as a secret of its own: write each secret on one line`;
+  return `line ${at + 1} looks like the end of a wrapped line, but counts as a secret of its own: write each secret on one line, and put an empty line between two secrets`;
+}
+
+function isWrapped(head: string, tail: string): boolean {
+  if (![60, 64, 76].includes(head.length) || tail.length > head.length) return false;
+  if (tail.length === head.length && !tail.endsWith('=')) return false;
+  const isShort = tail.length < MIN_UNPADDED_LENGTH;
+  // The usual secret has 64 hex digits, and another one may follow it.
+  if (/^[\da-f]+$/i.test(head)) return /^[\da-f]+$/i.test(tail) && (head.length !== 64 || isShort);
+  const isBase64 = /^[\w+/-]+\n[\w+/-]+=*$/.test(`${head}\n${tail}`);
+  return isBase64 && (isShort || (head.length !== 60 && tail.length % 4 === 0));
 }

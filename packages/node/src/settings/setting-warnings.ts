@@ -1,6 +1,6 @@
 /**
- * Finds settings that are valid, but probably do not mean what the operator intended. Released nodes start
- * with them, so none is refused.
+ * Finds settings that are valid, but probably do not mean what the operator intended. Each finding is a
+ * guess, so none is refused.
  */
 import { SETTING_ROWS, type Setting, type SettingKey } from './schema.ts';
 import { secretWarnings } from './secret-lines.ts';

@@ -7,7 +7,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { describePem } from '../settings/pem-hints.ts';
-import { describeWrapping, secretLines, secretWarnings } from '../settings/secret-lines.ts';
+import { describeWeakLine, describeWrapping, secretLines, secretWarnings } from '../settings/secret-lines.ts';
 import { describeNonSecret } from './mistaken-secrets.ts';
 
 /** RFC 7518 requires a secret to be at least as long as the output of SHA-256. */
@@ -140,17 +140,7 @@ function parseJsonKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
   if (keys.length === 0 && refusals[0] !== undefined) throw refusals[0].error;
   for (const { at, error } of refusals)
     warn?.(`entry ${at + 1} of the JWK set is ignored, because it ${error.message}`);
-  return keys.map(withRs256);
-}
-
-/**
- * `issueTicket` of release 0.3.0 signs with RS256 whatever the `alg` of its JWK is, so a local RSA key keeps
- * allowing it.
- */
-function withRs256(key: TicketKey): TicketKey {
-  const { algorithms } = key;
-  const lacksIt = /^[RP]S/.test(algorithms[0]) && !algorithms.includes('RS256');
-  return lacksIt ? { ...key, algorithms: [...algorithms, 'RS256'] } : key;
+  return keys;
 }
 
 /** Skips the keys that cannot be used, as RFC 7517, section 5, recommends. */
@@ -223,6 +213,8 @@ function parseSecrets(text: string, warn?: Warn): TicketKey[] {
       throw invalidSecretError(describeWrapping(lines) ?? `${name} has ${bytes} bytes`);
     return withAlgorithms(createSecretKey(line, 'utf8'));
   });
+  const weakness = describeWeakLine(text, 'key');
+  if (weakness !== null) throw new RangeError(weakness);
   if (warn !== undefined) for (const doubt of secretWarnings(text, 'key')) warn(doubt);
   return keys;
 }

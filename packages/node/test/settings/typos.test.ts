@@ -43,15 +43,36 @@ async function collectWarnings(
   return warnings;
 }
 
-describe('a node starts with a warning', () => {
+describe('a node refuses', () => {
   it.each([
     [`${SECRET}\nabc=\n`, 'line 2 looks like the end of a wrapped line'],
+    [`${SECRET}\nab\n`, 'wrapped'],
+    [`"${SECRET}\nabc="`, 'wrapped'],
     [`${SECRET}ABCDEFGHIJKL\r\nabcd\r\n`, 'wrapped'],
     [`${HEX.slice(4)}\nabcd`, 'wrapped'],
-    ['hunter2 # rotated in May', 'includes a comment'],
-    ['// production\nhunter2', 'line 1 is used as a secret'],
-    ['SMALTI_PASSWORD=hunter2', 'name of a setting'],
+    [`${HEX}\nabcd`, 'wrapped'],
+    ['// production\nhunter2', 'line 1 counts as a secret'],
+    ['{\n"password": "hunter2"\n}', 'JSON'],
+    ['# put the password here\n', 'no other line'],
+    [PEM, 'PEM block'],
     ['$REDIS_PASSWORD', 'not expanded'],
+  ])('the passwords %j', async (text, cause) => {
+    for (const environment of [{ SMALTI_PASSWORD: text }, { SMALTI_PASSWORD_FILE: file(text) }])
+      await expect(collectWarnings(environment)).rejects.toThrow(cause);
+  });
+
+  it.each([
+    ['SMALTI_TICKET_KEY', `${SECRET}\n${SECRET.slice(24)}`, 'wrapped'],
+    ['SMALTI_TOKEN', '$(SMALTI_ADMIN_TOKEN)', 'not expanded'],
+  ])('%s=%j', async (name, text, cause) => {
+    await expect(collectWarnings({ [name]: text })).rejects.toThrow(cause);
+  });
+});
+
+describe('a node starts with a warning', () => {
+  it.each([
+    ['hunter2 # rotated in May', 'includes a comment'],
+    ['SMALTI_PASSWORD=hunter2', 'name of a setting'],
     ['old\n#hunter2hunter2', 'ignored as a comment'],
   ])('for the passwords %j', async (text, cause) => {
     for (const environment of [{ SMALTI_PASSWORD: text }, { SMALTI_PASSWORD_FILE: file(text) }])
@@ -64,7 +85,6 @@ describe('a node starts with a warning', () => {
     ['truncated', PEM + PEM.slice(0, 60)],
     ['entry 2 of the JWK set', `{"keys":[${JWK},{"kty":"oct","k":"abcd"}]}`],
     ['quotation marks', `"${SECRET}"`],
-    ['wrapped', `${SECRET}\n${SECRET.slice(24)}`],
   ])('for ticket keys: %s', async (cause, text) => {
     for (const environment of [{ SMALTI_TICKET_KEY: text }, { SMALTI_TICKET_KEY_FILE: file(text) }])
       expect(await collectWarnings(environment)).toEqual([expect.stringContaining(cause)]);
@@ -82,7 +102,7 @@ describe('a node starts with a warning', () => {
     expect(parseKeyOption(`${SECRET}\nshort`).doubt).toContain('used as one key');
   });
 
-  it('for a password that a file replaces, and warns when it reloads a doubtful file', async () => {
+  it('for a password that a file replaces, and keeps it when the file becomes invalid', async () => {
     const warnings = await collectWarnings(
       { SMALTI_PASSWORD: 'a', SMALTI_PASSWORD_FILE: file('b') },
       (servers) => {
@@ -92,7 +112,7 @@ describe('a node starts with a warning', () => {
     );
     expect(warnings).toEqual([
       expect.stringContaining('SMALTI_PASSWORD is ignored'),
-      expect.stringContaining('wrapped'),
+      expect.stringContaining('keeping the previous contents'),
     ]);
   });
 
@@ -122,7 +142,7 @@ describe('a node starts with a warning', () => {
 
 it('a node has no warning for ordinary input', async () => {
   const environment = {
-    SMALTI_PASSWORD: `##########\n# May\n${HEX}\nabcd\n"quoted"\ncorrect horse\n${SECRET}\n${SECRET.toUpperCase()}`,
+    SMALTI_PASSWORD: `##########\n# May\n${HEX}\n\nabcd\n"quoted"\ncorrect horse\n${SECRET}\n${SECRET.toUpperCase()}`,
     SMALTI_TICKET_KEY: `# May\nBag Attributes\n    localKeyID: 01\nsubject=CN = login\n${PEM}"${PEM.replaceAll('\n', '\\n')}"`,
     SMALTI_REPLACE_AFTER: '60ms',
     SMALTI_PROMOTE_AFTER: '200',

@@ -82,7 +82,7 @@ describe('a JWK set', () => {
   ])('skips a key with %s, and is refused if no other key is left', (_, unusable) => {
     const usable = jwk(rsa.publicKey, { kid: 'a', use: 'sig', key_ops: ['verify'], alg: 'PS256' });
     expect(verificationKeysIn(JSON.stringify({ keys: [unusable, usable] }))).toMatchObject([
-      { id: 'a', algorithms: ['PS256', 'RS256'] },
+      { id: 'a', algorithms: ['PS256'] },
     ]);
     expect(() => verificationKeysIn(JSON.stringify({ keys: [unusable] }))).toThrow(RangeError);
   });

@@ -85,6 +85,16 @@ it.each([
   expect(await open(options)).toHaveProperty('exposed', exposed);
 });
 
+it('refuses a key that can be guessed, unless an existing group uses it', async () => {
+  const [strong, wrapped] = ['k'.repeat(64), `${'k'.repeat(64)}\n${'t'.repeat(22)}==`];
+  await expect(open({ key: wrapped })).rejects.toThrow(/^key: line 2 looks like the end of a wrapped line/);
+  const first = await open({ id: 'a', key: strong });
+  await first.close();
+  const warnings: string[] = [];
+  await open({ id: 'a', key: wrapped, logger: { warn: (text: string) => warnings.push(text) } });
+  expect(warnings).toContainEqual(expect.stringContaining('wrapped'));
+});
+
 it('uses option names in its error messages', async () => {
   const { listen, http: taken } = (await open({ id: 'a', http: '127.0.0.1:0' })).node;
   await expect(open({ redis: taken, data: join(dir, 'other') })).rejects.toMatchObject({
