@@ -1,3 +1,4 @@
+import { anyInput } from '@smalti/config/any-input';
 import { type ApplyContext, RejectCommand, SmaltiError, silentLogger } from '@smalti/core';
 import { type CallOrigin, diagnosticsOf, givenInputOf } from '@smalti/core/internal';
 import { describe, expect, it, vi } from 'vitest';
@@ -29,11 +30,17 @@ const define = (versions: { version?: number; logWritesSince?: number } = {}) =>
     ...base,
     ...versions,
     commands: {
-      run: ({ m }, id: number, context) => scripts[id]?.(m, context),
+      run: { schema: anyInput<number>(), run: ({ m }, id, context) => scripts[id]?.(m, context) },
       double,
       secret: { internal: true, run: () => 'secret' },
     },
-    queries: { run: ({ m }, id: number, context) => scripts[id]?.(m as never, context as never), double },
+    queries: {
+      run: {
+        schema: anyInput<number>(),
+        run: ({ m }, id, context) => scripts[id]?.(m as never, context as never),
+      },
+      double,
+    },
   });
 const service = define();
 const machine = defineMachine({ ...base, commands: { double }, queries: { double } });
@@ -449,7 +456,8 @@ describe('a call from outside', () => {
   });
 
   it('cannot be a log entry, an internal command, or unchecked input over HTTP', () => {
-    const replica = new ServiceReplica(service);
+    const plain = { run: () => 'ran', secret: { internal: true, run: () => 'secret' } };
+    const replica = new ServiceReplica(defineService({ ...base, commands: plain }));
     expect(replica.round(raw('secret'), raw('none'))).toEqual(['secret', 'unknown-command']);
     const entries = replica.log.map((bytes) => service.codecs.commands.decode(bytes));
     for (const each of [...entries.map((entry) => ({ ...entry, name: 'run' })), raw('secret'), raw('@fire')])
@@ -464,6 +472,23 @@ describe('a call from outside', () => {
     expect(
       replica.round(...[raw('secret'), dump].map((each) => hooks.fromOutside('command', each, http))),
     ).toEqual(['unknown-command', 'invalid-input']);
+  });
+
+  it("gives a ticket holder's input only to a handler with a schema", () => {
+    const run = (_: unknown, input: unknown) => input;
+    const schema: InputSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
+    const plain = new ServiceReplica(
+      defineService({ ...base, commands: { echo: run }, queries: { echo: run } }),
+    );
+    const checked = new ServiceReplica(defineService({ ...base, commands: { echo: { schema, run } } }));
+    for (const kind of ['command', 'query'] as const)
+      for (const input of ['a', null, {}])
+        expect(() => plain.hooks.fromOutside(kind, raw('echo', input), client)).toThrow('has no schema');
+    const withTicket = checked.hooks.fromOutside('command', raw('echo', 'a'), client);
+    const withPassword = plain.hooks.fromOutside('command', raw('echo', 'b'), { ...client, caller: null });
+    expect(checked.round(withTicket)).toEqual(['a']);
+    // The leader's code may lack the schema that the receiving node has.
+    expect(plain.round(withTicket, withPassword)).toEqual(['invalid-input', 'b']);
   });
 
   describe('over HTTP, while the nodes have different code', () => {
@@ -558,7 +583,8 @@ describe('the switch from defineMachine', () => {
   it("keeps an old caller's conversion if the service has no schema", () => {
     const replica = new ServiceReplica(defineService({ ...base, commands: { double: double.run } }));
     const old = machine.command('double', 2);
-    expect(replica.round(replica.hooks.fromOutside('command', old, client, givenInputOf(old)))).toEqual([4]);
+    const origin = { ...client, caller: null };
+    expect(replica.round(replica.hooks.fromOutside('command', old, origin, givenInputOf(old)))).toEqual([4]);
   });
 
   it('applies an entry by its form, and reports a missing logWritesSince', () => {
@@ -611,8 +637,8 @@ describe('the bytes of a service', () => {
     expect(samples.map(replica.hooks.sentAtIndex)).toEqual([0, 9, 0, 0]);
     expect(samples.map(hex)).toEqual(
       [
-        '000001 0372756e 06 03616e6e 0401',
-        '000001 0372756e 16 09 03616e6e 0401',
+        '000001 0372756e 26 03616e6e 0401',
+        '000001 0372756e 36 09 03616e6e 0401',
         '000002 0372756e 00 0103 01 026d00 036d00ff 02 036d0061 020401 036d0062 00',
         '000003 0372756e 024e4f 03776879',
       ].map((text) => text.replaceAll(' ', '')),

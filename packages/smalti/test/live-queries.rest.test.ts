@@ -1,3 +1,4 @@
+import { anyInput } from '@smalti/config/any-input';
 import { cursor, silentLogger, type TicketValidator } from '@smalti/core';
 import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
@@ -29,11 +30,14 @@ async function start(on: string, paging = false, ticketLifeMs = 10_000) {
       refuse: (_state, _input, { reject }) => reject('REFUSED'),
     },
     queries: {
-      count({ counts }, key: string) {
-        runs.push(key);
-        while (key === 'endless');
-        if (counts.has('broken')) throw new TypeError('a secret mistake');
-        return counts.get(key) ?? 0;
+      count: {
+        schema: anyInput<string>(),
+        run({ counts }, key) {
+          runs.push(key);
+          while (key === 'endless');
+          if (counts.has('broken')) throw new TypeError('a secret mistake');
+          return counts.get(key) ?? 0;
+        },
       },
       caller: (_state, _input, { caller }) => caller,
     },

@@ -4,6 +4,7 @@ import {
   type OutgoingRequest,
   type Reply,
 } from '@smalti/client/internal';
+import { anyInput } from '@smalti/config/any-input';
 import { silentLogger } from '@smalti/core';
 import type { InputSchema, MachineQuery } from '@smalti/machine';
 import { type MemberOptions, openMember } from '@smalti/node';
@@ -79,7 +80,7 @@ describe("a node's schema", () => {
     },
     queries: { quote: { run, schema: positive(100) } },
   });
-  /** A copy lacks the original input, so it is sent as release 0.5.0 sends a call. */
+  /** A copy lacks the original input, as a call does whose input is not plain data. */
   const released = structuredClone;
 
   it('refuses invalid calls among valid ones, and transforms each input once', async () => {
@@ -104,22 +105,26 @@ describe("a node's schema", () => {
     expect(warnings).toEqual([]);
   });
 
-  it.each([
-    [{}, [1, 100, 100, -1], 2],
-    [{ requireCheckedInput: false }, [1, 100, 100, -1], 2],
-    [{ requireCheckedInput: true }, [1, 'BAD_OPTION', 'BAD_OPTION', 'BAD_OPTION'], 0],
-  ])('with %o answers released calls with %j and %i warnings', async (options, expected, count) => {
-    const { connect, warnings } = await serve(strict, options);
-    const client = await connect(strict);
-    const calls = [
-      strict.command('count', 1),
-      strict.command('pay', 1),
-      strict.command('pay', 1),
-      loose.command('pay', -1),
-    ];
-    expect(await outcomesOf(...calls.map((call) => client.execute(released(call))))).toEqual(expected);
-    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('pay passed unchecked')));
-  });
+  it.each([{}, { requireCheckedInput: true }])(
+    'with %o refuses calls that it cannot check',
+    async (options) => {
+      const { connect, warnings } = await serve(strict, options);
+      const client = await connect(strict);
+      const calls = [
+        strict.command('count', 1),
+        strict.command('pay', 1),
+        strict.command('pay', 1),
+        loose.command('pay', -1),
+      ];
+      expect(await outcomesOf(...calls.map((call) => client.execute(released(call))))).toEqual([
+        1,
+        'BAD_OPTION',
+        'BAD_OPTION',
+        'BAD_OPTION',
+      ]);
+      expect(warnings).toEqual([]);
+    },
+  );
 
   it('accepts a call whose original input does not fit into a frame', async () => {
     const { connect } = await serve(strict, { limits: { maxCommandBytes: 4_096 } });
@@ -138,15 +143,17 @@ describe("a node's schema", () => {
     expect(await outcomesOf(commands.pay(-1), queries.quote(-1))).toEqual(['BAD_OPTION', 'DENIED']);
   });
 
-  it.each([
-    ['tickets and no choice', loose, TICKETS, ['turn on requireCheckedInput']],
-    ['the setting on', loose, { ...TICKETS, requireCheckedInput: true }, []],
-    ['the setting off', loose, { ...TICKETS, requireCheckedInput: false }, []],
-    ['a hand-written machine', handWritten, TICKETS, []],
-    ['nothing to check', handWritten, { requireCheckedInput: true }, ['has no effect']],
-  ])('causes the right warnings at a start with %s', async (_, machine, options, texts) => {
-    const { warnings } = await serve(machine as MachineDefinition, options);
-    expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
+  it("is required for a ticket holder's input", async () => {
+    const { connect } = await serve(loose, TICKETS);
+    const ticket = await issueTicket({ key: TICKETS.ticketKey, subject: 'ada', grants: { all: true } });
+    // The client's own schema proves nothing.
+    for (const { commands, queries } of [await connect(loose, ticket), await connect(strict, ticket)])
+      expect(await outcomesOf(commands.pay(1), queries.quote(1))).toEqual(['DENIED', 'DENIED']);
+    expect(await (await connect(loose, ticket)).commands.pay(undefined as never)).toBeUndefined();
+  });
+
+  it('cannot be turned off', async () => {
+    await expect(serve(strict, { requireCheckedInput: false })).rejects.toThrow('cannot be turned off');
   });
 });
 
@@ -157,9 +164,12 @@ describe("the time limit of a client's query", () => {
     state: { counts: mapOf<number>() },
     commands: { add: ({ counts }) => counts.update('all', (count = 0) => count + 1) },
     queries: {
-      work({ counts }, ms: number) {
-        for (const end = now + ms; now < end; now += 10) counts.has('all');
-        return counts.get('all') ?? 0;
+      work: {
+        schema: anyInput<number>(),
+        run({ counts }, ms: number) {
+          for (const end = now + ms; now < end; now += 10) counts.has('all');
+          return counts.get('all') ?? 0;
+        },
       },
       stubborn({ counts }) {
         now += 3_000;

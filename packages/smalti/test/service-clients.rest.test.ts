@@ -5,11 +5,13 @@ import {
   type OutgoingRequest,
   type Reply,
 } from '@smalti/client/internal';
-import type { RejectCommand, TicketGrants } from '@smalti/core';
+import { anyInput } from '@smalti/config/any-input';
+import type { RejectCommand } from '@smalti/core';
 import { bytesCodec, type SmaltiError } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core/internal';
 import { defineService, type InputSchema } from '@smalti/machine';
 import { CallFlag, encodeCall, Form, valueCodec } from '@smalti/machine/internal';
+import type { IssuedGrants } from '@smalti/node';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import {
   connectSmalti,
@@ -43,9 +45,12 @@ const shop = defineService({
   name,
   state: { holds: mapOf<string>() },
   commands: {
-    hold({ holds }, seat: string, { caller, reject }) {
-      holds.set(seat, caller ?? reject('ANONYMOUS', 'sign in first'));
-      return caller;
+    hold: {
+      schema: anyInput<string>(),
+      run({ holds }, seat, { caller, reject }) {
+        holds.set(seat, caller ?? reject('ANONYMOUS', 'sign in first'));
+        return caller;
+      },
     },
     release: { internal: true, run: ({ holds }, seat: string) => holds.delete(seat) },
     pay: echoCents,
@@ -68,10 +73,10 @@ const former = defineMachine({
   commands: { hold: (_, seat: string) => seat, release: (_, seat: string) => seat, pay: echoCents },
   queries: { quote: echoCents },
 });
-/** A copy lacks the original input, so it is sent as release 0.5.0 sends a call. */
+/** A copy lacks the original input, as a call does whose input is not plain data. */
 const released = structuredClone;
 
-const ticketOf = (grants: TicketGrants = { commands: true, queries: true }, subject = 'ada') =>
+const ticketOf = (grants: IssuedGrants = { commands: true, queries: true }, subject = 'ada') =>
   issueTicket({ key: ticketKey, subject, ttlMs: '5m', grants });
 
 async function closedLater<T extends { close(): Promise<void> }>(opening: Promise<T>): Promise<T> {
@@ -86,9 +91,9 @@ async function serve(definition: () => unknown = shop) {
   const machine = definition as MachineDefinition;
   const node = await closedLater(openSmalti({ machine, password, ticketKey, http: '127.0.0.1:0', logger }));
   const url = `ws://${node.servers.http}`;
-  const connect = async (grants?: TicketGrants, subject?: string) =>
+  const connect = async (grants?: IssuedGrants, subject?: string) =>
     closedLater(connectService<typeof shop>(url, { ticket: await ticketOf(grants, subject) }));
-  const connectFormer = async (grants?: TicketGrants) =>
+  const connectFormer = async (grants?: IssuedGrants) =>
     closedLater(connectSmalti(url, { machine: former, ticket: await ticketOf(grants) }));
   return { url, connect, connectFormer, warnings };
 }
@@ -228,7 +233,7 @@ describe('the caller', () => {
 
 describe('grants by name', () => {
   it('allow only those calls of a service, and change with the ticket', async () => {
-    const client = await (await serve()).connect({ command: ['hold'], query: ['seat*'] });
+    const client = await (await serve()).connect({ command: ['hold'], query: [{ prefix: 'seat' }] });
     const { commands, queries } = client;
     const tryAll = () =>
       outcomesOf(commands.pay(1), commands.hold('A1'), queries.quote(1), queries.seatCount());
@@ -303,7 +308,7 @@ describe('a client of the former machine', () => {
     expect(await outcomesOf(hold, client.commands.release('A1'))).toEqual([ADA, 'DENIED']);
   });
 
-  it('is served as before until the switch, beside clients of the service', async () => {
+  it('is served until the switch, beside clients of the service', async () => {
     const switching = defineService({
       name,
       version: 2,
@@ -313,11 +318,10 @@ describe('a client of the former machine', () => {
       queries: { quote: echoCents },
     });
     // A replica that advertises version 1 keeps its group from switching, as an older member would.
-    const { connect, connectFormer, warnings } = await serve(() =>
+    const { connect, connectFormer } = await serve(() =>
       Object.defineProperty(switching(), 'version', { value: 1 }),
     );
-    expect(await payments(await connectFormer())).toEqual([100, 100, 100, 100]);
-    expect(warnings).toContainEqual(expect.stringMatching(/pay passed unchecked.*will refuse/));
+    expect(await payments(await connectFormer())).toEqual([100, 100, 'BAD_OPTION', 'BAD_OPTION']);
     const client = await connect();
     const onChange = vi.fn();
     client.onConnectionChange(onChange);

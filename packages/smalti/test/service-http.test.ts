@@ -1,5 +1,5 @@
-import type { TicketGrants } from '@smalti/core';
 import { defineService, type InputSchema } from '@smalti/machine';
+import type { IssuedGrants } from '@smalti/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { issueTicket, mapOf, openSmalti } from '../src/index.ts';
 
@@ -71,7 +71,7 @@ async function post(path: string, headers = {}, body?: string | Buffer): Promise
   return { status: response.status, ...((await response.json()) as object) };
 }
 
-async function holder(subject: string, grants: TicketGrants = { commands: true, queries: true }) {
+async function holder(subject: string, grants: IssuedGrants = { commands: true, queries: true }) {
   return { authorization: `Bearer ${await issueTicket({ key: ticketKey, subject, ttlMs: '5m', grants })}` };
 }
 
@@ -107,7 +107,7 @@ describe('the calls of a service over HTTP', () => {
   });
 
   it('gives a ticket its caller and its grants, and no other route', async () => {
-    const ada = await holder('ada', { command: ['grüße'], query: ['who*'] });
+    const ada = await holder('ada', { command: ['grüße'], query: [{ prefix: 'who' }] });
     expect((await post('/commands/grüße', ada, '"a"')).result).toEqual(['a', '["","ada"]']);
     // These exceed the subject's limit of queries in flight.
     for (const { result } of await Promise.all(

@@ -14,10 +14,10 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type ConnectOptions,
   connectSmalti,
+  type IssuedGrants,
   issueTicket,
   openSmalti,
   SmaltiError,
-  type TicketGrants,
   type TicketValidator,
 } from '../src/index.ts';
 import { shop } from './shop.config.ts';
@@ -50,7 +50,7 @@ afterAll(async () => {
 
 const LONG_TIMEOUT = { timeout: 60_000 };
 const DENIED = { code: 'DENIED' };
-const issue = (grants: TicketGrants, ttlMs?: number) => issueTicket({ key, subject: 'ada', grants, ttlMs });
+const issue = (grants: IssuedGrants, ttlMs?: number) => issueTicket({ key, subject: 'ada', grants, ttlMs });
 
 async function connect(ticket: ConnectOptions['ticket']) {
   const client = await connectSmalti(address, { ticket, logger });
@@ -60,7 +60,9 @@ async function connect(ticket: ConnectOptions['ticket']) {
 
 describe('a client with a ticket', LONG_TIMEOUT, () => {
   it('needs a grant on a batch to add to it, wait for it, read it or cancel it, but not to work on it', async () => {
-    const client = await connect(await issue({ put: ['photos'], work: ['photos'], batch: ['ada:*'] }));
+    const client = await connect(
+      await issue({ put: ['photos'], work: ['photos'], batch: [{ prefix: 'ada:' }] }),
+    );
     const [queue, foreign] = [client.queue('photos'), client.batch('bob:1')];
     await member.queue('photos').put('of bob', { batch: 'bob:1' });
     const calls = [
@@ -123,7 +125,7 @@ describe('a client with a ticket', LONG_TIMEOUT, () => {
 
   it('uses the collections, locks and queues that it grants', async () => {
     const client = await connect(
-      await issue({ write: ['ada:*'], lock: ['report'], put: ['in'], work: ['out'] }),
+      await issue({ write: [{ prefix: 'ada:' }], lock: ['report'], put: ['in'], work: ['out'] }),
     );
     await Promise.all([
       client.cell('ada:cell').set(1),
@@ -145,7 +147,7 @@ describe('a client with a ticket', LONG_TIMEOUT, () => {
 
   it('uses the rate limiters and schedules that it grants', async () => {
     const client = await connect(
-      await issue({ limit: ['api'], put: ['schedule:*'], work: ['schedule:tick'] }),
+      await issue({ limit: ['api'], put: [{ prefix: 'schedule:' }], work: ['schedule:tick'] }),
     );
     const consume = (name: string) => client.rateLimiter(name, { limit: 1, windowMs: 60_000 }).consume('ada');
     expect(await consume('api')).toMatchObject({ allowed: true });
@@ -278,7 +280,7 @@ describe('a client with a ticket', LONG_TIMEOUT, () => {
 });
 
 describe('the other entry points', LONG_TIMEOUT, async () => {
-  const ticket = await issue({ read: ['public'], write: ['ada:*'] });
+  const ticket = await issue({ read: ['public'], write: [{ prefix: 'ada:' }] });
   const request = (method: string, path: string, token: string, headers = {}) =>
     fetch(`http://${address}${path}`, { method, headers: { authorization: `Bearer ${token}`, ...headers } });
 
@@ -362,7 +364,9 @@ describe('a node', LONG_TIMEOUT, () => {
       await expect(opening).rejects.toMatchObject({ code: 'ABORTED' });
       expect(member.group.members.list()).toHaveLength(1);
     }
-    await (await openSmalti({ ...joining, logger, joinTicket: await issue({ join: ['n*'] }) })).close();
+    await (
+      await openSmalti({ ...joining, logger, joinTicket: await issue({ join: [{ prefix: 'n' }] }) })
+    ).close();
     await using returned = await openSmalti({ ...joining, logger, preference: 'reluctant' });
     await returned.cell('joined').set(true);
     await vi.waitFor(

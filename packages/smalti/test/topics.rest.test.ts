@@ -8,10 +8,10 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Collections,
   connectSmalti,
+  type IssuedGrants,
   issueTicket,
   openSmalti,
   type Smalti,
-  type TicketGrants,
   type TopicEvent,
   textCodec,
 } from '../src/index.ts';
@@ -213,13 +213,13 @@ it(
 );
 
 it('a ticket needs read to subscribe, and write to publish', LONG_TIMEOUT, async () => {
-  const connectWith = async (grants: TicketGrants) =>
+  const connectWith = async (grants: IssuedGrants) =>
     connectSmalti(first.servers.http as string, {
       ticket: await issueTicket({ key: servers.ticketKey, subject: 'ada', grants }),
       logger,
     });
-  await using reader = await connectWith({ read: ['*'] });
-  await using writer = await connectWith({ write: ['room:*'] });
+  await using reader = await connectWith({ read: [{ prefix: '' }] });
+  await using writer = await connectWith({ write: [{ prefix: 'room:' }] });
   using subscription = await reader.topic('room:1').subscribe();
   const denied = [
     reader.topic('room:1').publish('denied'),

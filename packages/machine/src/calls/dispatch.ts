@@ -46,21 +46,22 @@ export function stampOrigin(
   if (kind === 'command' && table.actions.has(name))
     throw denied(`${name} is an action, so only a handler can schedule it: call a command instead`);
   const lacksSchema = operation !== undefined && operation.schema === undefined;
-  const httpFlag = origin.via === 'http' ? classifyBody(call.input, operation) : 0;
-  if (httpFlag === CallFlag.httpInput && lacksSchema)
-    throw denied(
-      `the ${kind} ${name} has no schema, so it takes no input over HTTP: declare a schema, or send no body`,
-    );
   const hasMachineForm = !('form' in decoded);
   // Only a schema can repeat the client's conversion of its original input.
   const original = hasMachineForm && !(lacksSchema && given?.length) ? given : null;
-  const outputFlags = CallFlag.schemaOutput | (logsWrites ? 0 : CallFlag.checked);
+  const input = original?.length ? new Uint8Array(original) : call.input;
+  const inputFlag = classifyInput(input, operation, origin);
+  if (inputFlag === CallFlag.untrustedInput && lacksSchema)
+    throw denied(
+      `the ${kind} ${name} has no schema, so it takes no input over HTTP or from a ticket holder: declare a schema, or send no input`,
+    );
+  const isSchemaOutput = hasMachineForm && original === null;
+  // No further schema runs for a call that is checked already, so its input needs no flag.
   const flags =
     CallFlag.outside |
     (origin.isLimited ? CallFlag.limited : 0) |
-    httpFlag |
-    (hasMachineForm && original === null ? outputFlags : 0);
-  const input = original?.length ? new Uint8Array(original) : call.input;
+    (isSchemaOutput ? CallFlag.schemaOutput : 0) |
+    (isSchemaOutput && !logsWrites ? CallFlag.checked : inputFlag);
   const stamped = serviceCall(name, input, flags, /* mark: verified-caller */ origin.caller ?? '');
   return markResent(stamped, origin.sentAtIndex);
 }
@@ -117,11 +118,11 @@ export function checkedInput(
   { name, input, flags }: ServiceCall,
   schema: InputSchema | undefined,
 ): unknown {
-  if (schema === undefined && flags & (CallFlag.httpEmpty | CallFlag.httpInput)) {
-    if (flags & CallFlag.httpEmpty && isEmpty(input)) return undefined;
+  if (schema === undefined && flags & (CallFlag.emptyInput | CallFlag.untrustedInput)) {
+    if (flags & CallFlag.emptyInput && isEmpty(input)) return undefined;
     throw new RejectCommand(
       ServiceReason.invalidInput,
-      `the ${kind} ${name} has no schema on the leader, so it takes no input over HTTP: call it when all nodes declare the schema, or send no body`,
+      `the ${kind} ${name} has no schema on the leader, so it takes no input over HTTP or from a ticket holder: call it when all nodes declare the schema, or send no input`,
     );
   }
   const parsed = parseInput({ kind, name, schema }, input, (flags & CallFlag.schemaOutput) !== 0);
@@ -147,10 +148,19 @@ export function encodeResult(result: unknown, writer?: ByteWriter): Uint8Array {
   );
 }
 
-/** Returns the flag for the body of an HTTP call. For a schema, `{}` and `null` are inputs like any other. */
-function classifyBody(input: Uint8Array, operation: Operation | undefined): number {
-  const hasNoInput = operation?.schema === undefined ? isEmpty(input) : compareBytes(input, NO_INPUT) === 0;
-  return hasNoInput ? CallFlag.httpEmpty : CallFlag.httpInput;
+/**
+ * Returns the flag for the input of an HTTP call or of a ticket holder, and 0 for any other input. For a
+ * schema or a client, `{}` and `null` are inputs like any other.
+ */
+function classifyInput(
+  input: Uint8Array,
+  operation: Operation | undefined,
+  { via, caller }: CallOrigin,
+): number {
+  if (via === 'client' && caller === null) return 0;
+  const mayBePlaceholder = via === 'http' && operation?.schema === undefined;
+  const hasNoInput = mayBePlaceholder ? isEmpty(input) : compareBytes(input, NO_INPUT) === 0;
+  return hasNoInput ? CallFlag.emptyInput : CallFlag.untrustedInput;
 }
 
 /** Many HTTP clients send `{}` or `null` in place of an empty body. */

@@ -65,24 +65,27 @@ export function encodeInput(target: CallTarget, value: unknown): Uint8Array {
 export function createInputCheck(kind: CallKind, operations: ReadonlyMap<string, Operation>): InputCheck {
   return ({ name, input }, given) => {
     // A command that this node lacks has a newer version than the node, and is refused for that reason.
-    const target = { kind, name, schema: operations.get(name)?.schema };
-    if (target.schema === undefined) return { input };
+    const operation = operations.get(name);
+    if (operation === undefined) return { input, isChecked: true };
+    const target = { kind, name, schema: operation.schema };
+    if (target.schema === undefined)
+      return { input, isChecked: equalsBytes(input, inputCodec.encode(undefined)) };
     if (given === null) {
       // Even a rejection proves nothing: a schema that parses a string into a number rejects its own output.
       const again = runSchemaOnBytes(target, input, input);
       return equalsBytes(again, input)
-        ? { input }
+        ? { input, isChecked: true }
         : { rejection: again instanceof SmaltiError ? again : null };
     }
     const output = runSchemaOnBytes(target, given.length === 0 ? input : given, input);
     if (given.length > 0 && !equalsBytes(output, input)) {
       // The schemas differ. The client's may convert a unit or add a default that this node's only validates.
       const again = runSchemaOnBytes(target, input, input);
-      if (equalsBytes(again, input)) return { input };
+      if (equalsBytes(again, input)) return { input, isChecked: true };
       if (again instanceof SmaltiError && equalsBytes(output, given)) throw again;
     }
     if (output instanceof SmaltiError) throw output;
-    return { input: output };
+    return { input: output, isChecked: true };
   };
 }
 

@@ -13,13 +13,13 @@ export const CallFlag = {
   outside: 2,
   limited: 4,
   /**
-   * An HTTP body stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every
+   * The input of an HTTP request or a ticket holder stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every
    * body, and its leader then replaces any input with `undefined`.
    */
-  httpEmpty: 8,
+  emptyInput: 8,
   resent: 16,
-  /** An HTTP body is an input, which only a handler with a schema may receive. */
-  httpInput: 32,
+  /** Only a handler with a schema may receive this input of an HTTP request or a ticket holder. */
+  untrustedInput: 32,
   /** The node has accepted a `schemaOutput` by the rules of `defineMachine`, before the switch. */
   checked: 64,
 } as const;

@@ -109,7 +109,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly electionMinMs: number | undefined;
   readonly notifyKeyspaceEvents: string | undefined;
   readonly sentinelNames: readonly string[] | undefined;
-  readonly requireCheckedInput: boolean | undefined;
   readonly clientQueryTimeoutMs: number | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
@@ -153,7 +152,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
     this.sentinelNames = settings.sentinelNames;
     this.#settings = settings;
-    this.requireCheckedInput = this.#settings.requireCheckedInput;
     this.clientQueryTimeoutMs = this.#settings.clientQueryTimeoutMs;
     this.#deps = deps;
     this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);
@@ -398,7 +396,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       await this.#machineHost.close();
     });
     await this.#machineHost.open(withSpace, signal);
-    if (servers.http !== null) this.#machineHost.warnOfUncheckedInput(servers.tickets !== null, logger);
     if (hasOpener) await this.#openArchive(settings, platform);
     if (isSnapshotStateMachine(this.checkedMachine)) checkpoints = await opened.openCheckpoints();
     const leases = checkpoints && new WatchedLeases(checkpoints, platform.clock);

@@ -1,27 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  type AnyCheckedMachine,
-  type AnyStateMachine,
-  type Logger,
-  onAbort,
-  SmaltiError,
-} from '@smalti/core';
-import {
-  abortedError,
-  CheckedMachine,
-  type ClosePorts,
-  inputCheckOf,
-  serviceOf,
-} from '@smalti/core/internal';
+import { type AnyCheckedMachine, type AnyStateMachine, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError, CheckedMachine, type ClosePorts } from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
 import { makeDirectory } from '../data-directory/create.ts';
 import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { NODE_FOLDERS } from '../data-directory/layout.ts';
-import { isKeyspace, type MachineOpener } from '../machine/node-machine.ts';
+import type { MachineOpener } from '../machine/node-machine.ts';
 import { createMachine, markUsed, openMachine } from '../settings/machine-setting.ts';
-import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 
 /** Creates or opens the one state machine of a node, and closes it if no group has taken it over. */
@@ -78,29 +65,6 @@ export class MachineHost {
       markUsed(await openMachine(opener, { id, directory }, this.#ports).finally(unlisten)),
     );
     if (signal?.aborted) throw aborted();
-  }
-
-  /**
-   * Warns if clients can bypass the schemas while `requireCheckedInput` is unset. Call it after {@link open},
-   * if the node serves clients.
-   */
-  warnOfUncheckedInput(acceptsTickets: boolean, logger: Logger): void {
-    const { requireCheckedInput, origin } = this.#settings;
-    const { inner } = this.machine;
-    // The leader of a service checks every input itself.
-    if (serviceOf(inner) !== undefined) return;
-    const name = settingName(this.#settings, 'requireCheckedInput');
-    const isDefined = inputCheckOf(inner.commands) !== undefined;
-    if (isDefined && acceptsTickets && requireCheckedInput === undefined) {
-      const off = origin === 'options' ? 'it to false' : 'SMALTI_REQUIRE_CHECKED_INPUT=false';
-      logger.warn(
-        `a ticket holder can bypass the schemas of ${inner.descriptor.name} by calling as a client of release 0.5.0 does, and invalid input can stop every node: give each command a schema, and turn on ${name}. Set ${off} while such clients need schemas that change their input`,
-      );
-    } else if (!isDefined && !isKeyspace(inner) && requireCheckedInput === true) {
-      logger.warn(
-        `${name} has no effect, because the codecs of ${inner.descriptor.name} do not come from this release's defineMachine: check the input in commands.decode and queries.decode`,
-      );
-    }
   }
 
   /** Closes the state machine unless its group has, and removes a temporary directory. Idempotent. */

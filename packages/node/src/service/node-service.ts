@@ -102,8 +102,6 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly notifyKeyspaceEvents?: string | undefined;
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
   readonly sentinelNames?: readonly string[] | undefined;
-  /** True to refuse the calls of clients that a defined machine's schemas cannot check. */
-  readonly requireCheckedInput?: boolean | undefined;
   /**
    * The time limit of a client's query of a custom machine, in milliseconds; 0 for none. The default depends
    * on the machine.

@@ -59,6 +59,12 @@ export const flag: Check<boolean> = (value) => {
   return parsed;
 };
 
+/** Accepts a switch that can only confirm the default. */
+export const alwaysOn: Check<true> = (value) => {
+  if (!flag(value)) throw new RangeError('cannot be turned off: remove this setting');
+  return true;
+};
+
 export const object: Check<object> = (value) => {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new RangeError('must be an object');

@@ -566,8 +566,8 @@ export const SETTINGS = {
   requireCheckedInput: {
     flag: 'require-checked-input',
     option: 'requireCheckedInput',
-    type: booleanType,
-    help: "Refuse a client's call of a machine from defineMachine if this node cannot check the input against the call's schema, as with some calls of clients up to release 0.5.0. By default the node runs such a call, and logs a warning.",
+    type: { check: checks.alwaysOn, ts: 'boolean' },
+    help: "Changes nothing, because a node always refuses a client's input that it cannot check against the call's schema. The value false is refused.",
   },
   clientQueryTimeoutMs: {
     flag: 'client-query-timeout',

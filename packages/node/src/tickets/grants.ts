@@ -57,6 +57,49 @@ export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): Ticke
   return value;
 }
 
+/**
+ * The grants that `issueTicket` takes. Each list holds whole names, and prefixes in the form
+ * `{ prefix: 'cart:ada:' }`. Neither may contain `*`, so that a name which comes from a user stays one name.
+ */
+export type IssuedGrants = {
+  readonly [Name in keyof TicketGrants]: TicketGrants[Name] extends boolean | undefined
+    ? TicketGrants[Name]
+    : readonly (string | { readonly prefix: string })[];
+};
+
+/**
+ * Converts {@link IssuedGrants} to the grants in a ticket, where a prefix ends with `*`.
+ * @throws RangeError that states the violated rule.
+ */
+export function encodeGrants(value: unknown): TicketGrants {
+  if (!isOptionsObject(value)) return checkGrants(value, 'refuse');
+  const grants = Object.entries(value).map(([name, given]) => {
+    const hasPatterns = GRANTS[name as keyof TicketGrants]?.kind === 'patterns' && Array.isArray(given);
+    return [name, hasPatterns ? Array.from(given, (entry) => toPattern(name, entry)) : given];
+  });
+  return checkGrants(Object.fromEntries(grants), 'refuse');
+}
+
+function toPattern(grant: string, entry: unknown): string {
+  const isPrefix = isOptionsObject(entry) && Object.keys(entry).join() === 'prefix';
+  const text: unknown = isPrefix ? Reflect.get(entry, 'prefix') : entry;
+  if (typeof text !== 'string')
+    throw new RangeError(
+      `must set ${grant} to a list of names and prefixes, such as ['prices', { prefix: 'cart:' }]`,
+    );
+  const shown = JSON.stringify(text.slice(0, 200));
+  if (text.includes('*'))
+    throw new RangeError(
+      `must not have * in a name, but ${grant} has ${shown}: write a prefix as { prefix: 'cart:' }, and refuse or encode a * that comes from a user`,
+    );
+  // UTF-8 replaces a lone surrogate, so the grant would match another name.
+  if (/\p{Surrogate}/u.test(text))
+    throw new RangeError(
+      `must not have a lone surrogate in a name, but ${grant} has ${shown}: use well-formed text`,
+    );
+  return isPrefix ? `${text}*` : text;
+}
+
 function isPattern(pattern: unknown): boolean {
   return typeof pattern === 'string' && !pattern.slice(0, -1).includes('*');
 }

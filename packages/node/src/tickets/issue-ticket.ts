@@ -1,10 +1,10 @@
 /** Issues tickets as JSON Web Tokens. `jose` is loaded lazily, when the first ticket is handled. */
-import type { OptionNames, TicketClaims, TicketGrants } from '@smalti/core';
+import type { OptionNames, TicketClaims } from '@smalti/core';
 import * as checks from '../settings/checks.ts';
 import { checked } from '../settings/flag-values.ts';
 import { decodeText } from '../settings/text-encoding.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import { checkGrants } from './grants.ts';
+import { encodeGrants, type IssuedGrants } from './grants.ts';
 import { GRANTS_CLAIM } from './jwt-validator.ts';
 import { MAX_TICKET_LENGTH } from './ticket.ts';
 import { signingKeyIn, type TicketKey } from './ticket-keys.ts';
@@ -23,8 +23,11 @@ export interface IssueTicketOptions {
   readonly key: string | Uint8Array | undefined;
   /** Identifies the holder, such as a user id. */
   readonly subject: string;
-  /** The rights of the holder. Everything that is not granted is denied. */
-  readonly grants: TicketGrants;
+  /**
+   * The rights of the holder, as in `{ read: ['prices'], write: [{ prefix: 'cart:ada:' }] }`. Everything that
+   * is not granted is denied. A name or prefix with `*` is refused, and the empty prefix matches every name.
+   */
+  readonly grants: IssuedGrants;
   /**
    * The lifetime in milliseconds, or a string such as `1h`. The expiry is rounded up to a whole second.
    * Default: 15 minutes.
@@ -71,7 +74,7 @@ export async function issueTicket(options: IssueTicketOptions): Promise<string> 
   const { key, subject, grants, ttlMs = DEFAULT_TICKET_TTL_MS, audience, issuer } = options;
   const claims = {
     subject: checked(where('subject'), subject, checks.text),
-    grants: checked(where('grants'), grants, (value) => checkGrants(value, 'refuse')),
+    grants: checked(where('grants'), grants, encodeGrants),
     expiresAt: Date.now() + checked(where('ttlMs'), ttlMs, ticketTtl),
     ...(issuer === undefined ? {} : { issuer: checked(where('issuer'), issuer, checks.text) }),
   };
@@ -105,6 +108,6 @@ export async function signTicket(
   if (issuer !== undefined) token.setIssuer(issuer);
   const ticket = await token.sign(key);
   if (ticket.length <= MAX_TICKET_LENGTH) return ticket;
-  const rule = `would have ${ticket.length} characters, but the limit is ${MAX_TICKET_LENGTH}: grant a prefix, such as orders:*, instead of many names`;
+  const rule = `would have ${ticket.length} characters, but the limit is ${MAX_TICKET_LENGTH}: grant a prefix instead of many names`;
   throw new UsageError('the ticket', undefined, rule);
 }

@@ -171,6 +171,16 @@ describe('issueTicket', () => {
     expect(expiresAt).toBeLessThanOrEqual(Date.now() + lifeMs + 1_000);
   });
 
+  it('writes a prefix with a final star', async () => {
+    const grants = { read: ['😀', { prefix: 'cart:' }], lock: [{ prefix: '' }], queries: true };
+    const ticket = await issueTicket({ ...claims, key: SECRET, grants });
+    expect((await validate(SECRET, ticket)).grants).toEqual({
+      read: ['😀', 'cart:*'],
+      lock: ['*'],
+      queries: true,
+    });
+  });
+
   it.each([
     [{ key: undefined }, /key: must be a non-empty string/],
     [{ key: 'a-short-secret' }, /^issueTicket: key: must contain secrets/],
@@ -180,7 +190,12 @@ describe('issueTicket', () => {
     [{ ttlMs: 60 }, /must be a duration from 1s/],
     [{ grants: { raed: ['a'] } }, /include raed/],
     [{ grants: { read: 'a' } }, /set read to a list of names/],
-    [{ grants: { read: ['a*b'] } }, /only at the end/],
+    [{ grants: { read: ['a*b'] } }, /must not have \* in a name, but read has "a\*b"/],
+    [{ grants: { put: ['inbox:*'] } }, /write a prefix as/],
+    [{ grants: { join: [{ prefix: 'a*' }] } }, /must not have \* in a name/],
+    [{ grants: { read: ['inbox:\ud800'] } }, /lone surrogate/],
+    [{ grants: { read: [{ prefix: undefined }] } }, /list of names and prefixes/],
+    [{ grants: { read: [{ prefix: 'a', suffix: 'b' }] } }, /list of names and prefixes/],
     [{ grants: { read: ['a'.repeat(7_000)] } }, /the limit is 8192/],
   ])('refuses invalid options (%#)', async (options, message) => {
     const issued = issueTicket({ ...claims, key: SECRET, ...(options as object) });

@@ -58,12 +58,17 @@ function checkCall(
   given: Uint8Array | null,
 ): unknown {
   if (inputChecker === null) return sent;
-  if (serviceHooks === null) return inputChecker.checked(kind, sent, given);
+  if (serviceHooks === null) return inputChecker.checked(kind, sent, origin, given);
   // This comes first, so that no schema runs for a call that only members may make.
   const call = serviceHooks.fromOutside(kind, sent as DefinedCall, origin, given);
   const hasServiceForm = bytes[0] === 0;
   if (hasServiceForm || serviceHooks.logsWrites) return call;
   // Until the switch, the clients of a defined machine keep its rules. The checker returns the schema's
   // output, so `given` is dropped.
-  return serviceHooks.fromOutside(kind, inputChecker.checked(kind, sent, given) as DefinedCall, origin, null);
+  return serviceHooks.fromOutside(
+    kind,
+    inputChecker.checked(kind, sent, origin, given) as DefinedCall,
+    origin,
+    null,
+  );
 }

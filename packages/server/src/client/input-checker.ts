@@ -1,16 +1,12 @@
 import { type Logger, SmaltiError } from '@smalti/core';
-import { type DefinedCall, type InputVerdict, inputCheckOf, serviceOf } from '@smalti/core/internal';
+import { type CallOrigin, type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core/internal';
 import { checkedMachineOf, type NodeService } from '@smalti/node/internal';
-
-const SETTING_NAME = 'requireCheckedInput (--require-checked-input)';
-const ADVICE =
-  'upgrade a client of release 0.5.0 or older, and pass plain data of at most half of maxCommandBytes';
 
 /** Checks the calls of clients with the schemas of this node's defined machine. */
 export class InputChecker {
   readonly #service: NodeService;
   readonly #logger: Logger;
-  readonly #loggedWarnings = new Set<string>();
+  readonly #loggedSubjects = new Set<string>();
 
   constructor(service: NodeService, logger: Logger) {
     this.#service = service;
@@ -21,9 +17,14 @@ export class InputChecker {
    * Returns the call to run. The call of a hand-written machine is returned as it is.
    *
    * @param given the input before the client's schema, if the client has sent it.
-   * @throws SmaltiError `BAD_OPTION` or `ENCODING`.
+   * @throws SmaltiError `BAD_OPTION` or `ENCODING`, and `DENIED` for a ticket holder's input without a schema.
    */
-  checked(kind: 'command' | 'query', decoded: unknown, given: Uint8Array | null = null): unknown {
+  checked(
+    kind: 'command' | 'query',
+    decoded: unknown,
+    { caller }: CallOrigin,
+    given: Uint8Array | null,
+  ): unknown {
     const { inner } = checkedMachineOf(this.#service);
     const check = inputCheckOf(kind === 'command' ? inner.commands : inner.queries);
     if (check === undefined) return decoded;
@@ -36,34 +37,33 @@ export class InputChecker {
       this.#logException(subject, error as SmaltiError);
       throw error;
     }
-    if ('input' in verdict) return verdict.input === call.input ? call : { ...call, input: verdict.input };
-    const { rejection } = verdict;
-    const why = `the client did not send its original input, and the schema ${rejection === null ? 'changes' : 'rejects'} the input that it sent`;
-    if (this.#service.requireCheckedInput !== true) {
-      const refusal =
-        serviceOf(inner) === undefined
-          ? `Set ${SETTING_NAME} to refuse such calls`
-          : 'The service will refuse such calls once the group reaches the version logWritesSince';
-      // The issues are left out, because they may quote the input.
-      this.#warnOnce(`a call of ${subject} passed unchecked, because ${why}: ${ADVICE}. ${refusal}`);
-      return call;
+    const outcome = kind === 'command' ? 'not-applied' : 'none';
+    if ('input' in verdict) {
+      if (caller !== null && !verdict.isChecked) {
+        const why =
+          verdict.isChecked === false ? 'has no schema' : 'was defined with an older release of Smalti';
+        const advice =
+          verdict.isChecked === false ? 'declare a schema, or send no input' : "upgrade the machine's module";
+        throw new SmaltiError(
+          'DENIED',
+          `${subject} ${why}, so it takes no input from a ticket holder: ${advice}`,
+          { outcome },
+        );
+      }
+      return verdict.input === call.input ? call : { ...call, input: verdict.input };
     }
+    const { rejection } = verdict;
     if (rejection !== null) this.#logException(subject, rejection);
-    const text = `${rejection?.message ?? `cannot check the input for ${subject}`}. The node has ${SETTING_NAME}, ${why}. If the input is valid, ${ADVICE}`;
-    throw new SmaltiError('BAD_OPTION', text, {
-      outcome: kind === 'command' ? 'not-applied' : 'none',
-      details: rejection?.details ?? {},
-    });
+    const text =
+      `${rejection?.message ?? `cannot check the input for ${subject}`}. The client did not send its original ` +
+      `input, and the schema ${rejection === null ? 'changes' : 'rejects'} the input that it sent. If the input ` +
+      'is valid, pass it as plain data of at most half of maxCommandBytes';
+    throw new SmaltiError('BAD_OPTION', text, { outcome, details: rejection?.details ?? {} });
   }
 
   #logException(subject: string, { cause }: SmaltiError): void {
-    if (cause !== undefined)
-      this.#warnOnce(`the schema of ${subject} failed on a client's input`, { error: cause });
-  }
-
-  #warnOnce(text: string, fields: Record<string, unknown> = {}): void {
-    if (this.#loggedWarnings.has(text)) return;
-    this.#loggedWarnings.add(text);
-    this.#logger.warn(text, fields);
+    if (cause === undefined || this.#loggedSubjects.has(subject)) return;
+    this.#loggedSubjects.add(subject);
+    this.#logger.warn(`the schema of ${subject} failed on a client's input`, { error: cause });
   }
 }

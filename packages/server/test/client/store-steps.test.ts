@@ -1,4 +1,5 @@
 import { type OutgoingRequest, PROTOCOL_VERSION, type Reply } from '@smalti/client/internal';
+import { anyInput } from '@smalti/config/any-input';
 import { cursor, SmaltiError, silentLogger } from '@smalti/core';
 import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core/internal';
 import { defineService, mapOf } from '@smalti/machine';
@@ -20,15 +21,21 @@ const machine = defineService({
   name: 'test/pages',
   state: { values: mapOf<number>() },
   commands: {
-    set({ values }, entries: Record<string, number>) {
-      for (const [key, value] of Object.entries(entries)) values.set(key, value);
+    set: {
+      schema: anyInput<Record<string, number>>(),
+      run({ values }, entries) {
+        for (const [key, value] of Object.entries(entries)) values.set(key, value);
+      },
     },
     refuse: (_state, _input: undefined, { reject }) => reject('REFUSED'),
   },
   queries: {
-    get({ values }, key: string, { reject }) {
-      const value = values.get(key) ?? 0;
-      return value < 0 ? reject('NEGATIVE') : value;
+    get: {
+      schema: anyInput<string>(),
+      run({ values }, key, { reject }) {
+        const value = values.get(key) ?? 0;
+        return value < 0 ? reject('NEGATIVE') : value;
+      },
     },
   },
 });

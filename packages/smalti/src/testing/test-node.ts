@@ -173,7 +173,7 @@ export class TestNode {
         autoInit: true,
         voters: oddAtMost(peers.length),
       }),
-      ...(options.plugins?.ticketValidator && { passwords: [TEST_PASSWORD], requireCheckedInput: false }),
+      ...(options.plugins?.ticketValidator && { passwords: [TEST_PASSWORD] }),
       // Disable the commit delay, because followers must learn of a commit even while the virtual clock is
       // stopped.
       timing: { ...settings.timing, commitDelayMs: 0 },

@@ -336,11 +336,11 @@ describe('the Socket.IO adapter with many namespaces', () => {
   });
 
   it.each([
-    ['all namespaces', ['/*'], 0],
-    ['one namespace', ['/', '/#*'], 1],
-  ])('works with a ticket for %s', async (_scope, paths, maxOwnTopics) => {
+    ['all namespaces', '/', 0],
+    ['one namespace', '/#', 1],
+  ])('works with a ticket for %s', async (_scope, path, maxOwnTopics) => {
     const name = randomUUID();
-    const grants = { write: paths.map((path) => `${name}#${path}`) };
+    const grants = { write: [`${name}#/`, { prefix: `${name}#${path}` }] };
     const ticket = await issueTicket({ key: ticketKey, subject: 'web', grants });
     const limited = await connectSmalti(first.servers.http as string, { ticket, logger });
     onTestFinished(() => limited.close());

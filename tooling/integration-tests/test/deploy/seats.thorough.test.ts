@@ -11,7 +11,7 @@ const DOCKERFILE = join(ROOT, 'apps/seats/Dockerfile');
 const IMAGE = 'localhost/seats';
 const CONNECT = `
   import { connectService, issueTicket } from 'smalti';
-  const grants = { command: ['*'], query: ['*'] };
+  const grants = { commands: true, queries: true };
   const ticket = await issueTicket({ key: process.env.SMALTI_TICKET_KEY, subject: 'Ada', grants });
   await using client = await connectService('127.0.0.1:8001', { ticket, timeoutMs: 60_000 });`;
 

@@ -36,7 +36,7 @@ it('a greedy ticket holder fails no call of the backend, causes no election and 
   const before = await terms();
   await using held = await backend.lock('backend').acquire();
 
-  const own = ['own:*'];
+  const own = [{ prefix: 'own:' }];
   const grants = { read: ['prices', 'banner'], write: [...own, 'shared'], lock: own, put: own };
   const holder = new Program([await issueTicket({ key, subject: 'ada', grants }), ...addresses], {
     program: join(import.meta.dirname, '../../processes/greedy-holder.ts'),

@@ -36,9 +36,11 @@ export interface DefinedCall {
 
 /**
  * A schema either yields the input for the handler, or cannot vouch for a call. `rejection` is null if it
- * only changes the input.
+ * only changes the input. `isChecked` is false if there is an input but no schema; release 0.8.0 omits it.
  */
-export type InputVerdict = { readonly input: Uint8Array } | { readonly rejection: SmaltiError | null };
+export type InputVerdict =
+  | { readonly input: Uint8Array; readonly isChecked?: boolean }
+  | { readonly rejection: SmaltiError | null };
 
 /**
  * Checks a client's call with this node's schema.

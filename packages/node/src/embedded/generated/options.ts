@@ -58,7 +58,7 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveLayout?: 'auto' | '2';
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
-  /** Refuse a client's call of a machine from defineMachine if this node cannot check the input against the call's schema, as with some calls of clients up to release 0.5.0. By default the node runs such a call, and logs a warning. */
+  /** Changes nothing, because a node always refuses a client's input that it cannot check against the call's schema. The value false is refused. */
   readonly requireCheckedInput?: boolean;
   /** How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. A service ignores this setting: its queries have the same time limit as its commands. Default: 2000 for a machine from defineMachine, and 0 for a hand-written one. */
   readonly clientQueryTimeoutMs?: number | string;

@@ -2,6 +2,7 @@
  * Declares the simulated service. Its handlers report each run to an observer, which real handlers must not
  * do.
  */
+import { anyInput } from '@smalti/config/any-input';
 import {
   type CommandContext,
   defineMachine,
@@ -186,10 +187,17 @@ export function createPredecessor(observer?: HandlerObserver) {
   return defineMachine({
     name: NAME,
     state: STATE,
-    commands: { fill, probe, change: { schema: callNumber, run } },
+    commands: {
+      fill,
+      probe: { schema: anyInput<[string, unknown]>(), run: probe },
+      change: { schema: callNumber, run },
+    },
     queries: {
-      select: (state, selection: Selection) => ({ text: select(state, selection) }),
-      probes: listProbes,
+      select: {
+        schema: anyInput<Selection>(),
+        run: (state, selection: Selection) => ({ text: select(state, selection) }),
+      },
+      probes: { schema: anyInput<string>(), run: listProbes },
     },
   });
 }
@@ -221,7 +229,7 @@ export function createService({ edition, version, cards, sendMail }: Code, obser
     run.reason = failure[0];
     return failure[2](context);
   };
-  const added = { sweep: handler('sweep') };
+  const added = { sweep: { schema: anyInput<unknown>(), run: handler('sweep') } };
   const ofCards = declareCards(cards);
   const ofMails = declareMails(sendMail);
   return defineService({
@@ -248,33 +256,44 @@ export function createService({ edition, version, cards, sendMail }: Code, obser
           return { call, caller, index: at.index };
         },
       },
-      probe,
-      work(_state: State, cost: number, { at }: ServiceContext): number {
-        observer?.spend(cost);
-        return at.index;
+      probe: { schema: anyInput<[string, unknown]>(), run: probe },
+      work: {
+        schema: anyInput<number>(),
+        run(_state: State, cost: number, { at }: ServiceContext): number {
+          observer?.spend(cost);
+          return at.index;
+        },
       },
       /**
        * This handler differs from `work` only in its name, by which the leader tells quick calls from slow
        * ones.
        */
-      chore: (_state: State, cost: number) => observer?.spend(cost),
+      chore: { schema: anyInput<number>(), run: (_state: State, cost: number) => observer?.spend(cost) },
       ping: (_state: State, _input: undefined, { at }: ServiceContext): number => at.index,
-      inflate: ({ probes }: State, [key, length]: [string, number]) =>
-        void probes.set(key, 'v'.repeat(length)),
+      inflate: {
+        schema: anyInput<[string, number]>(),
+        run: ({ probes }: State, [key, length]: [string, number]) => void probes.set(key, 'v'.repeat(length)),
+      },
     },
     queries: {
       ...ofCards.queries,
-      select: (state, selection: Selection, { caller }) => ({
-        caller,
-        text: guarded(() => select(state, selection)),
-      }),
+      select: {
+        schema: anyInput<Selection>(),
+        run: (state, selection, { caller }) => ({
+          caller,
+          text: guarded(() => select(state, selection)),
+        }),
+      },
       delivered: ({ probes }) => probes.get('delivered'),
-      probes: listProbes,
-      work: (_state, cost: number) => observer?.spend(cost),
+      probes: { schema: anyInput<string>(), run: listProbes },
+      work: { schema: anyInput<number>(), run: (_state, cost) => observer?.spend(cost) },
       ping: (_state, _input: undefined) => 0,
-      endless({ recent }, id: number, { caller }) {
-        observer?.overrun({ name: 'endless', caller, id });
-        return guarded(() => recent.get('last'));
+      endless: {
+        schema: anyInput<number>(),
+        run({ recent }, id, { caller }) {
+          observer?.overrun({ name: 'endless', caller, id });
+          return guarded(() => recent.get('last'));
+        },
       },
     },
     repeat:

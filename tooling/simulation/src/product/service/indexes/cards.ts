@@ -1,4 +1,5 @@
 /** Declares the map `cards` of the simulated service, its indexes, and the handlers that use them. */
+import { anyInput } from '@smalti/config/any-input';
 import { RejectCommand } from '@smalti/core';
 import {
   type MachineMap,
@@ -107,11 +108,15 @@ export function declareCards({ declarations, observer }: CardCode = { declaratio
   return {
     state: { cards: declareMap(declarations) },
     commands: {
-      editCards: editor('command'),
+      editCards: withSchema(editor('command')),
       reviewCards: { internal: true as const, run: editor('scheduled command') },
     },
-    queries: { readCards: query('query'), followCards: query('live query') },
+    queries: { readCards: withSchema(query('query')), followCards: withSchema(query('live query')) },
   };
+}
+
+function withSchema<Run extends (state: never, input: never, context: never) => unknown>(run: Run) {
+  return { schema: anyInput<Parameters<Run>[1]>(), run };
 }
 
 function declareMap(declarations: readonly Declaration[]): MapDeclaration<Card> {
