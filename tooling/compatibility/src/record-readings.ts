@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFacts } from './recorded-group.ts';
 import {
@@ -36,7 +35,7 @@ export async function readArchive(
 }
 
 /** Reads the default state of an archive, its list, and each of several histories. */
-export async function readHistories(program: string, folder: string, archive: string): Promise<Reading[]> {
+async function readHistories(program: string, folder: string, archive: string): Promise<Reading[]> {
   const list = await readArchive(program, folder, archive, ['--list']);
   const listed = list.result as { cluster: string; history: string }[];
   const clusters = new Map(listed.map(({ history, cluster }) => [history, cluster]));
@@ -51,15 +50,14 @@ export function unpackArchives(release: Release, folder: string): void {
   for (const name of ['data.tar.gz', 'members.tar.gz']) unpack(recordedFile(release, name), folder);
 }
 
-/** Records what the command of `reader` lists and selects in the archives of `release`. */
-export async function recordReadings(release: Release, reader = release): Promise<void> {
+/** Records what the release's command lists and selects in its archives. */
+export async function recordReadings(release: Release): Promise<void> {
   using scratch = scratchFolder();
   unpackArchives(release, scratch.path);
-  const program = releasedProgram(reader, scratch.path);
+  const program = releasedProgram(release, scratch.path);
   const readings: Reading[] = [];
   for (const archive of ['archive', 'converting-archive', 'chores-archive', 'forked-archive'])
-    if (existsSync(join(scratch.path, archive)))
-      readings.push(...(await readHistories(program, scratch.path, archive)));
+    readings.push(...(await readHistories(program, scratch.path, archive)));
   const { point } = readFacts(release);
   if (point !== undefined)
     readings.push(
