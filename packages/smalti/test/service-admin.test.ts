@@ -262,23 +262,19 @@ describe('the input of an HTTP call', () => {
     expect(await send('POST /commands/follow', body)).toMatchObject(expected);
   });
 
-  it('causes one warning for each ignored part, without its value', async () => {
-    const warnings = () => warn.mock.calls.map(String).filter((text) => text.includes('ignored'));
+  it('is refused beside a part that the route would ignore', async () => {
     const { session } = await send('POST /sessions');
-    await send('POST /commands/follow', '{"id":1}', { 'smalti-session': session, 'smalti-number': '1' });
-    await send('POST /queries/ping?consistency=weak', null, { 'idempotency-key': '4711' });
-    expect(warnings()).toEqual([]);
-    const headers = { 'idempotency-key': '4711', 'smalti-number': '4711' };
-    for (const query of ['id=4711', '4711'])
-      expect(await send(`POST /commands/follow?${query}`, '{"id":1}', headers)).toMatchObject({
-        status: 200,
-      });
-    expect(warnings()).toEqual(
-      [/query string.*body/, /Idempotency-Key.*\/sessions/, /smalti-number.*\/sessions/].map((text) =>
-        expect.stringMatching(text),
-      ),
-    );
-    expect(warnings().join()).not.toContain('4711');
+    const key = { 'idempotency-key': '4711' };
+    const numbered = { ...key, 'smalti-session': session, 'smalti-number': '1' };
+    const responses = [
+      await send('POST /commands/follow', '{"id":1}', numbered),
+      await send('POST /queries/ping?consistency=weak', null, key),
+      await send('POST /commands/follow', '{"id":1}', key),
+      await send('POST /commands/follow', '{"id":1}', { 'if-match': '*' }),
+      await send('POST /commands/follow?id=1', '{"id":1}'),
+      await send('POST /queries/ping?id=1'),
+    ];
+    expect(responses.map(({ status }) => status)).toEqual([200, 200, 400, 400, 400, 400]);
   });
 });
 

@@ -42,11 +42,21 @@ export function parseLimit(context: Context<HttpEnv>, rows: string): number {
   return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
 }
 
+/** Returns the `name=value` parts of the query, as they were sent. */
+export function queryParts(context: Context<HttpEnv>): string[] {
+  const url = context.env.incoming.url ?? '';
+  const start = url.indexOf('?') + 1;
+  return start === 0
+    ? []
+    : url
+        .slice(start)
+        .split('&')
+        .filter((part) => part !== '');
+}
+
 /** Returns a binary query parameter as a latin1 string; null if it is absent. */
 export function binaryParameter(context: Context<HttpEnv>, name: string): string | null {
-  // A query may contain further question marks.
-  const query = (context.env.incoming.url ?? '').split('?').slice(1).join('?');
-  const found = query.split('&').find((each) => each.startsWith(`${name}=`));
+  const found = queryParts(context).find((each) => each.startsWith(`${name}=`));
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }
 
@@ -67,6 +77,9 @@ export function invalidParameter(name: string, text: string, expected: string): 
     `${name}=${JSON.stringify(text.slice(0, 40))}: must be ${expected}`,
   );
 }
+
+/** The parameters that {@link parseConsistency} reads. */
+export const CONSISTENCY_PARAMETERS = ['consistency', 'maxAge'];
 
 /**
  * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state.

@@ -12,7 +12,8 @@ import type { Tenant } from '../shares/tenant.ts';
 import { parseSequence } from './client-sessions.ts';
 import { awaitGroup, handleOf, withTracing } from './group-handles.ts';
 import { badRequest, HttpError } from './http-error.ts';
-import { parseConsistency } from './parameters.ts';
+import type { KnownParts } from './known-parts.ts';
+import { CONSISTENCY_PARAMETERS, parseConsistency } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 interface AcceptedCall {
@@ -28,6 +29,12 @@ export interface Answer {
   readonly result: unknown;
   readonly at: Cursor;
 }
+
+/** The parts of a request that {@link runCall} implements. */
+export const CALL_PARTS: Readonly<Record<'command' | 'query', KnownParts>> = {
+  command: { hasBody: true, repeat: 'session' },
+  query: { parameters: CONSISTENCY_PARAMETERS, hasBody: true, repeat: 'harmless' },
+};
 
 /**
  * The status of a failed call, by its reason. A handler's own reasons get 422, because proxies and clients

@@ -46,6 +46,8 @@ function taskGroup(context: Context<HttpEnv>, service: NodeService): TaskGroup {
   };
 }
 
+export const TASK_FILTER_PARAMETERS = ['name', 'state', 'prefix'] as const;
+
 export function parseTaskFilter(context: Context<HttpEnv>): TaskFilter {
   return {
     name: parseTextKey(context, 'name'),

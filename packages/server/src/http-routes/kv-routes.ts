@@ -5,8 +5,9 @@ import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { parseSequence } from '../http-requests/client-sessions.ts';
 import { awaitGroup, handleOf, setPositionHeaders, withTracing } from '../http-requests/group-handles.ts';
-import { badRequest, HttpError } from '../http-requests/http-error.ts';
-import { parseConsistency } from '../http-requests/parameters.ts';
+import { HttpError } from '../http-requests/http-error.ts';
+import { acceptsOnly } from '../http-requests/known-parts.ts';
+import { CONSISTENCY_PARAMETERS, parseConsistency } from '../http-requests/parameters.ts';
 import { computeEtag, isNotModified, parsePreconditions } from '../http-requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
@@ -17,6 +18,7 @@ import { noSuchPath } from './route-catalogue.ts';
 export const KEY_PATH_PREFIX = '/kv/';
 /** A longer value is sent in pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
+const WRITE_PARTS = { isConditional: true, repeat: 'session' } as const;
 
 /** `/kv/{key}`: raw bytes, linearizable by default, and conditional by ETag. */
 export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: number): Hono<HttpEnv> {
@@ -32,7 +34,7 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
     return context.req.path.startsWith(KEY_PATH_PREFIX) ? next() : Promise.reject(noSuchPath());
   });
 
-  app.get(`${KEY_PATH_PREFIX}*`, async (context) => {
+  app.get(`${KEY_PATH_PREFIX}*`, acceptsOnly({ parameters: CONSISTENCY_PARAMETERS }), async (context) => {
     const key = parseKey(context);
     const { signal } = context.req.raw;
     const consistency = parseConsistency(context);
@@ -54,21 +56,16 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
     return context.body(Buffer.from(result.value, 'latin1'));
   });
 
-  app.put(`${KEY_PATH_PREFIX}*`, async (context) => {
+  app.put(`${KEY_PATH_PREFIX}*`, acceptsOnly({ ...WRITE_PARTS, hasBody: true }), async (context) => {
     const key = parseKey(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
-    // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole
-    // value.
-    if (context.req.header('content-range') !== undefined) {
-      throw badRequest('Content-Range is not supported in a PUT: send the whole value');
-    }
     const plain = { when: 'always', expiry: 'never', get: false } as const;
     await writeInShare(context, key, { op: 'set', key, value, ...plain });
     context.header('etag', await computeEtag(value));
     return context.body(null, 204);
   });
 
-  app.delete(`${KEY_PATH_PREFIX}*`, async (context) => {
+  app.delete(`${KEY_PATH_PREFIX}*`, acceptsOnly(WRITE_PARTS), async (context) => {
     const key = parseKey(context);
     const result = await writeInShare(context, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();

@@ -5,6 +5,7 @@ import { type Context, Hono } from 'hono';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { checkWeakRead } from '../http-requests/group-handles.ts';
 import { notFoundText, parseJobIds, parseName, parseState } from '../http-requests/job-parameters.ts';
+import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { binaryParameter, parseLimit, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
@@ -43,10 +44,11 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
 
   const list = (
     path: string,
+    parameters: readonly string[],
     limitations: Limitations,
     read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
-    app.get(path, sameOriginOnly, async (context) => {
+    app.get(path, sameOriginOnly, acceptsOnly({ parameters: [...parameters, 'after'] }), async (context) => {
       await checkWeakRead(context, service);
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
       const notices: string[] = [];
@@ -79,9 +81,13 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     });
   };
 
-  list('/queues', QUEUE_LIMITATIONS, (context, from) => queuePage(from, binaryParameter(context, 'after')));
-  list('/queues/attention', [], (context, from) => problemQueuePage(from, binaryParameter(context, 'after')));
-  list('/jobs', QUEUE_LIMITATIONS, (context, from) => {
+  list('/queues', [], QUEUE_LIMITATIONS, (context, from) =>
+    queuePage(from, binaryParameter(context, 'after')),
+  );
+  list('/queues/attention', [], [], (context, from) =>
+    problemQueuePage(from, binaryParameter(context, 'after')),
+  );
+  list('/jobs', ['queue', 'state', 'id', 'limit'], QUEUE_LIMITATIONS, (context, from) => {
     const name = parseName(context, 'queue');
     const [id] = parseJobIds(context, 1) ?? [];
     if (id !== undefined) return singleJobPage(from, name, id);
@@ -91,13 +97,14 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     ];
     return jobPage(from, name, state, after, parseLimit(context, 'jobs'));
   });
-  list('/batches', [[5, 'batches need version 6']], (context, from) => {
+  list('/batches', ['batch', 'run', 'limit'], [[5, 'batches need version 6']], (context, from) => {
     const name = binaryParameter(context, 'batch');
     if (name !== null) return singleBatchPage(from, { name, run: parseBatchRun(context, 'run') ?? 0 });
     return batchPage(from, parseBatchRun(context, 'after'), parseLimit(context, 'batches'));
   });
   list(
     '/schedules',
+    ['schedule'],
     [
       [3, 'schedules do not run yet'],
       [4, 'recent runs are not recorded'],
@@ -105,14 +112,18 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     (context, from) =>
       schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
   );
-  list('/stored-schedules', [[4, 'stored schedules need version 5']], (context, from) =>
-    storedSchedulePage(from, parseName(context, 'queue'), {
-      after: binaryParameter(context, 'after'),
-      count: parseLimit(context, 'schedules'),
-      only: binaryParameter(context, 'schedule'),
-    }),
+  list(
+    '/stored-schedules',
+    ['queue', 'schedule', 'limit'],
+    [[4, 'stored schedules need version 5']],
+    (context, from) =>
+      storedSchedulePage(from, parseName(context, 'queue'), {
+        after: binaryParameter(context, 'after'),
+        count: parseLimit(context, 'schedules'),
+        only: binaryParameter(context, 'schedule'),
+      }),
   );
-  list('/locks', [[3, 'waiters are not recorded']], (context, from) =>
+  list('/locks', [], [[3, 'waiters are not recorded']], (context, from) =>
     lockPage(from, binaryParameter(context, 'after')),
   );
   return app;

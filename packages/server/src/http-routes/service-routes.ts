@@ -6,9 +6,10 @@ import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { setPositionHeaders } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
+import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
-import { type Answer, parseInput, runCall, withReason } from '../http-requests/service-calls.ts';
+import { type Answer, CALL_PARTS, parseInput, runCall, withReason } from '../http-requests/service-calls.ts';
 import { requireService } from '../http-requests/service-requests.ts';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
@@ -34,7 +35,7 @@ export function serviceRoutes(service: NodeService, shares: Shares, maxBodyBytes
   const unlimited = new Tenant(shares, () => {});
 
   for (const { kind, plural } of CALL_KINDS) {
-    app.post(`/${plural}/:name`, async (context) => {
+    app.post(`/${plural}/:name`, acceptsOnly(CALL_PARTS[kind]), async (context) => {
       const hooks = requireService(service);
       const name = context.req.param('name');
       const { ticket, tenant = unlimited } = context.var;

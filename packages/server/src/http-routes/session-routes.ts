@@ -4,6 +4,7 @@ import { Hono } from 'hono';
 import { sessionIdOf } from '../http-requests/client-sessions.ts';
 import { awaitGroup } from '../http-requests/group-handles.ts';
 import { HttpError } from '../http-requests/http-error.ts';
+import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { HANDSHAKE_MS } from '../shares/costs.ts';
 import { SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
@@ -13,7 +14,7 @@ import { SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
  */
 export function sessionRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.post('/sessions', async (context) => {
+  app.post('/sessions', acceptsOnly({ repeat: 'harmless' }), async (context) => {
     const group = await awaitGroup(service);
     const { ticket, tenant } = context.var;
     if (ticket === undefined) return context.json({ session: await group.openSession() }, 201);

@@ -5,6 +5,7 @@ import type { TaskListing } from '@smalti/node/view';
 import { Hono } from 'hono';
 import { hasToken } from '../http-requests/admin-token.ts';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
+import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { parseLimit } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
@@ -12,6 +13,7 @@ import {
   parseTaskFilter,
   parseTextKey,
   selectTasks,
+  TASK_FILTER_PARAMETERS,
 } from '../http-requests/service-requests.ts';
 
 /** Each read visits a bounded number of tasks, so this limit bounds the work for a filter that few match. */
@@ -29,7 +31,8 @@ type FoundTask = Awaited<ReturnType<SelectedTasks['page']>>['tasks'][number];
  */
 export function taskRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.get('/tasks', sameOriginOnly, async (context) => {
+  const parameters = [...TASK_FILTER_PARAMETERS, 'after', 'limit', 'timeout'];
+  app.get('/tasks', sameOriginOnly, acceptsOnly({ parameters }), async (context) => {
     const limit = parseLimit(context, 'tasks');
     const selected = selectTasks(context, service, parseTaskFilter(context));
     const showsInputs = hasToken(context, token);

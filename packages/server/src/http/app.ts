@@ -20,7 +20,6 @@ import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { checkAccess } from './check-access.ts';
 import { enforceShare } from './enforce-share.ts';
-import { warnOfIgnoredParts } from './ignored-parts.ts';
 
 /** The codes that an error response can have. The error counter starts at 0 for each of them. */
 const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -73,7 +72,6 @@ export function createApp(
   app.use((context, next) => (isCallerPath(service, context.req.path) ? callGuard(context, next) : next()));
   app.use(checkAccess(service, access, adminToken));
   if (usesKeyspace(service) || serviceOf(service.machine) !== undefined) {
-    app.use(warnOfIgnoredParts(logger));
     app.use(enforceShare(service, shares, maxValueBytes));
     app.route('/', sessionRoutes(service));
   }

@@ -289,7 +289,7 @@ describe('/kv/{key}', () => {
     ['/kv/%00%ff', '\0\xff'],
     ['/kv/..', '..'],
     ['/kv/%2e%2e/x', '../x'],
-    ['/kv/a%3Fb?c=d', 'a?b'],
+    ['/kv/a%3Fb?', 'a?b'],
     ['/kv/', ''],
     ['/kv/%C3%A9', '\xc3\xa9'],
     ['http://other.example/kv/a', 'a'],

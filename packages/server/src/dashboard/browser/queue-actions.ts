@@ -136,7 +136,9 @@ export class QueueActions {
 
   /** Returns the number of jobs or settings that have changed. */
   async #sendChange(path: string, selection = ''): Promise<number> {
-    const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${BULK_TIMEOUT_MS}`;
+    // A declared schedule is selected by its name alone.
+    const queue = path.startsWith('schedules/') ? '' : `&queue=${this.#queue.encodedName}`;
+    const url = `admin/${path}?timeout=${BULK_TIMEOUT_MS}${queue}${selection}`;
     const { changed, done } = await fetchJson<JobsChanged>(url, {
       method: 'POST',
       timeoutMs: BULK_TIMEOUT_MS + TIMEOUT_MARGIN_MS,

@@ -1,6 +1,7 @@
 import type { Logger } from '@smalti/core';
 import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
+import type { KnownParts } from '../../http-requests/known-parts.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 
 export interface AdminDeps {
@@ -11,9 +12,9 @@ export interface AdminDeps {
 
 /**
  * A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow
- * from this row.
+ * from this row. It accepts the parameter `timeout`, and otherwise only the parts that the row lists.
  */
-export interface AdminRoute<Service = NodeService> {
+export interface AdminRoute<Service = NodeService> extends KnownParts {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /**
    * The path as the reference shows it. `handle` reads a segment `{name}` with `context.req.param('name')`.

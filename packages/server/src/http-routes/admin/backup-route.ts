@@ -25,6 +25,7 @@ const activeBackups = new WeakMap<KvCheckpoints, number>();
 export const BACKUP_ROUTE: AdminRoute = {
   method: 'GET',
   path: '/admin/backup',
+  parameters: ['fresh', 'quorumTimeout'],
   answer:
     'A [backup](backups.md#over-http) with everything that was acknowledged before the request. If no checkpoint can be taken, for example without a majority, the node sends an older checkpoint, with the headers `smalti-stale: true` and `smalti-age-ms`. With `?fresh=true` the request fails instead, and with `?fresh=false` the node sends its newest existing checkpoint at once. `timeout=MS` limits the time without progress (default 60000), and `quorumTimeout=MS` the wait for a majority (default 5000, or `timeout` with `fresh=true`). The headers `smalti-index`, `smalti-term` and `smalti-bytes` describe the checkpoint.',
   handle: sendBackup,

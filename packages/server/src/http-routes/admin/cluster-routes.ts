@@ -31,6 +31,8 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/members',
+    parameters: ['force'],
+    hasBody: true,
     answer:
       'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. Omitted fields default ' +
       'to what the receiving node knows about the new one.',
@@ -43,6 +45,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'DELETE',
     path: '/admin/members/{ids}',
+    parameters: ['force'],
     answer:
       'Removes one member, or several comma-separated members in one change. `strangers` lists the given names that were not members.',
     async handle(context, service) {
@@ -70,12 +73,14 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/members/{ids}/promote',
+    parameters: ['force'],
     answer: 'Promotes learners to voters.',
     handle: (context, service) => changeRoles(context, requireGroup(service), 'promote'),
   },
   {
     method: 'POST',
     path: '/admin/members/{ids}/demote',
+    parameters: ['force'],
     answer: 'Demotes voters to learners.',
     handle: (context, service) => changeRoles(context, requireGroup(service), 'demote'),
   },
@@ -110,6 +115,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/transfer',
+    parameters: ['to'],
     answer: 'Transfers leadership to `?to=ID`, or to the most up-to-date voter.',
     async handle(context, service) {
       const group = requireGroup(service);
@@ -124,6 +130,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/skip/{index}',
+    hasBody: true,
     answer: 'Makes all nodes skip the command in that entry. The body is `{"reason"}`.',
     async handle(context, service) {
       const group = requireGroup(service);

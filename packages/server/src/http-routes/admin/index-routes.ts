@@ -21,6 +21,7 @@ export const INDEX_ROUTES: readonly AdminRoute[] = [
   {
     method: 'GET',
     path: '/admin/indexes/rows',
+    parameters: ['map', 'index', 'where', 'reverse', 'after', 'limit'],
     answer:
       'A [page of the rows](#rows-and-calls-for-operators) of `?map=NAME` in the order of `&index=INDEX`, which is a name or the fields joined by commas. `&where=JSON` gives values for the first fields, and `&reverse=true` reverses the order.',
     handle: sendIndexRows,
@@ -28,6 +29,7 @@ export const INDEX_ROUTES: readonly AdminRoute[] = [
   {
     method: 'POST',
     path: '/admin/indexes/drop',
+    parameters: ['map', 'index', 'unique'],
     answer:
       "Drops the index `&index=INDEX` of `?map=NAME`, or with `&unique=true` only its uniqueness. Responds with 409 if the leader's code declares it.",
     handle: dropIndex,

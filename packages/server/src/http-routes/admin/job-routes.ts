@@ -31,7 +31,7 @@ import type { AdminRoute } from './admin-route.ts';
 import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 
 /** A POST route that changes queues, jobs or schedules. */
-interface JobRoute extends Pick<AdminRoute, 'path' | 'answer'> {
+interface JobRoute extends Pick<AdminRoute, 'path' | 'parameters' | 'answer'> {
   /** Validates the request. A request for which this throws is not recorded in the audit log. */
   prepare(context: Context<HttpEnv>, service: KvService): Change;
 }
@@ -50,6 +50,7 @@ interface Change {
 const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   {
     path: '/admin/queues/pause',
+    parameters: ['queue'],
     answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
     prepare: (context, service) => planQueuePause(context, service, 'pause'),
   },
@@ -57,6 +58,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   // this is a route of its own.
   {
     path: '/admin/queues/pause-for',
+    parameters: ['queue', 'for'],
     answer:
       'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if the queue is already paused for longer.',
     prepare(context, service) {
@@ -70,11 +72,13 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/queues/resume',
+    parameters: ['queue'],
     answer: 'Lets workers take the jobs of `?queue=NAME` again.',
     prepare: (context, service) => planQueuePause(context, service, 'resume'),
   },
   {
     path: '/admin/queues/drain',
+    parameters: ['queue'],
     answer:
       'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare(context, service) {
@@ -94,6 +98,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/queues/delete',
+    parameters: ['queue'],
     answer: 'Deletes `?queue=NAME` with all its jobs, results, limits and schedules.',
     prepare(context, service) {
       const name = parseName(context, 'queue');
@@ -105,48 +110,57 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/jobs/retry',
+    parameters: ['queue', 'id', 'state'],
     answer:
       'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare: (context, service) => planJobChange(context, service, 'retry'),
   },
   {
     path: '/admin/jobs/delete',
+    parameters: ['queue', 'id', 'state'],
     answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'delete'),
   },
   {
     path: '/admin/jobs/cancel',
+    parameters: ['queue', 'id', 'state'],
     answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'cancel'),
   },
   {
     path: '/admin/schedules/run',
+    parameters: ['schedule'],
     answer: 'Adds a job for `?schedule=NAME` now, and returns its `id`.',
     prepare: (context, service) => planScheduleRun(context, service, declaredSchedule(context)),
   },
   {
     path: '/admin/schedules/delete',
+    parameters: ['schedule'],
     answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
     prepare: (context, service) => planScheduleDelete(context, service, declaredSchedule(context)),
   },
   {
     path: '/admin/stored-schedules/run',
+    parameters: ['queue', 'schedule'],
     answer: 'Adds a job for the stored schedule `?queue=NAME&schedule=ID` now, and returns its `id`.',
     prepare: (context, service) => planScheduleRun(context, service, storedSchedule(context)),
   },
   {
     path: '/admin/stored-schedules/pause',
+    parameters: ['queue', 'schedule'],
     answer: 'Stops the stored schedule `?queue=NAME&schedule=ID` from adding jobs.',
     prepare: (context, service) => planSchedulePause(context, service, true),
   },
   {
     path: '/admin/stored-schedules/resume',
+    parameters: ['queue', 'schedule'],
     answer:
       'Continues the stored schedule `?queue=NAME&schedule=ID`, and adds no jobs for the occurrences during the pause.',
     prepare: (context, service) => planSchedulePause(context, service, false),
   },
   {
     path: '/admin/stored-schedules/delete',
+    parameters: ['queue', 'schedule'],
     answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
     prepare: (context, service) => planScheduleDelete(context, service, storedSchedule(context)),
   },
@@ -154,10 +168,9 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
 
 /** The admin routes that need the built-in keyspace. */
 export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROUTE_DEFINITIONS.map(
-  ({ path, answer, prepare }) => ({
+  ({ prepare, ...route }) => ({
+    ...route,
     method: 'POST',
-    path,
-    answer,
     handle: (context, service) => runAudited(context, service, prepare(context, service)),
   }),
 );

@@ -2,6 +2,7 @@ import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { Hono } from 'hono';
 import { checkToken } from '../../http-requests/admin-token.ts';
 import { HttpError } from '../../http-requests/http-error.ts';
+import { acceptsOnly } from '../../http-requests/known-parts.ts';
 import { type HttpEnv, rawPath } from '../../http-requests/raw-path.ts';
 import type { AdminDeps, AdminRoute } from './admin-route.ts';
 import { BACKUP_ROUTE } from './backup-route.ts';
@@ -30,8 +31,11 @@ export const ADMIN_KEYSPACE_PATHS = new Set(
 export function adminRoutes(service: NodeService, token: string | null, deps: AdminDeps): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
-    for (const { method, path, handle } of routes)
-      app.on(method, toHonoPattern(path), (context) => handle(context, served, deps));
+    for (const route of routes) {
+      const { method, path, handle, parameters = [] } = route;
+      const guard = acceptsOnly({ ...route, parameters: [...parameters, 'timeout'] });
+      app.on(method, toHonoPattern(path), guard, (context) => handle(context, served, deps));
+    }
   };
   const readable = CLUSTER_ROUTES.filter(({ needs }) => needs === 'password');
   serve(readable, service);

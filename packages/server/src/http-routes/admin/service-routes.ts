@@ -10,7 +10,13 @@ import { badRequest, HttpError, toHttpError } from '../../http-requests/http-err
 import { parseLimit, parseTimeout } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import { readBody } from '../../http-requests/read-body.ts';
-import { parseInput, READ_BARRIER, runCall, withReason } from '../../http-requests/service-calls.ts';
+import {
+  CALL_PARTS,
+  parseInput,
+  READ_BARRIER,
+  runCall,
+  withReason,
+} from '../../http-requests/service-calls.ts';
 import { encodeTextKey, parseTextKey, requireService } from '../../http-requests/service-requests.ts';
 import type { AdminRoute } from './admin-route.ts';
 
@@ -35,6 +41,7 @@ export const SERVICE_ROUTES: readonly AdminRoute[] = [
   {
     method: 'GET',
     path: '/admin/rows',
+    parameters: ['map', 'prefix', 'after', 'limit'],
     answer:
       'A [page of the rows](#rows-and-calls-for-operators) of `?map=NAME` whose keys start with `&prefix=TEXT`, up to `&limit=N` (default 20, at most 100).',
     handle: sendRows,
@@ -51,8 +58,6 @@ async function sendRows(context: Context<HttpEnv>, service: NodeService): Promis
   const hooks = requireService(service);
   const [map, prefix = '', after] = ['map', 'prefix', 'after'].map((name) => parseTextKey(context, name));
   if (map === undefined) throw badRequest('the parameter map is missing: add ?map=NAME');
-  if (context.req.query('index') !== undefined)
-    throw badRequest('this route reads in the order of the keys: use /admin/indexes/rows for an index');
   const limit = parseLimit(context, 'rows');
   await passReadBarrier(context, service);
   requireMap(hooks, map);
@@ -95,6 +100,7 @@ function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', an
   return {
     method: 'POST',
     path: `/admin/${plural}/{name}`,
+    ...CALL_PARTS[kind],
     answer,
     async handle(context, service, { maxBodyBytes }) {
       const hooks = requireService(service);

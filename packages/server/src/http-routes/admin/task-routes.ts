@@ -8,14 +8,13 @@ import {
   parseTaskFilter,
   parseTextKey,
   selectTasks,
+  TASK_FILTER_PARAMETERS,
 } from '../../http-requests/service-requests.ts';
 import type { AdminRoute } from './admin-route.ts';
 import { runAudited, stopCondition } from './job-routes.ts';
 
 /** This limit exceeds the number of pending and failed occurrences that a repetition keeps. */
 const MAX_READ_OCCURRENCES = 100;
-
-const BULK_PARAMETERS = ['name', 'state', 'prefix', 'timeout'];
 
 /** The admin routes that control the scheduled tasks of a service. */
 export const TASK_ROUTES: readonly AdminRoute[] = [
@@ -42,6 +41,7 @@ function keyRoute(verb: 'retry' | 'run' | 'cancel', answer: string): AdminRoute 
   return {
     method: 'POST',
     path: `/admin/tasks/${verb}`,
+    parameters: ['key'],
     answer,
     async handle(context, service) {
       const [tasks, key] = [openTasks(context, service), parseTextKey(context, 'key')];
@@ -82,11 +82,12 @@ function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
   return {
     method: 'POST',
     path: `/admin/tasks/${verb}-all`,
+    parameters: TASK_FILTER_PARAMETERS,
     answer,
     async handle(context, service) {
       const filter = parseTaskFilter(context);
       const [selected, shouldStop] = [selectTasks(context, service, filter), stopCondition(context)];
-      checkBulkFilter(verb, filter, [...new URL(context.req.url).searchParams.keys()]);
+      checkBulkFilter(verb, filter);
       const selection = Object.entries(filter).flatMap(([field, value]) =>
         value === undefined ? [] : [`${field} ${printableKey(value)}`],
       );
@@ -122,14 +123,10 @@ function bulkRoute(verb: 'retry' | 'cancel', answer: string): AdminRoute {
   };
 }
 
-/** A forgotten or misspelt filter, or an unset shell variable, must not select more tasks. */
-function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter, parameters: readonly string[]): void {
-  const unknown = parameters.find((name) => !BULK_PARAMETERS.includes(name));
-  if (unknown !== undefined)
-    throw badRequest(`the parameter ${printableKey(unknown)} is unknown: use ${BULK_PARAMETERS.join(', ')}`);
-  for (const field of ['name', 'state', 'prefix'] as const)
-    if (parameters.includes(field) && !filter[field])
-      throw badRequest(`the parameter ${field} is empty: give a value, or omit it`);
+/** A forgotten filter, or an unset shell variable, must not select more tasks. */
+function checkBulkFilter(verb: 'retry' | 'cancel', filter: TaskFilter): void {
+  for (const field of TASK_FILTER_PARAMETERS)
+    if (filter[field] === '') throw badRequest(`the parameter ${field} is empty: give a value, or omit it`);
   if (Object.values(filter).every((value) => value === undefined))
     throw badRequest('select the tasks with name=NAME, state=STATE or prefix=TEXT');
   if (verb === 'retry' && filter.state === 'pending')

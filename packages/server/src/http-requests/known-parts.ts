@@ -1,0 +1,88 @@
+/*
+ * A route refuses a request with a part that it would ignore. A misspelt filter would otherwise select more
+ * rows, and a resent write would be applied twice.
+ */
+import type { Context, MiddlewareHandler } from 'hono';
+import { badRequest } from './http-error.ts';
+import { queryParts } from './parameters.ts';
+import type { HttpEnv } from './raw-path.ts';
+import { readBody } from './read-body.ts';
+
+/** The parts of a request that a route implements. */
+export interface KnownParts {
+  /** The names of the query parameters. */
+  readonly parameters?: readonly string[];
+  readonly hasBody?: boolean;
+  /** True if the route implements `If-Match` and `If-None-Match`. */
+  readonly isConditional?: boolean;
+  /**
+   * What a resent request does. With `session`, a client session can deduplicate it. With `harmless`, it
+   * needs no deduplication. By default, only a `GET` is harmless.
+   */
+  readonly repeat?: 'session' | 'harmless';
+}
+
+const SESSION_HEADERS = ['smalti-session', 'smalti-number', 'smalti-read'];
+const SESSION_ADVICE =
+  'open a client session with POST /sessions, and send the headers smalti-session and smalti-number';
+/** Many HTTP clients send `{}` or `null` in place of an empty body. */
+const EMPTY_BODY_PATTERN = /^\s*(?:\{\s*\}|null)?\s*$/;
+const MAX_EMPTY_BODY_BYTES = 16;
+
+/** Returns a middleware that responds with 400 to a request that has any other part. */
+export function acceptsOnly(known: KnownParts): MiddlewareHandler<HttpEnv> {
+  return async (context, next) => {
+    checkParameters(context, known);
+    if (context.req.method !== 'GET' && context.req.method !== 'HEAD') {
+      checkHeaders(context, known);
+      if (!known.hasBody && !(await isBodyEmpty(context)))
+        throw badRequest(`this route takes no body: remove it; ${describeParameters(known)}`);
+    }
+    await next();
+  };
+}
+
+function checkParameters(context: Context<HttpEnv>, known: KnownParts): void {
+  const seen = new Set<string>();
+  for (const part of queryParts(context)) {
+    const [name = ''] = part.split('=', 1);
+    const subject = `the parameter ${JSON.stringify(name.slice(0, 40))}`;
+    if (!known.parameters?.includes(name))
+      throw badRequest(`${subject} is unknown: ${describeParameters(known)}. In a path, write ? as %3F`);
+    if (name === part) throw badRequest(`${subject} has no value: write ${name}=VALUE, or omit it`);
+    if (seen.has(name)) throw badRequest(`${subject} is repeated: give it once`);
+    seen.add(name);
+  }
+}
+
+function describeParameters({ parameters = [], hasBody }: KnownParts): string {
+  const list = parameters.length === 0 ? 'no parameters' : `only the parameters ${parameters.join(', ')}`;
+  return `this route takes ${list}${hasBody ? ', and its input in the body' : ''}`;
+}
+
+function checkHeaders({ req }: Context<HttpEnv>, { isConditional, repeat }: KnownParts): void {
+  const has = (name: string): boolean => req.header(name) !== undefined;
+  const refuse = (names: readonly string[], why: string): void => {
+    const name = names.find(has);
+    if (name !== undefined) throw badRequest(`the header ${name} ${why}`);
+  };
+  if ((req.header('content-encoding') ?? 'identity').toLowerCase() !== 'identity')
+    refuse(['Content-Encoding'], 'is not supported: send the body without an encoding');
+  // RFC 9110, section 14.5: the partial content would replace the whole value.
+  refuse(['Content-Range'], 'is not supported: send the whole value');
+  if (repeat === 'harmless') return;
+  refuse(['If-Unmodified-Since'], 'is not supported: a write to a key takes If-Match with an ETag');
+  if (!isConditional) refuse(['If-Match', 'If-None-Match'], 'is supported only for keys: remove it');
+  const deduplicating = ['Idempotency-Key', ...SESSION_HEADERS];
+  if (repeat !== 'session')
+    refuse(deduplicating, 'is not supported on this route, so a resent request would run again: remove it');
+  else if (!has('smalti-session'))
+    refuse(deduplicating, `would not keep a resent write from being applied again: ${SESSION_ADVICE}`);
+}
+
+async function isBodyEmpty(context: Context<HttpEnv>): Promise<boolean> {
+  const { req } = context;
+  if (req.header('transfer-encoding') === undefined && !Number(req.header('content-length'))) return true;
+  const body = await readBody(context, MAX_EMPTY_BODY_BYTES).catch(() => null);
+  return body !== null && EMPTY_BODY_PATTERN.test(body.toString());
+}
