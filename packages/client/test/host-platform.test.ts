@@ -1,4 +1,5 @@
 import { mock } from 'node:test';
+import { format } from 'node:util';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { hostPlatform } from '../src/host/host-platform.ts';
 
@@ -42,4 +43,15 @@ it('timers fire and can be cancelled if they were faked before the import', asyn
   realTime.clearTimeout(realTime.setTimeout(cancelled, 1));
   await new Promise<void>((resolve) => realTime.setTimeout(resolve, 2));
   expect(cancelled).not.toHaveBeenCalled();
+});
+
+it("a user's text can neither start a line on the console nor control a terminal", async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const text = 'x\x1b[2J\nforged';
+  const { logger } = await hostPlatform(undefined, undefined);
+  logger.warn(text, { error: new Error(text, { cause: new Error(text) }) });
+  const output = format(...(warn.mock.calls[0] ?? []));
+  expect(output).toMatch(/^x%1B\[2J%0Aforged/);
+  expect(output).not.toMatch(/^forged|[^\n -~]/m);
 });

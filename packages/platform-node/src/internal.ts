@@ -2,6 +2,7 @@
 export { findLiveHolder } from './disk/directory-lock.ts';
 export { type Heap, processHeap } from './heap.ts';
 export { explainDenial } from './permission-model.ts';
+export { printable } from './printable.ts';
 export {
   clearImmediate,
   clearInterval,

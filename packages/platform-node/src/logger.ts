@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { type LogFields, type Logger, SmaltiError, silentLogger } from '@smalti/core';
+import { printable } from './printable.ts';
 
 /** A logger that takes the fields first, as pino does. */
 export interface FieldsFirstLogger {
@@ -36,7 +37,9 @@ function createStderrLogger(common: LogFields): Logger {
   const write = (level: string, message: string, fields?: LogFields): void => {
     const all = { ...common, ...fields };
     const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECT_OPTIONS)}`;
-    process.stderr.write(`smalti ${level}: ${message}${more}\n`);
+    // A user's text can be in the message, and in the stack of an error, whose lines are therefore indented.
+    const details = more.split('\n').map(printable).join('\n  ');
+    process.stderr.write(`smalti ${level}: ${printable(message)}${details}\n`);
   };
   return {
     debug: () => {},
@@ -49,7 +52,8 @@ function createStderrLogger(common: LogFields): Logger {
 
 /**
  * Writes warnings and errors to stderr, one line each, and drops the rest. It is the default logger, so that
- * problems which keep a node out of its group are visible without any configuration.
+ * problems which keep a node out of its group are visible without any configuration. Control characters are
+ * escaped, and only the indented stack of an error takes further lines.
  */
 export const stderrLogger: Logger = createStderrLogger({});
 
@@ -136,7 +140,7 @@ function wrapLogger(target: Methods, bound: LogFields): Logger {
     try {
       const method = METHODS_BY_LEVEL[level].find((name) => hasMethod(target, name));
       if (method === undefined) return;
-      const args = toArguments(message, { ...bound, ...fields });
+      const args = toArguments(printable(message), { ...bound, ...fields });
       const result: unknown = Reflect.apply(target[method] as () => unknown, target, args);
       if (result instanceof Promise) result.catch(() => {});
     } catch {

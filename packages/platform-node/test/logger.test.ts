@@ -2,7 +2,7 @@ import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { type LogFields, type Logger, silentLogger } from '@smalti/core';
 import { pino } from 'pino';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import winston from 'winston';
 import { nodePlatform, stderrLogger, toLogger } from '../src/index.ts';
 
@@ -101,4 +101,19 @@ it('takes false for silence, and null for the default', () => {
 
 it.each([0, 'debug', {}, { level: 'info' }])('rejects %j and names the option', (value) => {
   expect(() => toLogger(value as never)).toThrow(/^logger .*: must have a debug, info, warn or error method/);
+});
+
+it("escapes a user's text, so that it can neither start a line nor control a terminal", () => {
+  const text = 'x\x1b[2J\r\nsmalti error: forged\u2028';
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  stderrLogger.with({ name: text }).warn(text, { error: new Error(text, { cause: new Error(text) }) });
+  const output = write.mock.calls.join('');
+  write.mockRestore();
+  expect(output).toContain(String.raw`smalti warning: x\u001b[2J\u000d\nsmalti error: forged\u2028`);
+  expect(output.match(/^\S/gm)).toEqual(['s']);
+  expect(output).not.toMatch(/[^\n -~]/);
+
+  const warn = vi.fn();
+  toLogger({ warn }).warn('a\nb');
+  expect(warn.mock.calls).toEqual([['a\\nb']]);
 });

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { printable } from '@smalti/node/internal';
 
 /** The number of the level `warn` in a log line. */
 const WARN_LEVEL = 40;
@@ -17,7 +18,7 @@ export function formatNodeOutput(id: string, line: string, isStopping: boolean):
   const { node, level, time: _, msg, ...fields } = parseObject(line);
   if (node !== id || typeof level !== 'number') return `${id}  ${line}\n`;
   if (level < WARN_LEVEL || (level === WARN_LEVEL && isStopping)) return null;
-  let text = `${level === WARN_LEVEL ? 'warning' : 'error'}: ${String(msg)}`;
+  let text = `${level === WARN_LEVEL ? 'warning' : 'error'}: ${printable(String(msg))}`;
   let stacks = '';
   for (const [name, value] of Object.entries(fields)) {
     const stack: unknown = name === 'stack' ? value : Object(value).stack;
@@ -26,7 +27,10 @@ export function formatNodeOutput(id: string, line: string, isStopping: boolean):
   }
   // A stack starts with its error's message, which the log message may be too.
   text += stacks.replace(`\n${String(msg)}\n`, '\n');
-  return `${text.replace(/^/gm, `${id}  `)}\n`;
+  return text
+    .split('\n')
+    .map((each) => `${id}  ${printable(each)}\n`)
+    .join('');
 }
 
 function parseObject(line: string): Record<string, unknown> {

@@ -1,8 +1,19 @@
-import { type Clock, type Logger, type Random, SmaltiError, silentLogger, type Timer } from '@smalti/core';
+import {
+  type Clock,
+  type LogFields,
+  type Logger,
+  type Random,
+  SmaltiError,
+  silentLogger,
+  type Timer,
+} from '@smalti/core';
 import { runDetached } from '@smalti/core/internal';
 import { nodeDialer } from '#node-dialer';
 import type { ClientPlatform, Dial } from '../platform.ts';
 import { type HostTime, isFake, realTime } from './real-time.ts';
+
+/** The causes of an error can form a cycle. */
+const MAX_CAUSE_DEPTH = 3;
 
 interface HostWebSocket {
   binaryType: string;
@@ -87,11 +98,10 @@ export async function hostPlatform(
     bytes: (length) => host.crypto.getRandomValues(new Uint8Array(length)),
   };
   const sink = logger ?? host.console;
-  // The console prints every argument, even `undefined` or an empty object.
   const warn: Logger['warn'] = async (message, fields) => {
     try {
-      await (sink === host.console && Object.keys(fields ?? {}).length === 0
-        ? sink.warn?.(message)
+      await (sink === host.console
+        ? sink.warn?.(...consoleArguments(message, fields))
         : sink.warn?.(message, fields));
     } catch {
       // The line is lost. A broken logger must not stop the client.
@@ -105,6 +115,25 @@ export async function hostPlatform(
     // A socket serves all requests, and would keep the async context of the one that opens it.
     dial: (url, events) => runDetached(() => open(url, events)),
   };
+}
+
+/**
+ * A user's text must not forge a line, or control a terminal. The console prints a message and an error as
+ * they are, but escapes the strings in an object. It also prints an empty object.
+ */
+function consoleArguments(message: string, fields: LogFields = {}): [string, LogFields?] {
+  const text = message.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, encodeURIComponent);
+  return Object.keys(fields).length === 0 ? [text] : [text, withPlainErrors(fields)];
+}
+
+function withPlainErrors(fields: object, depth = 0): LogFields {
+  const entries = Object.entries(fields).map(([name, value]) => {
+    if (!(value instanceof Error)) return [name, value];
+    const { message, stack, cause } = value;
+    const plain = { ...value, message, stack, ...(cause !== undefined && { cause }) };
+    return [name, depth < MAX_CAUSE_DEPTH ? withPlainErrors(plain, depth + 1) : message];
+  });
+  return Object.fromEntries(entries);
 }
 
 function globalDialer({ WebSocket }: HostGlobals): Dial {
