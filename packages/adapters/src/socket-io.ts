@@ -37,11 +37,11 @@ export interface SocketIoAdapterOptions {
   readonly heartbeatTimeout?: number;
   /**
    * How many Socket.IO namespaces get topics of their own, at the cost of two subscriptions each. Any further
-   * namespaces share one pair of topics, and receive no messages from servers of release 0.3.0. Default 256
+   * namespaces share one pair of topics. Default 256
    * on a client, and no limit on a member.
    *
    * The messages of the namespaces that share topics are published twice, and reach every server that has any
-   * such namespace. The shared topics need a ticket for all namespaces, such as `socket.io#/*`. If a client's
+   * such namespace. The shared topics need a ticket for all namespaces, such as one with the prefix `socket.io#/`. If a client's
    * ticket grants only some namespaces, raise this option so that none has to share. A value of 512 can use
    * all of the client's 1,024 subscriptions.
    */

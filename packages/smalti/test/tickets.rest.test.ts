@@ -434,6 +434,7 @@ describe('a node', LONG_TIMEOUT, () => {
     [{ ticketAudience: 'a' }, /needs ticketKeyFile/],
     [{ ticketJwksUrl: 'https://127.0.0.1/', ticketAudience: 'a' }, /needs ticketIssuer/],
     [{ ticketJwksUrl: 'https://127.0.0.1/', ticketIssuer: 'a' }, /needs ticketAudience/],
+    [{ ticketKey: key, ticketIssuer: 'i', ticketClientId: 'a', ticketAudience: 'a' }, /ID tokens/],
     [{ ticketKey: key, ticketClientId: 'a' }, /^ticketClientId: needs ticketIssuer/],
     ...[
       'null',

@@ -35,7 +35,6 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     tls = null,
   } = settings;
   const copy = `${direction} ${redis.address}/${database ?? '*'} ${match ?? '*'}`;
-  for (const warning of settings.warnings) output.error(`warning: ${warning}\n`);
   const saved = loadState(stateFile, copy);
   const { resp, failures } =
     settings.resp === null

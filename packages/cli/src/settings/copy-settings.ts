@@ -28,8 +28,6 @@ export interface CopySettings
   /** True if the target may already have keys. */
   readonly replace: boolean;
   readonly stateFile: string;
-  /** Describes the parts of the URL that are ignored. */
-  readonly warnings: readonly string[];
 }
 
 const REDIS_PORT = '6379';
@@ -50,14 +48,13 @@ export function copySettings(
   flags: Flags,
 ): CopySettings {
   const { http, password = null, tls = null } = accessSettings(flags);
-  const { database, warnings, ...redis } = checked('URL', given, () => parseUrl(given), true);
+  const { database, ...redis } = checked('URL', given, () => parseUrl(given), true);
   const resp = readFlag<readonly string[]>(flags, 'resp', checks.redisAddresses, []);
   if (resp.length > 1) throw new UsageError('--resp', resp.join(), 'must be the address of one node');
   return {
     direction,
     redis,
     database,
-    warnings,
     http,
     password,
     tls,
@@ -70,7 +67,7 @@ export function copySettings(
   };
 }
 
-function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'database' | 'warnings'> {
+function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'database'> {
   const url = URL.parse(text);
   const invalid = (cause: string) => new RangeError(`must be ${URL_FORM}, but ${cause}`);
   if (!/^\s*rediss?:\/\//i.test(text)) throw invalid(findInvisibleTypo(text) ?? 'it starts with neither');
@@ -80,13 +77,14 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
       'its password contains /, ? or #: percent-encode them as %2F, %3F and %23, or put the password in REDISCLI_AUTH',
     );
   if (url === null || url.hostname === '') throw invalid('it does not have exactly one valid host and port');
+  const unused = describeUnusedPart(url);
+  if (unused !== null) throw invalid(unused);
   return {
     address: `${url.hostname}:${url.port || REDIS_PORT}`,
     user: decode(url.username) || null,
     password: decode(url.password) || process.env.REDISCLI_AUTH?.replace(/[\r\n]+$/, '') || null,
     tls: url.protocol === 'rediss:' ? { ca: null } : null,
     database: parseDatabase(url),
-    warnings: ignoredPartWarnings(url),
   };
 }
 
@@ -105,14 +103,14 @@ function parseDatabase({ pathname, searchParams }: URL): number | null {
 }
 
 /**
- * The warnings repeat no text of the URL. Even the name of a parameter may be the rest of a password that
- * contains `&` or `?`.
+ * Describes a part that the copy cannot honour, such as `?ssl=true`; null if there is none. The result repeats
+ * no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or `?`.
  */
-function ignoredPartWarnings({ searchParams, hash, username, password }: URL): string[] {
-  const hasOthers = [...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name));
-  const parts = hasOthers ? ['every query parameter except db'] : [];
-  if (hash !== '') parts.push('the text after #');
-  if (username !== '' && password === '' && !process.env.REDISCLI_AUTH)
-    parts.push('a user without a password');
-  return parts.map((part) => `${part} in the URL is ignored: the form is ${URL_FORM}`);
+function describeUnusedPart({ searchParams, hash, username, password }: URL): string | null {
+  if ([...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name)))
+    return 'it has a query parameter other than db: remove that parameter';
+  if (hash !== '') return 'it has text after #: remove that text';
+  if (!['', 'default'].includes(username) && password === '' && !process.env.REDISCLI_AUTH)
+    return 'it has a user without a password: write :PASSWORD before the @, or set REDISCLI_AUTH';
+  return null;
 }

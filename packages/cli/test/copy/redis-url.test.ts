@@ -7,7 +7,7 @@ import { copySettings } from '../../src/settings/copy-settings.ts';
 const parse = (url: string) => copySettings('export', url, { http: '127.0.0.1:1' });
 
 it.each(['/2', '?db=2', '/?DB=2', '?database=2', '/2?db=2'])('takes %s for database 2', (end) => {
-  expect(parse(`redis://:p@ss@cache${end}`)).toMatchObject({ database: 2, warnings: [] });
+  expect(parse(`redis://:p@ss@cache${end}`)).toMatchObject({ database: 2 });
 });
 
 it.each([
@@ -27,8 +27,8 @@ it.each([
   ['redis://cache?password=a&hunter', 'query parameter'],
   ['redis://cache?client-name=ada@home', 'query parameter'],
   ['redis://cache#hunter', 'after #'],
-])('warns about the ignored part of %s, without repeating it', (url, part) => {
-  expect(parse(url).warnings).toEqual([expect.stringMatching(`^(?!.*hunter).*${part}`)]);
+])('refuses the part of %s that it would ignore, without repeating it', (url, part) => {
+  expect(() => parse(url)).toThrow(new RegExp(`^(?!.*hunter).*${part}`));
 });
 
 it.each([

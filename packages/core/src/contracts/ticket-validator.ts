@@ -65,7 +65,6 @@ export interface TicketGrants {
   readonly join?: readonly string[];
   /**
    * The names of the queries that the holder may send to a service, or to a machine from `defineMachine`.
-   * Nodes up to release 0.5.0 ignore the grants `query` and `command`.
    */
   readonly query?: readonly string[];
   /**

@@ -154,6 +154,10 @@ function checkTickets(source: SettingsSource): void {
     if (keyed === null && values[name] !== undefined) throw source.error(name, undefined, needsKey);
   if (values.ticketClientId !== undefined && values.ticketIssuer === undefined)
     throw source.error('ticketClientId', undefined, `needs ${settingName(source, 'ticketIssuer')}`);
+  if (values.ticketClientId !== undefined && values.ticketClientId === values.ticketAudience) {
+    const rule = `equals ${settingName(source, 'ticketClientId')}, so the ID tokens of that client would count as tickets: choose another audience, or omit it`;
+    throw source.error('ticketAudience', values.ticketAudience, rule);
+  }
   if (values.ticketJwksUrl !== undefined)
     requireTicketClaims({ ...values, origin: source.origin }, source.where('ticketJwksUrl'));
   if (keyed === null && !hasPlugin && requireJoinTicket)
