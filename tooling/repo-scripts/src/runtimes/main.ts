@@ -15,6 +15,7 @@ import { freeAddress } from '@smalti/config/free-port';
 import { root } from '../turbo.ts';
 import { installInto } from './bundles.ts';
 import { tryNextJs } from './next-js.ts';
+import { tryPeers } from './peers.ts';
 import { isTemporary, node, project, run, words, write } from './project.ts';
 import { tryNextJsRecipe, tryPm2Recipe } from './recipes.ts';
 
@@ -129,6 +130,9 @@ const CASES: Readonly<Record<string, () => unknown>> = {
   },
   'bun client': () => tryClient('node_modules/.bin/bun'),
   'deno client': () => tryClient('node_modules/.bin/deno', 'run', '--allow-net'),
+  'node 22 peers': () => tryPeers('node 22'),
+  'bun peers': () => tryPeers('bun'),
+  'deno peers': () => tryPeers('deno'),
   'node:test, disk threads'() {
     const text = testFileSource(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()');
     run(node, ['--test', write('node.mjs', text)]);
