@@ -14,6 +14,7 @@ import { env, node, project } from './project.ts';
 
 const RUNTIMES = {
   node: [node],
+  // The script in .bin starts a child process, which would survive a kill.
   'node 22': [join(root, `tooling/node-22/node_modules/node-linux-${process.arch}/bin/node`)],
   bun: ['node_modules/.bin/bun'],
   deno: ['node_modules/.bin/deno', 'run', '-A'],
