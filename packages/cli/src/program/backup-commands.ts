@@ -68,6 +68,10 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
       '--group <id>',
       'the id of the old group, if the key it was bootstrapped with has been removed from the key file',
     )
+    .option(
+      '--plaintext-peers',
+      'look for running members without encryption first, as nodes with this flag do',
+    )
     .option('--dry-run', 'only show what the directory holds and what may be lost')
     .option('--yes <words>', 'the phrase that the prompt would ask for, for use in scripts');
   define(

@@ -51,7 +51,7 @@ export async function runRecover(
   const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun }, keys, warn);
   try {
     const survivor = await inspectSurvivor(old, nodeHasher);
-    const call = () => findRunningMembers(survivor, old.identity, settings.network, keys);
+    const call = () => findRunningMembers(survivor, old.identity, settings, keys);
     const running = await call();
     const findings = buildFindings(data, settings.id, survivor, running, successor);
     if (!json) output.out(showFindings(findings));

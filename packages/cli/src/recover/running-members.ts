@@ -9,19 +9,26 @@ import {
 import { nodePlatform } from '@smalti/platform-node';
 import { findRunning, type SurvivingReplica } from '@smalti/raft';
 import { wsTransport } from '@smalti/transport-ws';
+import type { RecoverSettings } from '../settings/backup-settings.ts';
 
 /** How long a member has to answer. This leaves time for TCP to retry a connection after a lost packet. */
 const ANSWER_TIMEOUT_MS = 3_000;
 
-/** Returns the members of the old cluster that respond at their last known addresses. */
+/**
+ * Returns the members of the old cluster that respond at their last known addresses, with or without TLS.
+ */
 export async function findRunningMembers(
   survivor: SurvivingReplica,
   self: StoreIdentity,
-  network: string,
+  { network, usual }: Pick<RecoverSettings, 'network' | 'usual'>,
   keys: readonly Uint8Array[],
 ): Promise<readonly PeerId[]> {
   const platform = nodePlatform({ logger: silentLogger });
-  const transport = await wsTransport({ ...platform, listen: null, followTls: true });
+  const transport = await wsTransport({
+    ...platform,
+    listen: null,
+    plaintext: usual?.plaintextPeers ?? false,
+  });
   try {
     const call = { self, network: toNetworkId(network), keys, transport, withinMs: ANSWER_TIMEOUT_MS };
     return await findRunning(survivor, { ...platform, ...call });

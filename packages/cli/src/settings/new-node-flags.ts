@@ -18,6 +18,8 @@ export interface ConfiguredSettings {
   readonly hasArchive?: true;
   readonly hasHttp?: true;
   readonly hasResp?: true;
+  /** True if the nodes dial each other without encryption. `smalti recover` then tries that first. */
+  readonly plaintextPeers?: true;
   /** True if other nodes cannot be started with the same config file. */
   readonly isForOneNode?: true;
 }
@@ -59,6 +61,7 @@ function configuredSettings(flags: Flags, environment: Environment): ConfiguredS
     ...(has('archive') || pickNodeConfig(flags).plugins?.archive ? { hasArchive: true } : {}),
     ...(has('http') ? { hasHttp: true } : {}),
     ...(has('resp') ? { hasResp: true } : {}),
+    ...(source.get('plaintextPeers') ? { plaintextPeers: true } : {}),
     ...(flags.config !== undefined && (has('advertise') || has('bootstrap')) ? { isForOneNode: true } : {}),
   };
 }

@@ -157,6 +157,14 @@ describe('backup commands', () => {
     expect(look.settings).toMatchObject({ data: 'old', into: null, yes: null, json: false });
   });
 
+  it('recover takes the option for plain text from its flag or its variable', async () => {
+    const args = restoreArgs('').with(0, 'recover').with(1, 'old');
+    const usual = { plaintextPeers: true };
+    expect((await run(...args, '--plaintext-peers')).settings).toMatchObject({ usual });
+    vi.stubEnv('SMALTI_PLAINTEXT_PEERS', 'true');
+    expect((await run(...args)).settings).toMatchObject({ usual });
+  });
+
   it.each(
     ['restore', 'recover'].flatMap((command) =>
       ['data', 'id', 'listen', 'key-file'].map((name) => [command, name] as const),

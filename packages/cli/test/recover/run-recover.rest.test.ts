@@ -244,42 +244,49 @@ describe('smalti recover', () => {
     }
   });
 
-  it.each([null, { ...FIRST, verify: false }])(
-    'creates no new cluster while a member runs, even one with TLS',
-    async (tls) => {
-      const before = readOldFiles();
-      const { address: listen } = transport;
-      await transport.close();
-      transport = await wsTransport({ ...platform, listen, ...(tls === null ? {} : { tls }) });
-      const identity = {
-        id: toPeerId('n1'),
-        incarnation: toIncarnation('1'.repeat(32)),
-        boot: toBootNonce('1'.repeat(16)),
-        cluster: CLUSTER,
-        bootstrapping: false,
-        address: transport.address,
-        protocol: { min: 1, max: 2 },
-      };
-      transport.attach(
-        {
-          network: toNetworkId('smalti'),
-          groups: () => [GROUP],
-          keys: () => KEYS.keys,
-          local: () => identity,
-        },
-        { bonded: () => {}, message: () => {}, writable: () => {}, unbonded: () => {}, refused: () => {} },
-      );
-      expect(JSON.parse((await recover({ into: null })).out)).toMatchObject({ running: ['n1'] });
-      await expect(recover()).rejects.toMatchObject({
-        code: 'ALREADY_BORN',
-        message: expect.stringMatching(
-          /n1 is running\. Together with n3 that is a majority .* Nothing was changed/,
-        ),
-      });
-      expect(readOldFiles()).toEqual(before);
-      expect(readdirSync(dir)).toEqual(['old']);
-    },
-  );
+  it.each([
+    ['the defaults', {}, {}],
+    ['a certificate', { tls: { ...FIRST, verify: false } }, {}],
+    ['plain text', { plaintext: true }, {}],
+    ['the defaults, if the command prefers plain text', {}, { usual: { plaintextPeers: true as const } }],
+    [
+      'a certificate, if the command prefers plain text',
+      { tls: FIRST },
+      { usual: { plaintextPeers: true as const } },
+    ],
+  ])('creates no new cluster while a member runs with %s', async (_, options, own) => {
+    const before = readOldFiles();
+    const { address: listen } = transport;
+    await transport.close();
+    transport = await wsTransport({ ...platform, listen, ...options });
+    const identity = {
+      id: toPeerId('n1'),
+      incarnation: toIncarnation('1'.repeat(32)),
+      boot: toBootNonce('1'.repeat(16)),
+      cluster: CLUSTER,
+      bootstrapping: false,
+      address: transport.address,
+      protocol: { min: 1, max: 6 },
+    };
+    transport.attach(
+      {
+        network: toNetworkId('smalti'),
+        groups: () => [GROUP],
+        keys: () => KEYS.keys,
+        local: () => identity,
+      },
+      { bonded: () => {}, message: () => {}, writable: () => {}, unbonded: () => {}, refused: () => {} },
+    );
+    expect(JSON.parse((await recover({ into: null, ...own })).out)).toMatchObject({ running: ['n1'] });
+    await expect(recover(own)).rejects.toMatchObject({
+      code: 'ALREADY_BORN',
+      message: expect.stringMatching(
+        /n1 is running\. Together with n3 that is a majority .* Nothing was changed/,
+      ),
+    });
+    expect(readOldFiles()).toEqual(before);
+    expect(readdirSync(dir)).toEqual(['old']);
+  });
 
   it('refuses a new directory that is inside the old one or contains it', async () => {
     const refused = {

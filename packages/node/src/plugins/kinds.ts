@@ -32,7 +32,7 @@ import type { WsTransportOptions } from '@smalti/transport-ws';
 /** The argument of `plugins.transport`. */
 export interface TransportContext
   extends Platform,
-    Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'followTls'> {
+    Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'plaintext' | 'followTls'> {
   /**
    * The address at which the transport accepts its peers. It may have
    * [any syntax](docs/reference/plugins.md#addresses-of-a-transport).

@@ -43,8 +43,8 @@ export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertific
 
 /**
  * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not
- * contain the peers' names, and an expired certificate cannot stop a group. A node without a certificate can
- * still reach peers that already have one.
+ * contain the peers' names, and an expired certificate cannot stop a group. The default transport also
+ * encrypts without a certificate, and reaches peers that have one.
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag.
  */
 export async function openTransport(
@@ -65,6 +65,7 @@ export async function openTransport(
       ...(advertise === null ? {} : { advertise }),
       ...(namedAt === undefined ? {} : { namedAt }),
       ...(tls === null ? { followTls: true } : { tls: { ...tls.certificate, verify: false } }),
+      ...(settings.plaintextPeers ? { plaintext: true } : {}),
     });
     if (tls !== null && typeof transport.renewCertificate !== 'function') {
       await closeRefused('transport', transport, platform);

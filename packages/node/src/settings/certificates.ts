@@ -20,11 +20,15 @@ export interface ClientTls {
 
 /**
  * Returns the node's TLS files, or null without TLS.
- * @throws UsageError if one of the files is missing.
+ * @throws UsageError if one of the files is missing, or if the peers are to use plain text.
  */
 export function tlsFiles(source: SettingsSource): TlsFiles | null {
   const [certFile, keyFile] = [source.get('tlsCertFile'), source.get('tlsKeyFile')];
   const optional = source.get('tlsOptional');
+  if (certFile !== null && source.get('plaintextPeers')) {
+    const rule = `cannot be combined with ${settingName(source, 'tlsCertFile')}, with which the peer port accepts only TLS; remove one of them`;
+    throw source.error('plaintextPeers', undefined, rule);
+  }
   if (certFile !== null && keyFile !== null) return { certFile, keyFile, optional };
   if (certFile === null && keyFile === null && !optional) return null;
   const missing = certFile === null ? 'tlsCertFile' : 'tlsKeyFile';

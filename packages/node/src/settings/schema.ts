@@ -190,6 +190,13 @@ export const SETTINGS = {
     default: null,
     help: 'The address that peers dial, if it differs from the listen address, as with the published port of a container.',
   },
+  plaintextPeers: {
+    flag: 'plaintext-peers',
+    option: 'plaintextPeers',
+    type: booleanType,
+    default: false,
+    help: 'Do not encrypt the traffic between nodes, for a proxy that reads WebSockets. Set it on all nodes. Anyone on the network can then read and modify that traffic.',
+  },
   peers: {
     flag: 'peers',
     type: { ...peerAddressType(checks.peersCheck, 'list'), combine: checks.joinPeers },

@@ -42,6 +42,13 @@ describe('the certificate of a node', () => {
     expect(() => of({ 'tls-key-file': 'k' })).toThrow(/^--tls-cert-file: is missing/);
     expect(() => of({ 'tls-optional': true })).toThrow(/^--tls-cert-file: is missing/);
   });
+
+  it('cannot be combined with plain text between peers', () => {
+    const flags = { 'tls-cert-file': 'c', 'tls-key-file': 'k', 'plaintext-peers': true };
+    expect(() => tlsFiles(SettingsSource.fromCommand(flags, {}))).toThrow(
+      /^--plaintext-peers: cannot be combined with --tls-cert-file/,
+    );
+  });
 });
 
 describe('a command that connects over TLS', () => {

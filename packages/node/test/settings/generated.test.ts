@@ -31,7 +31,7 @@ ${properties(({ server }) => !server)}}
 
 /** The Redis and HTTP servers that a program opens in its own process. Both are off by default. */
 export interface ServerOptions {
-${properties((setting) => setting.server && !isOfTls(setting))}  /** Enables TLS on all ports, including the one for peers. */
+${properties((setting) => setting.server && !isOfTls(setting))}  /** Enables TLS for clients. The peer port then uses the same certificate, and accepts only TLS. */
   readonly tls?: TlsOptions;
 }
 

@@ -14,7 +14,10 @@ import { membersOf } from '@smalti/core/internal';
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { SurvivingReplica } from './surviving-replica.ts';
 
-/** The refusal codes which show that the answering node belongs, or may belong, to the cluster. */
+/**
+ * The refusal codes which show that the answering node belongs, or may belong, to the cluster. A member that
+ * refuses an unencrypted link answers with `VERSION_MISMATCH`.
+ */
 const MEMBER_REFUSAL_CODES: ReadonlySet<Refusal['code']> = new Set([
   'ALREADY_BONDED',
   'BAD_PROOF',

@@ -16,6 +16,8 @@ export interface MemberOptions extends ServerOptions {
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
   readonly advertise?: string;
+  /** Do not encrypt the traffic between nodes, for a proxy that reads WebSockets. Set it on all nodes. Anyone on the network can then read and modify that traffic. */
+  readonly plaintextPeers?: boolean;
   /** The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit `peers` for a group of one, or if you set `join`. */
   readonly peers?: readonly string[];
   /** Join the group that has a member at one of these addresses. */
@@ -120,7 +122,7 @@ export interface ServerOptions {
   readonly ticketClientId?: string;
   /** The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one. */
   readonly adminToken?: string | undefined;
-  /** Enables TLS on all ports, including the one for peers. */
+  /** Enables TLS for clients. The peer port then uses the same certificate, and accepts only TLS. */
   readonly tls?: TlsOptions;
 }
 
