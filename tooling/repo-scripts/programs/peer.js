@@ -1,5 +1,6 @@
 // One end of a link between members. Without an argument, it prints its address, and echoes every message.
 // With an address, it dials it, sends a text on both lanes, and prints `works` or the code of a refusal.
+// biome-ignore lint/correctness/noUndeclaredDependencies: the program runs in a project in which the package is installed
 import { nodePlatform, wsTransport } from 'smalti/toolkit';
 
 const [target] = process.argv.slice(2);
@@ -17,12 +18,13 @@ const local = {
 };
 const text = Buffer.alloc(300_000, 'a stored value');
 const waiting = new Set(['control', 'bulk']);
+let isFinished = false;
 
-async function finish(outcome) {
-  if (target === undefined || waiting.has('finished')) return;
-  waiting.add('finished');
+function finish(outcome) {
+  if (target === undefined || isFinished) return;
+  isFinished = true;
   console.log(outcome);
-  await transport.close();
+  void transport.close();
 }
 
 const group = transport.attach(

@@ -49,7 +49,11 @@ function forward(near: Socket, far: Socket, seen: Buffer[] = []): void {
 /** Lets one runtime dial another, through a relay that only listens, and through one that terminates TLS. */
 async function tryPair(dialler: Runtime, acceptor: Runtime): Promise<void> {
   const [program, ...args] = RUNTIMES[acceptor];
-  const child = spawn(program, [...args, 'peer.mjs'], { cwd: project, env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(program, [...args, 'peer.mjs'], {
+    cwd: project,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const exited = once(child, 'exit');
   try {
     const [line] = await Promise.race([once(child.stdout, 'data'), exited]);
@@ -78,7 +82,10 @@ async function tryBorrowedCertificate(dialler: Runtime): Promise<void> {
   const der = createPrivateKey(FIRST.key).export({ type: 'sec1', format: 'der' });
   // The public part stays, so that OpenSSL loads the pair. The private part follows a header of 7 bytes.
   der.write(d, 7, 'base64url');
-  const key = createPrivateKey({ key: der, type: 'sec1', format: 'der' }).export({ type: 'sec1', format: 'pem' });
+  const key = createPrivateKey({ key: der, type: 'sec1', format: 'der' }).export({
+    type: 'sec1',
+    format: 'pem',
+  });
   let isConnected = false;
   const server = createTlsServer({ cert: FIRST.cert, key }, (socket) => {
     isConnected = true;
