@@ -70,7 +70,10 @@ export class SmaltiRateLimitStore {
     const windowMs = Number(options.windowMs);
     const earlierMs = this.#windowMs ?? windowMs;
     const longerMs = Math.max(earlierMs, windowMs);
-    this.#cachedLimiter = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs: longerMs });
+    // A process cannot use one name with two windows.
+    const name = longerMs === earlierMs ? this.#name : `${this.#name}:${longerMs}`;
+    if (this.#cachedLimiter === undefined || longerMs > earlierMs)
+      this.#cachedLimiter = this.#smalti.rateLimiter(name, { limit: MAX_HITS, windowMs: longerMs });
     this.#windowMs = longerMs;
     if (earlierMs === windowMs) return;
     throw new TypeError(

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import { checkList, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
+import { JSON_CODEC } from './json-codec.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
@@ -153,7 +154,8 @@ abstract class KeyvStore extends EventEmitter {
     const shared = [...this.#sharingNamespaces];
     if (shared.length > 0 && !shared.some((each) => key?.startsWith(each ? `${each}:` : '')))
       throw this.#sharingError(shared);
-    return this.#smalti.map(this.#namespace ? `${this.#name}:${this.#namespace}` : this.#name);
+    const name = this.#namespace ? `${this.#name}:${this.#namespace}` : this.#name;
+    return this.#smalti.map(name, { codec: JSON_CODEC });
   }
 
   #sharingError(namespaces: readonly unknown[]): TypeError {

@@ -1,5 +1,6 @@
 import { checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
-import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
+import { JSON_CODEC } from './json-codec.ts';
+import type { Codec, SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of a session store. */
@@ -19,6 +20,8 @@ export interface SessionWithCookie {
 }
 
 const DEFAULT_TTL_MS = 24 * 60 * 60 * 1_000;
+/** A map would take a longer TTL for a timestamp. Browsers keep no cookie for 30 years. */
+const MAX_COOKIE_TTL_MS = 30 * 365 * DEFAULT_TTL_MS;
 
 /**
  * Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its
@@ -37,14 +40,15 @@ export class Sessions<Session extends SessionWithCookie> {
       ttlMs: MILLISECONDS_RULE,
       timeoutMs: MILLISECONDS_RULE,
     });
-    this.#map = smalti.map(options.name ?? 'sessions');
+    this.#map = smalti.map(options.name ?? 'sessions', { codec: JSON_CODEC as Codec<Session> });
     this.#calls = new StoreCalls(smalti, options);
     this.defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
   }
 
   /** Returns the milliseconds until the session's cookie expires, or 0 if it has expired. */
   ttlOf({ cookie }: Session): number {
-    return cookie?.expires ? Math.max(0, new Date(cookie.expires).getTime() - Date.now()) : this.defaultTtlMs;
+    if (!cookie?.expires) return this.defaultTtlMs;
+    return Math.min(Math.max(0, new Date(cookie.expires).getTime() - Date.now()), MAX_COOKIE_TTL_MS);
   }
 
   async get(id: string): Promise<Session | null> {

@@ -11,7 +11,13 @@ export interface CallOptions {
 /** A member from `openSmalti` or a client from `connectSmalti`, as the session and Keyv stores use it. */
 export interface SmaltiMaps {
   /** Returns the map in which a store keeps its entries. */
-  map<V>(name: string): SmaltiMap<V>;
+  map<V>(
+    name: string,
+    options: {
+      /** The store passes a codec that writes JSON. */
+      codec: Codec<V>;
+    },
+  ): SmaltiMap<V>;
 }
 
 export interface SmaltiMap<V> {
@@ -62,7 +68,7 @@ export interface SmaltiTopics {
   ): SmaltiTopic<T>;
 }
 
-/** A codec converts between the messages of a topic and bytes. */
+/** A codec converts between bytes and the values of a map or the messages of a topic. */
 export interface Codec<T> {
   /** Returns the bytes to publish for a message. */
   encode(value: T): Uint8Array;

@@ -290,7 +290,10 @@ describe.each([
 
     it('saves a rolling session whose stored expiry has passed', async () => {
       const { here, map, id, ttl } = await logIn({ maxAge: 30 * MINUTE });
-      await map.update(id, (old) => old && { ...old, cookie: { ...old.cookie, expires: new Date(0) } });
+      await map.update(
+        id,
+        (old) => old && { ...old, cookie: { ...old.cookie, expires: new Date(0).toJSON() as never } },
+      );
       await here('user=grace&save=1');
       expect([await here(), ttl()]).toEqual(['grace', 30]);
     });
