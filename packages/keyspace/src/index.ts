@@ -9,7 +9,7 @@ export { type KvContext, KvMachine } from './machine/machine.ts';
 export { MemberScan, MemberScans } from './machine/member-scans.ts';
 export type { NotificationSink } from './machine/notifier.ts';
 export { isQueryOpcode, operations } from './machine/operations.ts';
-export { RANDOM_JOB_IDS_SINCE, withRandomJobIds } from './machine/random-job-ids.ts';
+export { RANDOM_JOB_IDS_SINCE, withRandomJobIds, withUntrustedJobs } from './machine/random-job-ids.ts';
 export { downgrade, lighten, needsMemory, needsVersion } from './machine/requirements.ts';
 export {
   type PausableEngine,

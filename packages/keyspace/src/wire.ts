@@ -44,7 +44,6 @@ export {
   MAX_STEP_NAME_BYTES,
   MAX_STEP_RESULT_BYTES,
   MAX_STEPS,
-  MAX_TRACE_BYTES,
 } from './types/jobs/job-notes.ts';
 export {
   effectiveTerms,
@@ -76,6 +75,12 @@ export {
   queueLimitsView,
   type Rate,
 } from './types/jobs/queue-settings.ts';
+export {
+  MAX_MARKED_TRACE_BYTES,
+  type ValueOrigin,
+  valueOriginOf,
+  withValueOrigin,
+} from './types/jobs/value-origin.ts';
 export {
   JOB_STATES,
   type JobEventPage,
@@ -117,6 +122,7 @@ export {
   type StoredScheduleRecord,
 } from './types/schedules/views.ts';
 export { decodeScored, encodeScored } from './types/sorted-sets/member.ts';
+export { addDecimals, parseDecimal } from './types/strings/decimal.ts';
 
 // Former names, which earlier releases exported.
 

@@ -4,7 +4,7 @@ import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { guardsKey } from '../types/keys/guards.ts';
 import { leaseKey } from '../types/locks/lock-keys.ts';
 import { isRenewal } from './client-facts.ts';
-import { operationOf } from './operations.ts';
+import { isQueryOpcode, operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep, KvTransaction } from './types.ts';
 
@@ -109,7 +109,10 @@ export function isBatchable(command: KvCommand): command is Exclude<KvCommand, K
  */
 export function touchesOf(operation: KvCommand | KvQuery): Touches {
   if (operation.op === 'transaction') {
-    const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
+    // Queries come last, so that a denial names `write`, which includes `read`, where both are missing.
+    const isQuery = ({ op }: KvStep): number => Number(isQueryOpcode(operationOf(op).number));
+    const steps = [...operation.steps].sort((a, b) => isQuery(a) - isQuery(b));
+    const parts = [...operation.conditions.map(touchesOfCondition), ...steps.map(touchesOf)];
     return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
   }
   // A ticket's patterns match only the keys of database 0.

@@ -1,7 +1,8 @@
 import type { Random } from '@smalti/core';
 import { latin1Of } from '../storage/values/latin1-bytes.ts';
-import { NO_EXTRAS } from '../types/jobs/job-options.ts';
+import { NO_EXTRAS, NO_TERMS } from '../types/jobs/job-options.ts';
 import { RANDOM_ID_BYTES } from '../types/jobs/job-record.ts';
+import { valueOriginOf, withValueOrigin } from '../types/jobs/value-origin.ts';
 import type { KvCommand, KvStep } from './types.ts';
 
 /** The machine version that introduced `enqueue`. */
@@ -36,6 +37,41 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
   };
   if (command.op !== 'transaction') return convert(command);
   return command.steps.some(addsJobs) ? { ...command, steps: command.steps.map(convert) } : command;
+}
+
+/**
+ * Marks the jobs of a ticket holder's command, so that workers check their values whatever the holder claims.
+ * The mark `raw` stays, because it asks for the whole schema.
+ */
+export function withUntrustedJobs(command: KvCommand): KvCommand {
+  const mark = <Step extends KvStep>(step: Step): Step => {
+    const put: KvStep = step.op === 'put' ? { ...step, op: 'putjobs', terms: NO_TERMS } : step;
+    if (!addsJobs(put)) return step;
+    const trace = 'trace' in put ? put.trace : '';
+    if (valueOriginOf(trace) === 'raw') return step;
+    const op = put.op === 'putjobs' || put.op === 'addjobs' ? 'enqueue' : put.op;
+    return {
+      ...ENQUEUE_DEFAULTS,
+      random: '',
+      ...put,
+      op,
+      trace: withValueOrigin(trace, 'untrusted'),
+    } as Step;
+  };
+  return command.op === 'transaction' ? { ...command, steps: command.steps.map(mark) } : mark(command);
+}
+
+/**
+ * Returns the older operation for an `enqueue` that needs its version only for the mark of its values, and
+ * any other step unchanged.
+ */
+export function withoutValueOrigin(step: KvStep): KvStep {
+  if (step.op !== 'enqueue') return step;
+  const { at, replaces, trace, random, ...addition } = step;
+  if (at !== null || replaces || trace.length !== 1 || valueOriginOf(trace) === null) return step;
+  const { extras, dedupUntil, dedupMs, keys, dedupKeys, ...plain } = addition;
+  const isPlain = keys.length + dedupKeys.length === 0 && !Object.values(extras).some(Boolean);
+  return isPlain ? { ...plain, op: 'putjobs' } : { ...addition, op: 'addjobs' };
 }
 
 function addsJobs(

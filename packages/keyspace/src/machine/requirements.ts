@@ -1,5 +1,6 @@
 import type { AnyOperation } from '../operation/operation.ts';
 import { operationOf } from './operations.ts';
+import { RANDOM_JOB_IDS_SINCE, withoutValueOrigin } from './random-job-ids.ts';
 import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /**
@@ -53,7 +54,8 @@ function lightenStep<Step extends KvStep>(step: Step): Step | null {
   return addsMemory && operation.lighter !== undefined ? (operation.lighter(step) as Step) : null;
 }
 
-function downgradeStep<Step extends KvStep>(step: Step, version: number): Step {
+function downgradeStep<Step extends KvStep>(given: Step, version: number): Step {
+  const step = version < RANDOM_JOB_IDS_SINCE ? (withoutValueOrigin(given) as Step) : given;
   const { since, fallback } = operationOf(step.op);
   return since <= version || fallback === undefined ? step : (fallback(step) as Step);
 }

@@ -11,6 +11,7 @@ import {
   RANDOM_JOB_IDS_SINCE,
   TOO_MUCH_WORK,
   withRandomJobIds,
+  withUntrustedJobs,
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
@@ -189,12 +190,13 @@ export class Gateway<Command = KvCommand> {
   /**
    * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached
    * the required machine version, lighter ones if the group is out of memory, and ones with random ids for
-   * new jobs.
+   * new jobs. It also marks the jobs of a ticket holder as untrusted.
    */
   admitOrDowngrade(command: Command, isLimited = false): Admitted<Command> | Refusal {
     const { machine, ports } = this.#deps;
     if (!isKeyspace(machine)) return this.admit(command, isLimited);
     let sent = command as KvCommand;
+    if (isLimited) sent = withUntrustedJobs(sent);
     if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports?.random ?? nodeRandom);
     let verdict = this.admit(sent as Command, isLimited);
     if (verdict.refused === 'version') {

@@ -13,7 +13,10 @@ export interface FailedAttemptView {
  * dead.
  */
 export interface JobNotes {
-  /** The producer's trace context; empty if there is none. The state machine never interprets it. */
+  /**
+   * The producer's trace context, after the mark of the value's origin: see `ValueOrigin`. It is empty if
+   * there is neither. The state machine never interprets it.
+   */
   readonly trace: string;
   /** Identifies the occurrence of a schedule that has added the job; empty for other jobs. */
   readonly run: string;

@@ -1,0 +1,31 @@
+import { MAX_TRACE_BYTES } from './job-notes.ts';
+
+/**
+ * What a worker knows about the schema that a job's value has passed:
+ *
+ * - `raw`: its producer had no schema.
+ * - `checked`: it is the output of a trusted producer's schema.
+ * - `untrusted`: its producer held a ticket, and may or may not have applied a schema.
+ */
+export type ValueOrigin = 'raw' | 'checked' | 'untrusted';
+
+/**
+ * The mark is the first character of the job's trace context, which the state machine stores without reading
+ * it. The context is JSON, and each mark is white space, so workers of release 0.8.0 ignore it.
+ */
+const MARKS: Readonly<Record<ValueOrigin, string>> = { raw: ' ', checked: '\t', untrusted: '\n' };
+const ORIGINS = Object.keys(MARKS) as readonly ValueOrigin[];
+
+/** The bytes of a trace context that fit beside the mark. */
+export const MAX_MARKED_TRACE_BYTES = MAX_TRACE_BYTES - 1;
+
+/** Returns null for a job that a schedule, or a producer of release 0.8.0 or older, has put. */
+export function valueOriginOf(trace: string): ValueOrigin | null {
+  return ORIGINS.find((origin) => MARKS[origin] === trace[0]) ?? null;
+}
+
+/** Sets or replaces the mark. A context that leaves no space for the mark is dropped. */
+export function withValueOrigin(trace: string, origin: ValueOrigin): string {
+  const context = valueOriginOf(trace) === null ? trace : trace.slice(1);
+  return MARKS[origin] + (context.length > MAX_MARKED_TRACE_BYTES ? '' : context);
+}
