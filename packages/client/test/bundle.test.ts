@@ -20,25 +20,25 @@ async function bundle(names: readonly string[]) {
   return (await build({ ...options, plugins: [entry], write: false, output: { minify: true } })).output;
 }
 
-it('the client bundles for browsers, with all its exports but connectService, into less than 82.5 kB gzipped, and loads only the code of schedules later', {
+it('the client bundles for browsers, with all its exports but connectService, into less than 85.5 kB gzipped, and loads only the code of schedules later', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client).filter((name) => name !== 'connectService'));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(82_500);
+  expect(gzipSync(output[0].code).length).toBeLessThan(85_500);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 87 kB gzipped', {
+it('both clients together, with the value codec of services, bundle into less than 90 kB gzipped', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(87_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(90_000);
 });
 
-it('connectService bundles into less than 32.5 kB gzipped, without a store or the code that runs handlers', {
+it('connectService bundles into less than 33 kB gzipped, without a store or the code that runs handlers', {
   timeout: 60_000,
 }, async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
@@ -49,5 +49,5 @@ it('connectService bundles into less than 32.5 kB gzipped, without a store or th
     'value-codec',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(32_500);
+  expect(gzipSync(code).length).toBeLessThan(33_000);
 });

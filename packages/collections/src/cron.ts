@@ -15,7 +15,7 @@ export {
   pileUpText,
 } from './jobs/schedule/schedule-warnings.ts';
 export { nextOccurrenceOf } from './jobs/schedule/stored-schedule-calls.ts';
-export { parseTiming, resolveTiming, type Timing, warnOfMisleadingTiming } from './jobs/schedule/timing.ts';
+export { parseTiming, resolveTiming, type Timing } from './jobs/schedule/timing.ts';
 
 /**
  * Keeps schedules from loading the cron library on first use. Loading is real I/O, which a virtual clock

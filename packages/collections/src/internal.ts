@@ -3,7 +3,7 @@
  * may change in any release.
  */
 export type { JobBackoff } from '@smalti/keyspace/wire';
-export { MIN_TIMESTAMP_MS } from './jobs/model/ineffective-options.ts';
+export { isTimestamp, MIN_TIMESTAMP_MS } from './calls/durations.ts';
 export { isUnrecoverableError } from './jobs/model/job-error.ts';
 export { parseBackoff } from './jobs/model/job-options.ts';
 export { jobBackoffMs } from './jobs/worker/retry-delay.ts';

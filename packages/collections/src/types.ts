@@ -27,6 +27,7 @@ export type {
   PutOptions,
   WorkQueueOptions,
 } from './jobs/model/job-options.ts';
+export type { JsonForm } from './jobs/model/json-form.ts';
 export type { PutAllResult, PutResult } from './jobs/model/put.ts';
 export type {
   DeadJobRetention,

@@ -20,11 +20,6 @@ export const backend = {
   isClient: false,
   Collections,
   of: ({ client }: HarnessMember): Backend => client,
-  /**
-   * The operation that reaches the log for a plain `put`. A client's commands pass a gateway, which gives the
-   * jobs random ids.
-   */
-  putOp: 'putjobs',
   /** The number of microtask turns that a simulation allows between two events. */
   microtaskTurns: 32,
 };

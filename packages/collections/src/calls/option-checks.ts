@@ -1,5 +1,6 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core/internal';
+import { isTimestamp } from './durations.ts';
 import { describeValue } from './stored-text.ts';
 
 /** Checks the value of an option, and returns it in the form that the code uses. */
@@ -17,7 +18,7 @@ const checkSignal: Rule = (where, option, value) => {
 };
 
 const checkTimeout: Rule = (where, option, value) => {
-  const ms = toNumber(where, option, value);
+  const ms = toDuration(where, option, value);
   if (Number.isFinite(ms) && ms >= 0) return ms;
   throw badOption(where, option, ms, 'a finite number of milliseconds, at least 0');
 };
@@ -29,9 +30,10 @@ const checkTimeout: Rule = (where, option, value) => {
 const RULES_BY_OPTION: Readonly<Record<string, Rule>> = {
   signal: checkSignal,
   timeoutMs: checkTimeout,
-  ttlMs: toNumber,
-  delayMs: toNumber,
-  leaseMs: toNumber,
+  ttlMs: toDuration,
+  delayMs: toDuration,
+  leaseMs: toDuration,
+  graceMs: toDuration,
   attempts: toNumber,
   maxLostLeases: toNumber,
   concurrency: toNumber,
@@ -113,6 +115,14 @@ export function toNumber(where: string, option: string, value: unknown): number 
   const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : Number.NaN;
   if (Number.isNaN(number)) throw badOption(where, option, value, 'a number');
   return number;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the value is not a number, or is a timestamp. */
+export function toDuration(where: string, option: string, value: unknown): number {
+  const ms = toNumber(where, option, value);
+  if (!isTimestamp(ms)) return ms;
+  const expected = `a duration, not the timestamp of ${new Date(ms).toISOString()}: subtract Date.now()`;
+  throw badOption(where, option, ms, expected);
 }
 
 /**

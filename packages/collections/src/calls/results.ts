@@ -42,7 +42,7 @@ export interface Exchanged<V> {
   readonly at: number;
   /**
    * True if the write was made. `compareExchange` compares by deep equality, and also accepts `expected` in
-   * the form in which it would be stored. So with JSON, a `Date` equals its text.
+   * the form in which it would be stored. So a class instance equals the plain object with its properties.
    */
   readonly exchanged: boolean;
   /** The value after the call. */
@@ -126,6 +126,11 @@ export function isWrongType(result: KvResult): boolean {
 
 export function integerOf(result: KvResult): number {
   return result.kind === 'integer' ? Number(result.value) : 0;
+}
+
+/** Converts the result of a command that counts its changes. */
+export function toChanged({ result, at }: Placed): Changed {
+  return { at: at.index, changed: integerOf(result) > 0 };
 }
 
 export function valuesOf(result: KvResult): readonly (string | null)[] {

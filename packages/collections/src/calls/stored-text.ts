@@ -14,6 +14,8 @@ const NOT_ASCII = /[\u0080-\uffff]/;
  */
 const MAX_UNENCODED_LENGTH = 64 * 1024;
 
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const utf8Codec: Codec<string> = {
   encode: (value) => {
@@ -21,6 +23,7 @@ export const utf8Codec: Codec<string> = {
     // string.
     if (typeof value !== 'string')
       throw new TypeError(`${describeValue(value)} is not a string: use another codec for other types`);
+    if (!isWellFormed(value)) throw new TypeError(`it ${describeLoneSurrogate(value)}`);
     return encoder.encode(value);
   },
   decode: (bytes) => decoder.decode(bytes),
@@ -30,16 +33,33 @@ export const utf8Codec: Codec<string> = {
  * Converts a name to the latin1 string that the keyspace stores, with one character for each byte.
  *
  * @param what describes the name in errors: `a key of map users`.
- * @throws SmaltiError `BAD_OPTION` if `name` is neither text nor bytes.
+ * @throws SmaltiError `BAD_OPTION` if `name` is neither well-formed text nor bytes.
  */
 export function toStored(name: Name, what: string): string {
-  if (typeof name === 'string')
-    return name.length > MAX_UNENCODED_LENGTH || NOT_ASCII.test(name)
-      ? latin1Of(encoder.encode(name), 0)
-      : name;
+  if (typeof name === 'string' && isWellFormed(name)) return textToStored(name);
   if (isBytes(name)) return latin1Of(name, 0);
-  const text = `${what} is ${describeValue(name)}, but must be a string or bytes`;
+  const text =
+    typeof name === 'string'
+      ? `${what} ${describeLoneSurrogate(name)}`
+      : `${what} is ${describeValue(name)}, but must be a string or bytes`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}
+
+/** Like {@link toStored}, for JSON and for text that only people read. A lone surrogate becomes U+FFFD. */
+export function textToStored(text: string): string {
+  return text.length > MAX_UNENCODED_LENGTH || NOT_ASCII.test(text)
+    ? latin1Of(encoder.encode(text), 0)
+    : text;
+}
+
+/** UTF-8 turns every lone surrogate into U+FFFD, so different texts that have one can be stored alike. */
+export function isWellFormed(text: string): boolean {
+  return !LONE_SURROGATE.test(text);
+}
+
+function describeLoneSurrogate(text: string): string {
+  const index = text.search(LONE_SURROGATE);
+  return `has the lone surrogate ${JSON.stringify(text[index])} at index ${index}, which UTF-8 cannot store; cut text only between characters, or call toWellFormed()`;
 }
 
 /** This also accepts byte arrays from another JavaScript realm, which some test runners create. */

@@ -14,8 +14,8 @@ export interface WarningSubject {
 }
 
 /**
- * Logs a warning once for each collection and topic. It is for input that is probably a mistake, but that
- * earlier releases accepted.
+ * Logs a warning once for each collection and topic. It is for an operating condition, and for input that
+ * may be a mistake. Input that is certainly wrong is refused.
  *
  * @param describe returns the text, or null if nothing is wrong. It is no longer called once the warning has
  * been logged.

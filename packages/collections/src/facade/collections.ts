@@ -72,13 +72,15 @@ const CLOSE_TIMEOUT_MS = 5_000;
  *
  * - The calls of one process take effect in call order, and in a burst each call waits until the group has
  *   capacity for it. The exceptions to call order are calls that read before they write (`update`,
- *   `compareExchange` and transactions), and writes with an asynchronous schema. Await those before a call
- *   that must follow them.
+ *   `compareExchange`, `increment` with a schema, and transactions), and writes with an asynchronous schema.
+ *   Await those before a call that must follow them.
  * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They
  *   throw if their `signal` aborts or the process closes. Leaving a loop, or calling `return()`, releases any
  *   iterator at once, also while it waits.
  * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations
- *   are milliseconds, so `'5s'` is invalid. An invalid option throws `BAD_OPTION`.
+ *   are milliseconds, so `'5s'` is invalid, and so is a timestamp such as `Date.now() + 5_000`. An invalid
+ *   option throws `BAD_OPTION`.
+ * - A name holds one type of collection. A call of another type on that name fails with `REJECTED`.
  * - While a voter is out of memory, writes that add data fail with `OUT_OF_MEMORY`. Locks and workers keep
  *   working within a [reserve](docs/reference/memory.md).
  */
@@ -291,7 +293,8 @@ export class Collections {
    *   seconds by default.
    * - If a handler exceeds `timeLimitMs`, its process starts no other run of the schedule until that handler
    *   has ended. `onTimeLimit: 'abandon'` turns this wait off.
-   * - A name stands for one schedule. Declaring it twice in one process logs a warning.
+   * - A name stands for one schedule. While this process runs it, another declaration or handler with
+   *   that name fails with `BAD_OPTION`.
    * - While memory is full, a schedule still starts and fires, within the
    *   [memory reserve](docs/reference/memory.md#the-reserve), so that its handler can delete data.
    * - A ticket needs `put` and `work` on the queue.
@@ -532,7 +535,8 @@ export class Collections {
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
-    return newHandle(this.#client, where, (client) => make(client, read));
+    const hasSchema = (read as ValueOptions<unknown>).schema !== undefined;
+    return newHandle<C>({ client: this.#client, where, hasSchema, make: (client) => make(client, read) });
   }
 }
 

@@ -1,47 +1,76 @@
-import { type WarningSubject, warnOnce } from '../calls/warnings.ts';
+import { describeHiddenContent } from './hidden-content.ts';
 
-const JSON_SAFE_TYPES: ReadonlySet<string> = new Set(['Object', 'Array', 'String', 'Number', 'Boolean']);
-
-const ADVICE = {
-  'a value': 'convert it, or open the collection with { codec: cborCodec() }',
-  'a result': 'convert it: results are JSON, whatever the codec of the queue',
-  'a progress report': 'convert it: progress is JSON, whatever the codec of the queue',
-};
-
-/**
- * Warns, once for each collection, about a value that JSON cannot represent. Programs written for earlier
- * releases store such values, so the write is not refused.
- *
- * @param expectsDates true if the program has reason to expect a `Date` back, rather than its text.
- */
-export function warnOfJsonLoss(
-  at: WarningSubject,
-  what: keyof typeof ADVICE,
-  value: unknown,
-  expectsDates = false,
-): void {
-  warnOnce(at, what, () => {
-    const lost = describeFirstLoss(value, expectsDates);
-    return lost === null ? null : `${what} contains ${lost}, which JSON does not keep; ${ADVICE[what]}`;
-  });
+/** A part of a value that does not come back from JSON. */
+export interface JsonLoss {
+  /** Leads from the value to the part, as in `.items[2].due`. It is empty for the value itself. */
+  readonly path: string;
+  /** Names the part, as in `a Map`. */
+  readonly what: string;
 }
 
 /**
- * Describes the first part of the value that JSON cannot represent, or returns null. The value has no cycle,
- * because `JSON.stringify` has already accepted it.
+ * Returns the first part of a value that does not come back from JSON, or null. `JSON.stringify` must have
+ * accepted the value, which rules out cycles. An object with its own `toJSON` has chosen its stored form.
+ *
+ * @param allowsConversions accepts the parts that only change their type: a `Date` becomes text, and
+ * `undefined` in an array becomes null.
  */
-function describeFirstLoss(value: unknown, expectsDates: boolean): string | null {
-  if (typeof value === 'number') return Number.isFinite(value) ? null : String(value);
+export function findJsonLoss(value: unknown, allowsConversions: boolean): JsonLoss | null {
+  if (typeof value === 'number') return Number.isFinite(value) ? null : lossOf(String(value));
+  if (typeof value === 'function' || typeof value === 'symbol') return lossOf(`a ${typeof value}`);
   if (typeof value !== 'object' || value === null) return null;
-  // Unlike `instanceof`, the `toString` tag also identifies objects from other realms.
-  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
-  // A `Buffer` has `toJSON`, but is read back as an object that holds an array of numbers.
-  const isLostAnyway = tag === 'Uint8Array' || (tag === 'Date' && expectsDates);
-  if (!isLostAnyway && typeof (value as { readonly toJSON?: unknown }).toJSON === 'function') return null;
-  if (!JSON_SAFE_TYPES.has(tag)) return `an object of type ${tag}`;
-  for (const each of Array.isArray(value) ? value : Object.values(value)) {
-    const lost = describeFirstLoss(each, expectsDates);
-    if (lost !== null) return lost;
+  const hasToJson = typeof (value as { readonly toJSON?: unknown }).toJSON === 'function';
+  if (Array.isArray(value)) return hasToJson ? null : findInArray(value, allowsConversions);
+  if (Object.getPrototypeOf(value) !== Object.prototype) {
+    const what = describeInstance(value, hasToJson, allowsConversions);
+    if (what !== null) return lossOf(what);
+  }
+  return hasToJson ? null : findInProperties(value as Readonly<Record<string, unknown>>, allowsConversions);
+}
+
+/** Returns a clause such as `result.tags is a Set, which JSON does not keep`. */
+export function describeJsonLoss(root: string, { path, what }: JsonLoss): string {
+  return `${root}${path} is ${what}, which JSON does not keep`;
+}
+
+function findInArray(items: readonly unknown[], allowsConversions: boolean): JsonLoss | null {
+  for (let index = 0; index < items.length; index++) {
+    const item = items[index];
+    const loss =
+      item === undefined && !allowsConversions ? lossOf('undefined') : findJsonLoss(item, allowsConversions);
+    if (loss !== null) return { path: `[${index}]${loss.path}`, what: loss.what };
   }
   return null;
+}
+
+function findInProperties(
+  object: Readonly<Record<string, unknown>>,
+  allowsConversions: boolean,
+): JsonLoss | null {
+  for (const key in object) {
+    const loss = findJsonLoss(object[key], allowsConversions);
+    if (loss === null || !Object.hasOwn(object, key)) continue;
+    const step = /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
+    return { path: step + loss.path, what: loss.what };
+  }
+  return null;
+}
+
+function describeInstance(value: object, hasToJson: boolean, allowsConversions: boolean): string | null {
+  // A `Buffer` has `toJSON`, but is read back as an object that holds an array of numbers.
+  if (ArrayBuffer.isView(value)) return 'bytes';
+  if (typeof (value as { readonly then?: unknown }).then === 'function') return 'a promise (await it first)';
+  // Unlike `instanceof`, the `toString` tag also identifies objects from other realms.
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (tag === 'Date' && Number.isNaN(Number(value))) return 'an invalid Date';
+  if (tag === 'Date') return allowsConversions ? null : 'a Date';
+  if (hasToJson || tag === 'String' || tag === 'Boolean') return null;
+  if (tag === 'Number') return findJsonLoss(Number(value), false)?.what ?? null;
+  const isBuiltIn = tag !== 'Object' && (Symbol.iterator in value || Object.keys(value).length === 0);
+  if (isBuiltIn || tag === 'Error') return `${/^[AEIO]/.test(tag) ? 'an' : 'a'} ${tag}`;
+  return describeHiddenContent(value);
+}
+
+function lossOf(what: string): JsonLoss {
+  return { path: '', what };
 }

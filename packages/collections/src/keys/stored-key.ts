@@ -24,11 +24,21 @@ import {
   READ_OPTIONS,
   type ReadOptions,
 } from '../calls/call-options.ts';
-import { readOptions, toList, toNumber, wholeNumber } from '../calls/option-checks.ts';
-import { type Changed, type Condition, integerOf, type Placed, throwIfError } from '../calls/results.ts';
+import { readOptions, toDuration, toList, wholeNumber } from '../calls/option-checks.ts';
+import {
+  type Changed,
+  type Condition,
+  integerOf,
+  type Placed,
+  throwIfError,
+  toChanged,
+} from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
 import { createReadIterator, type Pages } from '../waiting/iterators.ts';
 import { createMirror, type Decoder } from './mirror.ts';
+
+/** The types of the keys that hold the collections. */
+type KeyType = Exclude<FeedSubject['type'], 'stream'>;
 
 const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { ...CALL_OPTIONS, maxBytes: true };
 
@@ -100,7 +110,7 @@ export class StoredKey {
    * @throws SmaltiError `BAD_OPTION`
    */
   newTtl(ttlMs: number | null): number | null {
-    return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toNumber(this.where, 'ttlMs', ttlMs)), 0);
+    return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toDuration(this.where, 'ttlMs', ttlMs)), 0);
   }
 
   /**
@@ -205,8 +215,26 @@ export class StoredKey {
     return createMirror(this, type, values, copy as Required<LocalCopy>) as Mirror<Snapshot>;
   }
 
-  clear(options: CallOptions): Promise<Changed> {
-    return this.change({ op: 'del', keys: [this.key] }, options);
+  /**
+   * Runs a command that the keyspace would apply to a key of any type, such as `del`, and returns its result.
+   * @throws SmaltiError `REJECTED` if the key holds another type than `type`.
+   */
+  async executeOn(type: KeyType, command: KvPlainCommand, options: CallOptions): Promise<Placed> {
+    const { key } = this;
+    const typeCheck: KvStep = type === 'string' ? { op: 'strlen', key } : { op: 'size', key, type };
+    const steps = [typeCheck, command];
+    const { result, at } = await this.execute(
+      { op: 'transaction', whole: true, conditions: [], steps },
+      options,
+    );
+    return {
+      at,
+      result: throwIfError((result.kind === 'results' && result.results.at(-1)) || result, this.where),
+    };
+  }
+
+  async clear(type: KeyType, options: CallOptions): Promise<Changed> {
+    return toChanged(await this.executeOn(type, { op: 'del', keys: [this.key] }, options));
   }
 
   /** Stands in for an empty write: it returns the current log index. */

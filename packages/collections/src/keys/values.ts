@@ -2,8 +2,16 @@ import { type Codec, jsonCodec, type OptionNames, SmaltiError, textCodec } from 
 import { decodeTrusted } from '@smalti/core/internal';
 import { dequal } from 'dequal';
 import { subjectGuard } from '../calls/results.ts';
-import { bytesOf, describeValue, isBytes, toStored, toText } from '../calls/stored-text.ts';
-import { warnOfJsonLoss } from './json-losses.ts';
+import {
+  bytesOf,
+  describeValue,
+  isBytes,
+  textToStored,
+  toStored,
+  toText,
+  utf8Codec,
+} from '../calls/stored-text.ts';
+import { describeJsonLoss, findJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
 
 /**
@@ -33,20 +41,34 @@ type SchemaResult<V> =
 export interface ValueOptions<V> {
   /**
    * The codec decides how values are stored. The default is JSON, which `redis-cli` can show. For a set, the
-   * default is plain text. With JSON, a `Date` comes back as a string. A `Map`, `Set`, `Error` or `NaN` loses
-   * its content, which logs one warning for each collection.
+   * default is plain text. The default refuses a value that would not come back from JSON, with `ENCODING`:
+   * a `Date`, `Map`, `Set`, `Error`, promise or function, bytes, `NaN`, `Infinity`, `undefined` in an array,
+   * or an instance with private fields. Any other object with `toJSON` comes back as what that method
+   * returns.
    *
-   * Use {@link cborCodec} to keep such values, `textCodec` for plain text as Redis clients write it, and
-   * `bytesCodec` for bytes. Reading a value that the codec cannot decode throws `ENCODING`, with the key in
-   * the message and in `details.key`.
+   * Use {@link cborCodec} to keep dates, maps, sets and the like, `jsonCodec()` to accept JSON's conversions,
+   * `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a value that
+   * the codec cannot decode throws `ENCODING`, with the key in the message and in `details.key`.
    */
   readonly codec?: Codec<V>;
   /**
    * Validates each value before it is written. The schema's output is stored. The write of an invalid value
-   * fails with `BAD_OPTION`.
+   * fails with `BAD_OPTION`. Reads are not validated, but a queue's workers
+   * [check the jobs](docs/reference/jobs.md#schemas) that no schema has checked.
    */
   readonly schema?: Schema<V>;
 }
+
+/**
+ * A codec with a stricter encoder for the writes of collections. `encode` stays lenient, because a state
+ * machine may call it for entries that are already in the log.
+ */
+export interface CheckingCodec<V> extends Codec<V> {
+  encodeChecked?(value: V): Uint8Array;
+}
+
+const CODEC_ADVICE =
+  'convert it, or open the collection with { codec: cborCodec() }, which keeps dates, maps, sets, bytes and all numbers';
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
@@ -60,7 +82,7 @@ const defaultCodec = jsonCodec<unknown>();
 export class Values<V> {
   readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
-  readonly codec: Codec<V>;
+  readonly codec: CheckingCodec<V>;
   readonly #schema: Schema<V> | null;
 
   constructor(
@@ -111,6 +133,13 @@ export class Values<V> {
     return result instanceof Promise
       ? result.then((each) => this.#unwrapValidation(each, advice))
       : this.#unwrapValidation(result, advice);
+  }
+
+  /** Returns true if the schema accepts `value` and leaves it as it is. */
+  isFixedPoint(value: V): boolean | Promise<boolean> {
+    const isSame = (result: SchemaResult<V>): boolean => !result.issues && dequal(result.value, value);
+    const result = this.#schema?.['~standard'].validate(value) ?? { value };
+    return result instanceof Promise ? result.then(isSame) : isSame(result);
   }
 
   get hasSchema(): boolean {
@@ -174,21 +203,36 @@ export class Values<V> {
   /**
    * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with
    * `expected` itself and with `expected` after an encoding round trip. A round trip can change a value, for
-   * example by turning a `Date` into text.
+   * example by turning a class instance into a plain object.
    */
   matches(current: V | undefined, expected: V | undefined): boolean {
     if (dequal(current, expected)) return true;
     if (current === undefined || expected === undefined) return false;
     try {
-      return dequal(current, this.fromStored(this.encoded(expected)));
+      const stored = this.encoded(expected);
+      // Every `Map` would otherwise equal `{}`.
+      if (this.codec === defaultCodec && findJsonLoss(expected, true) !== null) return false;
+      return dequal(current, this.fromStored(stored));
     } catch {
       return false;
     }
   }
 
+  /** Returns true if `value`, which was decoded from `stored`, has been modified since. */
+  isModified(value: V, stored: string): boolean {
+    if (typeof value !== 'object' || value === null) return false;
+    const original = this.fromStored(stored);
+    try {
+      return this.encoded(value) !== this.encoded(original) && !dequal(value, original);
+    } catch {
+      return !dequal(value, original);
+    }
+  }
+
   #encodeForWrite(value: V): string {
-    const stored = this.encoded(value);
-    if (this.codec === defaultCodec) warnOfJsonLoss(this.#storedKey, 'a value', value);
+    const stored = this.#encode(value, this.codec.encodeChecked);
+    const loss = this.codec === defaultCodec ? findJsonLoss(value, false) : null;
+    if (loss !== null) throw this.#encodingError(`${describeJsonLoss('value', loss)}; ${CODEC_ADVICE}`);
     return stored;
   }
 
@@ -197,23 +241,32 @@ export class Values<V> {
    * @throws SmaltiError `ENCODING`
    */
   encoded(value: V): string {
+    return this.#encode(value, undefined);
+  }
+
+  #encode(value: V, encodeChecked: CheckingCodec<V>['encodeChecked']): string {
     try {
-      // These two codecs write UTF-8, which `toStored` can produce without an intermediate byte array.
-      const text =
-        this.codec === defaultCodec ? JSON.stringify(value) : this.codec === textCodec ? value : null;
-      if (typeof text === 'string') return toStored(text, 'its text');
-      const bytes = this.codec.encode(value);
+      // These two codecs write UTF-8, which needs no intermediate byte array.
+      const json = this.codec === defaultCodec ? JSON.stringify(value) : undefined;
+      if (json !== undefined) return textToStored(json);
+      if (this.codec === textCodec && typeof value === 'string') return toStored(value, 'its text');
+      // `textCodec` would turn any other value into text, such as `[object Object]`.
+      const codec = this.codec === textCodec ? utf8Codec : this.codec;
+      const bytes = encodeChecked?.(value) ?? codec.encode(value as never);
       if (bytes.length === 0 && (this.codec === defaultCodec || hasNoJsonForm(value))) {
         const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
         throw new TypeError(`${describeValue(value)} cannot be stored: ${advice}`);
       }
       return toStored(bytes, 'the output of its codec');
     } catch (cause) {
-      throw new SmaltiError('ENCODING', `a value of ${this.#where} cannot be written: ${messageOf(cause)}`, {
-        outcome: 'not-applied',
-        cause,
-      });
+      const isBigInt = this.codec === defaultCodec && messageOf(cause).includes('BigInt');
+      throw this.#encodingError(`${messageOf(cause)}${isBigInt ? `; ${CODEC_ADVICE}` : ''}`, cause);
     }
+  }
+
+  #encodingError(why: string, cause?: unknown): SmaltiError {
+    const text = `a value of ${this.#where} cannot be written: ${why}`;
+    return new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
   }
 
   /**

@@ -102,11 +102,18 @@ export class Claim {
   /**
    * Releases the permit that this holder may have. It never rejects: if the command fails, the lease expires
    * by itself.
+   *
+   * @returns true if the group has answered that this holder had no permit.
    */
-  async release(call: CallOptions = {}): Promise<void> {
-    if (!this.#mayHold) return;
-    await execute(this.client, { op: 'release', name: this.terms.name, holder: this.holder }, call).catch(
-      () => {},
+  async release(call: CallOptions = {}): Promise<boolean> {
+    if (!this.#mayHold) return false;
+    return await execute(
+      this.client,
+      { op: 'release', name: this.terms.name, holder: this.holder },
+      call,
+    ).then(
+      ({ result }) => result.kind === 'integer' && result.value === 0,
+      () => false,
     );
   }
 

@@ -125,15 +125,20 @@ export class Held implements AsyncDisposable {
   async #release(): Promise<void> {
     const { client, terms } = this.#claim;
     this.#checkLease();
-    if (this.#error !== null)
-      return await this.#shutdown.track(
-        this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }),
-      );
+    if (this.#error !== null) {
+      await this.#shutdown.track(this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }));
+      return;
+    }
     this.#error = this.#notHeldError('it was released');
     this.#stop.abort(this.#error);
     // The release is queued behind any writes that the holder has not awaited. Keep renewing until the
     // release is applied, so that those writes are not applied while the next holder has the lock.
-    void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
+    void this.#shutdown.track(this.#claim.release()).then((wasGone) => {
+      // The local clock may have stood still, as it does while a machine is suspended.
+      if (wasGone && client.clock.now() < this.#expiresAt)
+        this.#reportLoss(this.#notHeldError('its lease had ended in the group before it was released'));
+      this.#endRenewals();
+    });
     await waitForAny(client.clock, Number.POSITIVE_INFINITY, abortEvent(this.#renewalsEnded.signal));
   }
 
@@ -188,13 +193,17 @@ export class Held implements AsyncDisposable {
 
   #markLost(why: string, cause?: unknown): void {
     if (this.#error === null) {
-      const { client, terms } = this.#claim;
       this.#error = this.#notHeldError(why, cause);
-      client.logger.warn(this.#error.message, { lock: toText(terms.name), token: this.token });
-      this.#lost.abort(this.#error);
+      this.#reportLoss(this.#error);
       this.#stop.abort(this.#error);
     }
     this.#endRenewals();
+  }
+
+  #reportLoss(error: SmaltiError): void {
+    const { client, terms } = this.#claim;
+    client.logger.warn(error.message, { lock: toText(terms.name), token: this.token });
+    this.#lost.abort(error);
   }
 
   #endRenewals(): void {

@@ -1,7 +1,7 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/wire';
 import { badOption, readOptions } from '../calls/option-checks.ts';
-import { type Name, toStored, toText } from '../calls/stored-text.ts';
+import { type Name, textToStored, toStored, toText } from '../calls/stored-text.ts';
 
 /** The options of a lock. */
 export interface LockOptions {
@@ -15,7 +15,8 @@ export interface LockOptions {
    * in a single process without ports. [Group time](docs/internals/group-time.md#jumps) has the details.
    */
   readonly ttlMs?: number;
-  /** How many holders the lock can have at once. Use the same number in all processes. Default 1. */
+  /** How many holders the lock can have at once. Use the same number in all processes. While a process holds
+   * the lock, its requests with another number fail with `BAD_OPTION`. Default 1. */
   readonly permits?: number;
   /**
    * A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors.
@@ -53,5 +54,6 @@ export function parseLockTerms(name: Name, options: LockOptions): LockTerms {
     throw badOption(where, 'ttlMs', ttlMs, `at least ${MIN_TTL_MS} ms`);
   if (!(Number.isInteger(permits) && permits >= 1 && permits <= MAX_PERMITS))
     throw badOption(where, 'permits', permits, `a whole number from 1 to ${MAX_PERMITS}`);
-  return { name: stored, where, ttlMs: ttl, permits, note: toStored(note, `the note of ${where}`) };
+  const storedNote = typeof note === 'string' ? textToStored(note) : toStored(note, `the note of ${where}`);
+  return { name: stored, where, ttlMs: ttl, permits, note: storedNote };
 }

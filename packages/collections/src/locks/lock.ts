@@ -1,3 +1,4 @@
+import { SmaltiError } from '@smalti/core';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -83,7 +84,7 @@ export class Lock {
   /**
    * Waits for the lock like {@link acquire}, runs `work`, releases the lock, and returns the result of
    * `work`. Aborting `options.signal` ends the wait for the lock, or aborts `held.signal` if `work` is
-   * already running. If the lock is lost meanwhile, a warning is logged and the result is still returned.
+   * already running.
    *
    * @example
    * ```ts
@@ -92,6 +93,10 @@ export class Lock {
    * declare const smalti: Collections;
    * const token = await smalti.lock('report').run((held) => held.token, { timeoutMs: 5_000 });
    * ```
+   *
+   * @throws SmaltiError `LOCK_LOST` if `work` has returned, but the lock was lost before its release. Another
+   *   holder may then have run at the same time. The error's `details.result` is the result of `work`. The
+   *   call also throws the errors of {@link acquire} and of `work`.
    */
   async run<T>(work: (held: Held) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkFunction(this.#terms.where, 'the work', work);
@@ -99,12 +104,17 @@ export class Lock {
     const held = await this.#locks.acquire(this.#terms, call, call.signal);
     // `close` waits for the work even if the lock is lost or released early.
     const end = this.#locks.shutdown.begin();
+    let result: T;
     try {
-      return await work(held);
+      result = await work(held);
     } finally {
       await held.release();
       end();
     }
+    if (!(/* mark: run-lost-lock */ held.lostSignal.aborted)) return result;
+    const cause = held.lostSignal.reason as SmaltiError;
+    const text = `${cause.message}. Its work has finished, but another holder may have run at the same time; check the effects of the work, whose result is in details.result`;
+    throw new SmaltiError('LOCK_LOST', text, { cause, details: { result } });
   }
 
   /**

@@ -2,6 +2,7 @@ import { SmaltiError, type Timer } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
+import { badOption } from '../calls/option-checks.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { Deadline } from '../waiting/deadline.ts';
@@ -22,6 +23,7 @@ const NOT_REENTRANT_HINT = 'locks are not reentrant, so taking a lock inside its
 
 /** The permits of one lock that this process holds. */
 interface Holding {
+  readonly permits: number;
   count: number;
   warning: Timer | null;
 }
@@ -94,6 +96,11 @@ export class ProcessLocks {
   ): Promise<T> {
     const { drained } = this.shutdown;
     drained.throwIfAborted();
+    const permits = this.#holdings.get(terms.name)?.permits ?? terms.permits;
+    if (permits !== terms.permits) {
+      const expected = `${permits}, with which this process holds the lock; use one number for each name`;
+      throw badOption(terms.where, 'permits', terms.permits, expected);
+    }
     try {
       const claim = new Claim(this.client, terms);
       return await this.shutdown.track(
@@ -113,8 +120,8 @@ export class ProcessLocks {
       void this.shutdown.track(claim.release());
       this.shutdown.drained.throwIfAborted();
     }
-    const { name } = claim.terms;
-    const holding = this.#holdings.get(name) ?? { count: 0, warning: null };
+    const { name, permits } = claim.terms;
+    const holding = this.#holdings.get(name) ?? { permits, count: 0, warning: null };
     this.#holdings.set(name, holding);
     holding.count++;
     const ended = (): void => {

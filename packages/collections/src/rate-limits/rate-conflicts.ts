@@ -1,4 +1,5 @@
 import type { Backend } from '../backend/state-view.ts';
+import { badOption } from '../calls/option-checks.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { RateLimit } from './rate-limit.ts';
@@ -28,14 +29,17 @@ interface KnownRate {
 const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
 
 /**
- * Warns if two rates share the counters of one name. The group stores no rate, so a rate of another process
- * shows only in the windows that it opens and fills.
+ * Detects two rates that share the counters of one name. A second window in this process is refused, because
+ * the shorter window would keep resetting the count of the longer one. The group stores no rate, so a rate of
+ * another process shows only in the windows that it opens and fills. That is logged, because a deploy that
+ * changes the rate looks the same.
  */
 export class RateConflicts {
   readonly #storedKey: StoredKey;
   readonly #rate: RateLimit;
   readonly #knownRate: KnownRate;
 
+  /** @throws SmaltiError `BAD_OPTION` */
   constructor(at: StoredKey, rate: RateLimit) {
     const names = knownRates.get(at.client) ?? new Map<string, KnownRate>();
     this.#storedKey = at;
@@ -43,8 +47,11 @@ export class RateConflicts {
     this.#knownRate = names.get(at.key) ?? { rate };
     if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(at.key, this.#knownRate));
     const first = this.#knownRate.rate;
-    if (first.limit !== rate.limit || first.windowMs !== rate.windowMs)
-      this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
+    if (first.windowMs !== rate.windowMs) {
+      const expected = `${first.windowMs}, as for the other limiter of this name in this process, whose counters it shares; give each rate its own name`;
+      throw badOption(at.where, 'windowMs', rate.windowMs, expected);
+    }
+    if (first.limit !== rate.limit) this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
   }
 
   /** Checks that this limiter's rate can explain the window of a decision. */

@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core';
-import { badOption, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
+import { badOption, readOptions, toDuration, toNumber, wholeNumber } from '../calls/option-checks.ts';
 
 /** A rate: at most `limit` units in `windowMs` milliseconds. */
 export interface RateLimit {
@@ -20,6 +20,6 @@ export function parseRateLimit(where: string, given: RateLimit): RateLimit {
   const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
   const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);
   if (limit > MAX_UNITS) throw badOption(where, 'limit', limit, `at most ${MAX_UNITS}`);
-  const windowMs = Math.ceil(toNumber(where, 'windowMs', read.windowMs));
+  const windowMs = Math.ceil(toDuration(where, 'windowMs', read.windowMs));
   return { limit, windowMs: wholeNumber(where, 'windowMs', windowMs, 1) };
 }

@@ -4,7 +4,7 @@ import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import { integerOf } from '../calls/results.ts';
-import type { Name } from '../calls/stored-text.ts';
+import { isWellFormed, type Name, textToStored } from '../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { RateConflicts } from './rate-conflicts.ts';
@@ -66,8 +66,9 @@ interface Answer {
  * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request.
  * So up to twice the limit can pass in a short time around the end of a window.
  *
- * Limiters with the same name share their counters. A process logs a warning if it has two rates under one
- * name, or if a result shows that another process uses a different rate.
+ * Limiters with the same name share their counters. So one process cannot use a name with two values of
+ * `windowMs`, and gets `BAD_OPTION` for the second. Two limits with one window, and a different rate in
+ * another process, only cause a warning, because a change of the rate looks the same.
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
@@ -147,7 +148,11 @@ export class RateLimiter {
    */
   #encodeKey(key: Name | number | undefined): string {
     const isNumber = typeof key === 'number' || typeof key === 'bigint';
-    const member = this.#storedKey.member(isNumber ? String(key) : (key ?? ''));
+    // JSON escapes a lone surrogate, and no UTF-8 text starts with this byte.
+    const member =
+      typeof key === 'string' && !isWellFormed(key)
+        ? `\xff${textToStored(JSON.stringify(key))}`
+        : this.#storedKey.member(isNumber ? String(key) : (key ?? ''));
     return member.length <= MAX_KEY_BYTES ? member : shortenKey(member);
   }
 

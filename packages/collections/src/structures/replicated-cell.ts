@@ -1,9 +1,16 @@
 import type { OptionNames } from '@smalti/core';
-import type { KvResult } from '@smalti/keyspace/wire';
+import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
-import { type Changed, type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
+import {
+  type Changed,
+  type Condition,
+  type Exchanged,
+  type Seen,
+  textIn,
+  toChanged,
+} from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { type ValueOptions, Values } from '../keys/values.ts';
@@ -19,6 +26,7 @@ import type { EventStream } from '../waiting/iterators.ts';
 import {
   type IncrementOptions,
   type ReplaceOptions,
+  type SeenStored,
   SingleValue,
   type Updated,
   type Updater,
@@ -72,12 +80,12 @@ export class ReplicatedCell<V> {
       expiry,
       get: false,
     } as const;
-    return { at: (await this.#storedKey.execute(command, call)).at.index, changed: true };
+    return { at: (await this.#storedKey.executeOn('string', command, call)).at.index, changed: true };
   }
 
   /** Empties the cell. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storedKey.clear(options);
+    return this.#storedKey.clear('string', options);
   }
 
   /**
@@ -93,10 +101,11 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one
-   * at a time in this process, and are retried if another process changes the value, so `updater` must have
-   * no side effects. The cell keeps its TTL unless you pass `ttlMs`. The result is `{ value, at }`, with the
-   * new value.
+   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. An
+   * `updater` that modifies its argument must return the value, or the call fails with `BAD_OPTION`. Calls
+   * run one at a time in this process, and are retried if another process changes the value, so `updater`
+   * must have no side effects. The cell keeps its TTL unless you pass `ttlMs`. The result is `{ value, at }`,
+   * with the new value.
    *
    * @example
    * ```ts
@@ -106,16 +115,17 @@ export class ReplicatedCell<V> {
    * await smalti.cell<string[]>('hosts').update((hosts = []) => [...hosts, 'n4']);
    * ```
    */
-  update<Next extends V | undefined = V>(
+  async update<Next extends V | undefined = V>(
     updater: Updater<V, Next>,
     options: ReplaceOptions = {},
   ): Promise<Updated<Next>> {
-    return this.#singleValue.update(updater, options);
+    return await this.#singleValue.update(updater, options);
   }
 
   /**
-   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The sum is
-   * not validated against the `schema` option. The result is `{ value, at }`, with the sum as `value`.
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The result
+   * is `{ value, at }`, with the sum as `value`. With a `schema`, the sum is validated, and the call runs
+   * like {@link update}; a transaction then refuses it.
    *
    * The codec must store numbers as decimal text, as the default does. With another codec the call throws
    * `BAD_OPTION`, so use {@link update}.
@@ -141,10 +151,9 @@ export class ReplicatedCell<V> {
   async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
     const { key } = this.#storedKey;
     const ms = this.#storedKey.newTtl(ttlMs);
-    return await this.#storedKey.change(
-      ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' },
-      options,
-    );
+    const command: KvPlainCommand =
+      ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' };
+    return toChanged(await this.#storedKey.executeOn('string', command, options));
   }
 
   /**
@@ -152,11 +161,16 @@ export class ReplicatedCell<V> {
    * by then: see {@link Seen}.
    */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
+    const { stored, ...seen } = await this.#seeStored(options);
+    return { ...seen, value: this.#decode(stored) };
+  }
+
+  async #seeStored(options: ReadOptions): Promise<SeenStored> {
     const { result, at, conditions } = await this.#storedKey.look(
       { op: 'get', key: this.#storedKey.key },
       options,
     );
-    return { at, value: this.#decode(textIn(result)), unchanged: conditions[0] as Condition };
+    return { at, stored: textIn(result), unchanged: conditions[0] as Condition };
   }
 
   /**
@@ -224,7 +238,8 @@ export class ReplicatedCell<V> {
     const { key } = this.#storedKey;
     return new SingleValue(this.#storedKey, this.#codec, {
       condition: { key, held: null },
-      see: (options) => this.see(options),
+      see: (options) => this.#seeStored(options),
+      decode: (stored) => this.#decode(stored),
       write: (value, when, expiry) => ({ op: 'set', key, value, when, expiry, get: false }),
       remove: { op: 'del', keys: [key] },
       add: (delta) => ({ op: 'incrbyfloat', key, delta }),

@@ -26,6 +26,7 @@ import type { EventStream } from '../waiting/iterators.ts';
 import {
   type IncrementOptions,
   type ReplaceOptions,
+  type SeenStored,
   SingleValue,
   type Updated,
   type Updater,
@@ -112,7 +113,7 @@ export class ReplicatedMap<V> {
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storedKey.clear(options);
+    return this.#storedKey.clear('hash', options);
   }
 
   /**
@@ -140,9 +141,10 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one
-   * key run one at a time in this process, and are retried if another process changes the value, so `updater`
-   * must have no side effects. The entry keeps its TTL unless you pass `ttlMs`. The result is
+   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. An
+   * `updater` that modifies its argument must return the value, or the call fails with `BAD_OPTION`. Calls
+   * for one key run one at a time in this process, and are retried if another process changes the value, so
+   * `updater` must have no side effects. The entry keeps its TTL unless you pass `ttlMs`. The result is
    * `{ value, at }`, with the new value.
    *
    * @example
@@ -163,8 +165,9 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The sum is not validated
-   * against the `schema` option. The result is `{ value, at }`, with the sum as `value`.
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The result is
+   * `{ value, at }`, with the sum as `value`. With a `schema`, the sum is validated, and the call runs like
+   * {@link update}; a transaction then refuses it.
    *
    * The codec must store numbers as decimal text, as the default does. With another codec the call throws
    * `BAD_OPTION`, so use {@link update}.
@@ -206,12 +209,17 @@ export class ReplicatedMap<V> {
    * by then: see {@link Seen}.
    */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
-    const { key: map } = this.#storedKey;
     const member = this.#storedKey.member(key);
+    const { stored, ...seen } = await this.#seeStored(member, options);
+    return { ...seen, value: this.#decode(stored, member) };
+  }
+
+  async #seeStored(member: string, options: ReadOptions): Promise<SeenStored> {
+    const { key: map } = this.#storedKey;
     const { result, at } = await this.#storedKey.query({ op: 'hget', key: map, fields: [member] }, options);
     // The condition holds the stored bytes, because encoding the value again could give different bytes.
     const held = valuesOf(result)[0] ?? null;
-    return { at: at.index, value: this.#decode(held, member), unchanged: { key: map, member, held } };
+    return { at: at.index, stored: held, unchanged: { key: map, member, held } };
   }
 
   /**
@@ -330,7 +338,7 @@ export class ReplicatedMap<V> {
    */
   #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
-    if (pair.length >= 2) return pair as [Name, V];
+    if (pair.length === 2) return pair as [Name, V];
     throw badOption(this.#storedKey.where, 'an entry', entry, 'a pair [key, value]');
   }
 
@@ -339,7 +347,8 @@ export class ReplicatedMap<V> {
     const field = this.#storedKey.member(name);
     return new SingleValue(this.#storedKey, this.#codec, {
       condition: { key, member: field, held: null },
-      see: (options) => this.see(name, options),
+      see: (options) => this.#seeStored(field, options),
+      decode: (stored) => this.#decode(stored, field),
       write: (value, when, expiry) => ({ op: 'hset', key, when, expiry, items: [[field, value]] }),
       remove: { op: 'hdel', key, fields: [field] },
       add: (delta) => ({ op: 'hincrbyfloat', key, field, delta }),

@@ -45,7 +45,7 @@ export class ReplicatedOnce<V> {
     } as const;
     const { result, at } = await this.#storedKey.execute(command, options);
     const before = textIn(result);
-    const current = before === null ? value : this.#codec.fromStored(before);
+    const current = this.#codec.fromStored(before ?? stored);
     return { at: at.index, exchanged: before === null, current };
   }
 

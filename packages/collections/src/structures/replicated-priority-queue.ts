@@ -199,7 +199,7 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storedKey.clear(options);
+    return this.#storedKey.clear('zset', options);
   }
 
   /**

@@ -55,7 +55,7 @@ export class ReplicatedSet<T = string> {
 
   /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storedKey.clear(options);
+    return this.#storedKey.clear('set', options);
   }
 
   /** Returns true if the set contains `value`. */

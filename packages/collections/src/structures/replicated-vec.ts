@@ -136,7 +136,7 @@ export class ReplicatedVec<V> {
 
   /** Keeps the first `length` values. */
   async truncate(length: number, options: CallOptions = {}): Promise<Changed> {
-    if (this.#storedKey.whole('the length', length) <= 0) return await this.clear(options);
+    if (this.#storedKey.whole('the length', length, 0) === 0) return await this.clear(options);
     const { at } = await this.#storedKey.execute(
       { op: 'ltrim', key: this.#storedKey.key, from: 0, to: length - 1 },
       options,
@@ -146,7 +146,7 @@ export class ReplicatedVec<V> {
 
   /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storedKey.clear(options);
+    return this.#storedKey.clear('list', options);
   }
 
   /** Returns the value at `index`, or undefined if there is none. */

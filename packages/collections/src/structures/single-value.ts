@@ -1,8 +1,8 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import type { KvStep } from '@smalti/keyspace/wire';
+import { addDecimals, type KvStep, parseDecimal } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
-import { type Condition, type Exchanged, type Seen, subjectGuard, textIn } from '../calls/results.ts';
+import { type Condition, type Exchanged, subjectGuard, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { Values } from '../keys/values.ts';
@@ -42,11 +42,32 @@ export type Updater<V, Next extends V | undefined> = (current: V | undefined) =>
 /** The next `update` of the same key goes ahead if the current updater function has run for this long. */
 const MAX_UPDATE_MS = 10_000;
 
+/** A value as it is stored, or null, with the condition that it is unchanged. */
+export interface SeenStored {
+  readonly at: number;
+  readonly stored: string | null;
+  readonly unchanged: Condition;
+}
+
+/** The step that writes a value, and the value as readers will get it. */
+interface Write<Value> {
+  readonly step: KvStep;
+  readonly value: Value;
+}
+
+/** Derives a write from the stored value. */
+interface Plan<Next, Value> {
+  compute(stored: string | null): Next | Promise<Next>;
+  /** Validates and encodes the result of `compute`. */
+  build(next: Next, stored: string | null): Promise<Write<Value>>;
+}
+
 /** How one value is addressed: a cell, or an entry of a map. */
 export interface ValueAddress<V> {
   /** A condition that identifies the value. Only the condition's key and member are used. */
   readonly condition: Condition;
-  see(options: ReadOptions): Promise<Seen<V>>;
+  see(options: ReadOptions): Promise<SeenStored>;
+  decode(stored: string | null): V | undefined;
   write(stored: string, when: 'always' | 'nx', expiry: number | 'keep' | 'never'): KvStep;
   readonly remove: KvStep;
   add(delta: string): KvStep;
@@ -72,24 +93,48 @@ export class SingleValue<V> {
     const read = this.#storedKey.options(options, TTL_OPTIONS);
     const { step, value } = await this.#buildWrite(next, this.#storedKey.ttlOf(read) ?? 'keep');
     for (;;) {
-      const { at, value: current, unchanged } = await this.#address.see(pickCallOptions(read));
+      const { at, stored, unchanged } = await this.#address.see(pickCallOptions(read));
+      const current = this.#address.decode(stored);
       if (!this.#codec.matches(current, expected)) return { at, exchanged: false, current };
       const done = await this.#storedKey.transact([unchanged], [step], pickCallOptions(read));
       if (done !== null) return { at: done.at, exchanged: true, current: value };
     }
   }
 
-  async update<Next extends V | undefined>(
+  update<Next extends V | undefined>(
     updater: Updater<V, Next>,
     options: ReplaceOptions,
   ): Promise<Updated<Next>> {
-    const { client, where } = this.#storedKey;
-    const { condition } = this.#address;
+    const { where } = this.#storedKey;
     checkFunction(where, 'the updater', updater);
     const read = this.#storedKey.options(options, TTL_OPTIONS);
     const expiry = this.#storedKey.ttlOf(read) ?? 'keep';
-    const turn = new ContentionTurn(client, pickCallOptions(read), MAX_UPDATE_MS, (timeoutMs) => {
-      return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
+    let current: V | undefined;
+    return this.#readAndWrite('update', pickCallOptions(read), {
+      compute: (stored) => {
+        current = this.#address.decode(stored);
+        return updater(current);
+      },
+      build: (next: Next, stored) => {
+        if (next === undefined && stored !== null && this.#codec.isModified(current as V, stored)) {
+          const text = `${where}: the updater has modified ${this.#valueLabel} and returned undefined, which would delete it; return the new value, or leave the argument unchanged to delete it`;
+          throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+        }
+        return this.#buildWrite(next, expiry) as Promise<Write<Next>>;
+      },
+    });
+  }
+
+  /** Applies the write that `plan` derives from the stored value, and starts again if that value changes. */
+  async #readAndWrite<Next, Value>(
+    method: string,
+    call: CallOptions,
+    plan: Plan<Next, Value>,
+  ): Promise<Updated<Value>> {
+    const { client, where } = this.#storedKey;
+    const { condition } = this.#address;
+    const turn = new ContentionTurn(client, call, MAX_UPDATE_MS, (timeoutMs) => {
+      return `${where}: ${method} timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
     // One linearizable read brings this process up to date. That read runs while the call waits behind other
     // updates of the same key. Later reads can then be weak.
@@ -104,12 +149,12 @@ export class SingleValue<V> {
         await turn.yieldTo(condition);
         checkSubject();
         const seen = await this.#address.see({ ...turn.deadline.call, consistency: 'weak' });
-        const { step, value } = await this.#buildWrite(await updater(seen.value), expiry);
+        const { step, value } = await plan.build(await plan.compute(seen.stored), seen.stored);
         checkSubject();
         turn.deadline.check();
         const done = await this.#storedKey.transact([seen.unchanged], [step], turn.deadline.call);
         hasCommitted = done !== null;
-        if (done !== null) return { at: done.at, value: value as Next };
+        if (done !== null) return { at: done.at, value };
         await turn.afterConflict(condition);
       }
     } finally {
@@ -127,6 +172,11 @@ export class SingleValue<V> {
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'codec' } });
     }
     const ttl = this.#storedKey.ttlOf(read);
+    if (this.#codec.hasSchema)
+      return await this.#readAndWrite('increment', pickCallOptions(read), {
+        compute: (stored) => this.#add(stored, delta),
+        build: (sum: string, stored) => this.#buildSum(sum, stored === null ? (ttl ?? 'never') : 'keep'),
+      });
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
     const steps = [...create, this.#address.add(String(delta))];
     const done = await this.#storedKey.transact([], steps, pickCallOptions(read)).catch((error) => {
@@ -138,24 +188,38 @@ export class SingleValue<V> {
     return { at: done?.at ?? 0, value: Number(last === undefined ? null : textIn(last)) };
   }
 
-  #notANumberError(cause: SmaltiError): SmaltiError {
-    const { condition } = this.#address;
-    const value =
-      'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
-    return new SmaltiError(
-      'REJECTED',
-      `${this.#storedKey.where}: ${value} is not a number, so it cannot be incremented`,
-      { ...cause, cause },
-    );
+  /** Adds as the keyspace does, and returns the stored form of the sum. */
+  #add(stored: string | null, delta: number): string {
+    const [before, more] = [parseDecimal(stored ?? '0'), parseDecimal(String(delta))];
+    const sum = before === null || more === null ? null : addDecimals(before, more);
+    if (sum === null) throw this.#notANumberError();
+    return sum;
   }
 
-  /** Returns the step that writes `next`, and the value as readers will get it. */
-  async #buildWrite(
-    next: V | undefined,
-    expiry: number | 'keep',
-  ): Promise<{ readonly step: KvStep; readonly value: V | undefined }> {
+  /** The schema's output is dropped, because the value that was added to is already an output. */
+  async #buildSum(sum: string, expiry: number | 'keep' | 'never'): Promise<Write<number>> {
+    await this.#codec.validated(this.#codec.fromStored(sum));
+    return { step: this.#address.write(sum, 'always', expiry), value: Number(sum) };
+  }
+
+  #notANumberError(cause?: SmaltiError): SmaltiError {
+    const text = `${this.#storedKey.where}: ${this.#valueLabel} is not a number, so it cannot be incremented`;
+    return new SmaltiError('REJECTED', text, {
+      outcome: 'not-applied',
+      details: { reason: 'refused' },
+      cause,
+    });
+  }
+
+  get #valueLabel(): string {
+    const { condition } = this.#address;
+    return 'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
+  }
+
+  async #buildWrite(next: V | undefined, expiry: number | 'keep'): Promise<Write<V | undefined>> {
     if (next === undefined) return { step: this.#address.remove, value: undefined };
-    const stored = await this.#codec.toStored(next);
+    const encoded = this.#codec.toStored(next);
+    const stored = typeof encoded === 'string' ? encoded : await encoded;
     return { step: this.#address.write(stored, 'always', expiry), value: this.#codec.fromStored(stored) };
   }
 }

@@ -2,9 +2,9 @@ import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import type { Condition, Placed } from '../calls/results.ts';
-import { warnOnce } from '../calls/warnings.ts';
 import type { Job } from '../jobs/worker/job.ts';
 import { withSharedRuns } from './batch-puts.ts';
 import { type InTransaction, isUnsupported, isWrite } from './in-transaction.ts';
@@ -17,8 +17,9 @@ export interface Transaction {
    *
    * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek`
    * throws. Of a job queue, only `put`, `putAll`, `cancel` and `retry` can take part, so a transaction cannot
-   * read a queue. Locks, topics and rate limiters cannot take part. An unsupported method fails with
-   * `BAD_OPTION`.
+   * read a queue. Locks, topics and rate limiters cannot take part. `increment` needs a collection without a
+   * `schema`. An unsupported method fails with `BAD_OPTION`, and so does a call with its own `signal` or
+   * `timeoutMs`.
    *
    * @throws SmaltiError `BAD_OPTION` if the object cannot take part, or comes from another member or client.
    */
@@ -149,11 +150,13 @@ export class Attempt implements Transaction {
     for (const job of this.#jobs) job.endedElsewhere();
   }
 
-  #callMethod({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
+  #callMethod({ where, hasSchema, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
     const what = `${typeof name === 'symbol' ? 'iteration' : String(name)} of ${where}`;
     if (this.#isFinished) throw finishedError(what);
     if (name === 'update' || name === 'compareExchange')
       throw unsupportedError(what, 'read the current value, and write the new one');
+    if (name === 'increment' && hasSchema)
+      throw unsupportedError(what, 'its schema must check the sum, so read the value, and set the sum');
     if (isUnsupported(name)) throw unsupportedError(what);
     const call = (client: Backend): unknown => {
       const collection = make(client) as Record<PropertyKey, (...given: readonly unknown[]) => unknown>;
@@ -203,14 +206,18 @@ export class Attempt implements Transaction {
   }
 
   #createReadBackend(what: string): Backend {
-    const look = async (query: KvQuery): Promise<Looked & { readonly placed: Placed }> => {
+    const look = async (
+      query: KvQuery,
+      options?: CallOptions,
+    ): Promise<Looked & { readonly placed: Placed }> => {
+      refuseCallOptions(what, options);
       const { at } = await this.#catchUp();
       const versioned = await viewOf(this.#client).look(this.#checkReadable(what, query));
       this.#addConditions(what, versioned.conditions);
       return { ...versioned, at: at.index, placed: { result: versioned.result, at } };
     };
     return restrictTo<RemoteBackend>(what, {
-      query: async (query) => (await look(query)).placed,
+      query: async (query, _, options) => (await look(query, options)).placed,
       pages: (query) => this.#readPages(what, query),
       logger: this.#client.logger,
       ended: this.#client.ended,
@@ -264,12 +271,7 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     // when it is sent.
     downgrades: true,
     execute: async (command, options) => {
-      if (options?.signal !== undefined || options?.timeoutMs !== undefined)
-        warnOnce(
-          { client: { logger }, where: what },
-          'call',
-          () => 'signal and timeoutMs have no effect within a transaction; pass them to transaction()',
-        );
+      refuseCallOptions(what, options);
       if (command.op !== 'transaction') {
         steps.push(command);
         return { result: OK, at: PLACEHOLDER_POSITION };
@@ -294,6 +296,13 @@ function restrictTo<T extends object>(what: string, allowed: Partial<T>): T {
       throw unsupportedError(what);
     },
   });
+}
+
+function refuseCallOptions(what: string, options: CallOptions | undefined): void {
+  if (options?.signal !== undefined || options?.timeoutMs !== undefined)
+    throw usageError(
+      `${what} cannot have its own signal or timeoutMs in a transaction: pass them to transaction()`,
+    );
 }
 
 function unsupportedError(what: string, remedy = 'use it before or after the transaction'): SmaltiError {

@@ -6,6 +6,7 @@ export interface Source {
   readonly client: Backend;
   /** Names the collection in messages: `map users`. */
   readonly where: string;
+  readonly hasSchema: boolean;
   /** Creates a handle to the same collection on another client. */
   readonly make: (client: Backend) => object;
 }
@@ -17,8 +18,11 @@ export interface Source {
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */
-export function newHandle<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
-  return Object.defineProperty(make(client), SOURCE, { value: { client, where, make }, configurable: true });
+export function newHandle<C extends object>(source: Source & { readonly make: (client: Backend) => C }): C {
+  return Object.defineProperty(source.make(source.client) as C, SOURCE, {
+    value: source,
+    configurable: true,
+  });
 }
 
 /** @throws SmaltiError `BAD_OPTION` */

@@ -143,13 +143,6 @@ describe('a value that JSON cannot represent', () => {
       expect(await captureError(call)).toMatchObject({ code: 'ENCODING', outcome: 'not-applied', message });
     }
   });
-
-  it('is omitted when nested, as by JSON.stringify', async () => {
-    const { collections } = setUp();
-    const map = collections.map('x');
-    await map.set('a', { f: () => 1, list: [undefined], n: Number.NaN, b: 2 });
-    expect(await map.get('a')).toEqual({ list: [null], n: null, b: 2 });
-  });
 });
 
 it('a set without a codec refuses values that are not strings', async () => {

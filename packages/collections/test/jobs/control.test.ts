@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
-import type { Job, Schema } from '../../src/index.ts';
+import type { Job } from '../../src/index.ts';
 import { drain } from '../../src/jobs/queue/control.ts';
 import {
   markHandled,
@@ -423,33 +423,6 @@ it('an error without a message is recorded with the first error in it', async ()
   expect((await sim.complete(queue.status(id)))?.errors?.[0]?.reason).toBe(
     'AggregateError: connect ECONNREFUSED',
   );
-});
-
-describe('a worker with a schema', () => {
-  const check = (value: unknown) =>
-    typeof value === 'string' ? { value: value.trim() } : { issues: [{ message: 'expected text' }] };
-
-  it.each([
-    [undefined, [' a ', 7], 'runs although a value for queue mails does not match its schema: expected text'],
-    [false, [' a ', 7], ''],
-    [true, [' a '], 'a job has failed'],
-    ['a schema', ['a'], 'a job has failed'],
-  ])('and validate: %s runs %j', async (validate, expected, warning) => {
-    for (const run of [check, async (value: unknown) => check(value)]) {
-      const { sim, b, queue } = group();
-      const schema: Schema<string> = { '~standard': { version: 1, vendor: 'test', validate: run } };
-      const values: unknown[] = [];
-      await sim.complete(queue.putAll([' a ', 7 as never], { attempts: 1 }));
-      void markHandled(
-        queueOf(b, { schema }).work((job) => values.push(job.value), {
-          validate: validate === 'a schema' ? schema : (validate as boolean),
-        }),
-      );
-      await sim.runFor(1_000);
-      expect(values).toEqual(expected);
-      expect(b.warnings).toMatchObject(warning === '' ? [] : [{ message: expect.stringContaining(warning) }]);
-    }
-  });
 });
 
 it('at machine version 4, jobs fail and are postponed as before, and a worker waits for its newer limits', async () => {

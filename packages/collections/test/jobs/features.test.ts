@@ -1,6 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
 import { type Job, type JobEvent, type JobEventsLagged, UnrecoverableError } from '../../src/index.ts';
-import { backend } from '../backend.ts';
 import {
   markHandled,
   type Process,
@@ -367,7 +366,7 @@ describe('the limits of a queue', () => {
     const runs: string[] = [];
     void queueOf(a).work(({ value }) => runs.push(value), { keyConcurrency: 2 });
     await sim.runFor(5_000);
-    expect([runs, harness.log]).toEqual([[], ['configure', backend.putOp, 'configure']]);
+    expect([runs, harness.log]).toEqual([[], ['configure', 'enqueue', 'configure']]);
     await sim.complete(queueOf(b).resume());
     await sim.runFor(50);
     expect(runs).toEqual(['x']);
@@ -479,7 +478,7 @@ describe('a busy worker', () => {
     await sim.complete(queueOf(a).putAll([...'x'.repeat(3 * concurrency)]));
     void queueOf(a).work(() => {}, { concurrency });
     await sim.runFor(500);
-    expect(harness.log).toEqual([backend.putOp, 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);
+    expect(harness.log).toEqual(['enqueue', 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);
     const stats = await sim.complete(queueOf(a).stats());
     expect(stats).toMatchObject({ running: 0, totals: { completed: 3 * concurrency } });
   });

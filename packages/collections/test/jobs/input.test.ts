@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { cborCodec } from '../../src/index.ts';
 import { markHandled, threeProcesses, warningsOf } from '../locks/lock-harness.ts';
 import { collectAll, setUp } from '../support.ts';
 
@@ -88,6 +87,11 @@ describe('the input of a queue', () => {
       (smalti) => smalti.queue('q').put(1, { backoff: { type: 'fixed', delay: 1 } }),
     ],
     ['did you mean rateLimit?', (smalti) => smalti.queue('q').work(() => {}, { limiter: {} })],
+    [
+      'dedupUntil: unknown option extend',
+      (smalti) => smalti.queue('q').put(1, { dedupKey: 'k', dedupUntil: { afterMs: 1, extend: true } }),
+    ],
+    ['false to remove the limit', (smalti) => smalti.queue('q').configure({ rateLimit: null })],
   ])('is refused with "%s"', async (message, call) => {
     const { collections, log } = setUp();
     await expect(call(collections)).rejects.toThrow(message);
@@ -104,12 +108,6 @@ describe('the input of a queue', () => {
     ['key contains "[object Object]"', (smalti) => smalti.queue('q').put({}, { key: String })],
     ['the same key for all 2 values', (smalti) => smalti.queue('q').putAll([1, 2], { dedupKey: () => 'k' })],
     [
-      'dedupUntil.extend is unknown',
-      (smalti) => smalti.queue('q').put(1, { dedupKey: 'k', dedupUntil: { afterMs: 1, extend: true } }),
-    ],
-    ['if that is a timestamp', (smalti) => smalti.queue('q').put(1, { delayMs: 1.8e12 })],
-    ['if that is a timestamp', async (smalti) => (await taken(smalti)).retry(1.8e12)],
-    [
       'stops doubling',
       (smalti) => smalti.queue('q', { backoff: { delayMs: 1_000 } }).put(1, { attempts: 11 }),
     ],
@@ -121,35 +119,26 @@ describe('the input of a queue', () => {
       'both backoff and retryMs',
       (smalti) => smalti.queue('q', { backoff: 5 }).work(() => {}, { ...stopped, retryMs: 1 }),
     ],
-    ['timeLimitMs has no effect', (smalti) => taken(smalti, {}, { timeLimitMs: 5 })],
-    ['ignores backoff', async (smalti) => (await taken(smalti, { backoff: 5 })).retry()],
-    ['pass false to remove', (smalti) => smalti.queue('q').configure({ rateLimit: null })],
-    [
-      'pass them to transaction()',
-      (smalti) => smalti.transaction((tx: Untyped) => tx.on(smalti.queue('q')).put(1, { timeoutMs: 5 })),
-    ],
     ['put without keepResultMs', async (smalti) => (await taken(smalti)).done({ result: 1 })],
-    [
-      'a result contains an object of type Map',
-      async (smalti) => (await taken(smalti, kept)).done({ result: new Map() }),
-    ],
-    [
-      'a result contains an object of type Uint8Array',
-      async (smalti) => {
-        const job = await taken(smalti, kept);
-        await smalti.transaction((tx: Untyped) => tx.done(job, { pdf: Buffer.of(1) }));
-      },
-    ],
-    [
-      'a result contains an object of type Date',
-      async (smalti) => (await taken(smalti, { ...kept, codec: cborCodec() })).done({ result: new Date(0) }),
-    ],
-    ['a progress report contains NaN', async (smalti) => (await taken(smalti)).progress(Number.NaN)],
   ])('works, and warns once: %s', async (warning, call) => {
     const { collections, warnings } = setUp();
     await call(collections);
     await call(collections);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it('applies the backoff and the time limit of a job from take', async () => {
+    const { sim, a } = threeProcesses();
+    const queue = a.collections.queue('q');
+    await sim.complete(queue.put(1, { backoff: MINUTE, timeLimitMs: 500 }));
+    const job = await sim.complete(queue.take());
+    await sim.runFor(400);
+    expect(job?.signal.aborted).toBe(false);
+    await sim.runFor(200);
+    expect(job?.signal.reason).toMatchObject({ code: 'TIMEOUT' });
+    await sim.complete(Promise.resolve(job?.retry()));
+    expect(await sim.complete(queue.take({ timeoutMs: MINUTE - 1_000 }))).toBeUndefined();
+    expect(await sim.complete(queue.take({ timeoutMs: 2_000 }))).toBeDefined();
   });
 
   it('causes no warning if it is ordinary', async () => {
@@ -165,14 +154,18 @@ describe('the input of a queue', () => {
 });
 
 describe('a deadline that passes before its job is due', () => {
+  it.each<[string, (inMinutes: (count: number) => Date) => object]>([
+    ['ms until runAt', (at) => ({ runAt: at(120), startWithinMs: MINUTE })],
+    ['the end of the delay of 120000 ms', (at) => ({ delayMs: 2 * MINUTE, startBy: at(1) })],
+    ['the end of the delay', (at) => ({ debounceMs: 2 * MINUTE, dedupKey: String, startBy: at(1) })],
+  ])('is refused with "%s"', async (message, optionsAt) => {
+    const { sim, harness, a } = threeProcesses();
+    await sim.complete(a.collections.cell('c').set(1));
+    const options = optionsAt((count) => new Date(harness.time + count * MINUTE));
+    await expect(sim.complete(a.collections.queue('q').put(1, options))).rejects.toThrow(message);
+  });
+
   it.each<[string, (inMinutes: (count: number) => Date) => object, RegExp]>([
-    ['runAt', (at) => ({ runAt: at(120), startWithinMs: MINUTE }), /startWithinMs \(60000\).* runAt \(1970/],
-    ['delayMs', (at) => ({ delayMs: 2 * MINUTE, startBy: at(1) }), /startBy \(1970.* delayMs \(120000\)/],
-    [
-      'debounceMs',
-      (at) => ({ debounceMs: 2 * MINUTE, dedupKey: String, startBy: at(1) }),
-      /before debounceMs/,
-    ],
     ['no delay', (at) => ({ startBy: at(-1) }), /startBy \(.*\) has passed/],
     ['neither a past runAt', (at) => ({ runAt: at(-5), startWithinMs: MINUTE }), /^$/],
     ['nor a short delay', (at) => ({ delayMs: MINUTE, startBy: at(2) }), /^$/],

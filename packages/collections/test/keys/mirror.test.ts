@@ -116,7 +116,7 @@ describe('the snapshot of a mirror', () => {
     await map.clear();
     await collections.cell('m').set(1);
     expect(getSnapshot).toThrow('another type of collection');
-    await map.clear();
+    await collections.cell('m').clear();
     expect(getSnapshot().size).toBe(0);
   });
 });

@@ -14,40 +14,6 @@ const LOSSY_VALUES = [
 ];
 
 describe('values that JSON does not keep', () => {
-  it.each(LOSSY_VALUES.map((each) => [each]))(
-    'are written with one warning for each collection: %s',
-    async (value) => {
-      const { collections, warnings } = setUp();
-      for (let i = 0; i < 2; i++) {
-        await collections.map('m').set('k', { items: [value] });
-        await collections.queue('q').put({ value });
-        await collections.transaction((tx) => tx.on(collections.cell('c')).set(value));
-      }
-      expect(warnings.map((each) => each.split(':')[0])).toEqual(['map m', 'queue q', 'cell c']);
-      expect(warnings[0]).toContain('cborCodec()');
-    },
-  );
-
-  it('do not include ordinary ones', async () => {
-    const { collections, warnings } = setUp();
-    class User {
-      name = 'Ada';
-    }
-    await collections
-      .vec('v')
-      .extend([
-        {},
-        [],
-        null,
-        new Date(0),
-        new User(),
-        Object.create(null),
-        { a: undefined },
-        new URL('http://a/'),
-      ]);
-    expect(warnings).toEqual([]);
-  });
-
   it('are kept by cborCodec', async () => {
     const { collections, warnings } = setUp();
     const cell = collections.cell('c', { codec: cborCodec() });
@@ -66,9 +32,9 @@ describe('compareExchange', () => {
   it('compares values as they are stored', async () => {
     const { collections } = setUp();
     const [map, cell, queue] = [collections.map('m'), collections.cell('c'), collections.priorityQueue('p')];
-    const value = { when: new Date(0), note: undefined };
+    const value = { where: new URL('http://a/'), note: undefined };
     await Promise.all([map.set('k', value), cell.set(value), queue.set('k', 1, value)]);
-    const other = { when: new Date(1) };
+    const other = { where: new URL('http://b/') };
     const exchanges = (expected: unknown) =>
       Promise.all([
         map.compareExchange('k', expected, other),
@@ -77,7 +43,7 @@ describe('compareExchange', () => {
       ]);
     expect(await exchanges(other)).toMatchObject(Array(3).fill({ exchanged: false }));
     expect(await exchanges(value)).toMatchObject(
-      Array(3).fill({ exchanged: true, current: { when: new Date(1).toJSON() } }),
+      Array(3).fill({ exchanged: true, current: { where: 'http://b/' } }),
     );
   });
 });

@@ -122,12 +122,14 @@ describe('a rate limiter', () => {
     expect(await sim.complete(limiter.get('ada'))).toEqual({ used: 0, remaining: 1, resetAfterMs: 0 });
   });
 
-  it('warns once of two rates under one name', () => {
+  it('refuses a second window under one name, and warns once of a second limit', () => {
     const { collections, warnings } = setUp();
-    for (const windowMs of [1_500, 1_500, 60_000, 60_000])
-      collections.rateLimiter('api', { limit: 3, windowMs });
+    for (const limit of [3, 3, 9, 9]) collections.rateLimiter('api', { limit, windowMs: 1_500 });
+    expect(() => collections.rateLimiter('api', { limit: 3, windowMs: 60_000 })).toThrow(
+      'windowMs is 60000, but must be 1500',
+    );
     expect(warnings).toEqual([
-      expect.stringContaining('3 in 60000 ms shares its counters with a rate of 3 in 1500 ms'),
+      expect.stringContaining('9 in 1500 ms shares its counters with a rate of 3 in 1500 ms'),
     ]);
   });
 

@@ -1,7 +1,6 @@
 import { jsonCodec } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { backend } from '../backend.ts';
 import { setUp } from '../support.ts';
 
 const small = fc.integer({ min: 0, max: 9 });
@@ -214,6 +213,6 @@ it('calls take effect in order, even if they are not awaited', async () => {
   ];
   await Promise.all(calls);
   expect(log.map((each) => (each as { op: string }).op).join()).toBe(
-    `hset,hdel,push,pop,splice,del,sadd,srem,set,del,set,zadd,zpop,${backend.putOp},del`,
+    'hset,hdel,push,pop,splice,transaction,sadd,srem,transaction,transaction,set,zadd,zpop,enqueue,transaction',
   );
 });

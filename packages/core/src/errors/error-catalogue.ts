@@ -128,7 +128,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   LOCK_LOST: {
     about: 'calls',
     meaning: 'This process no longer holds the lock.',
-    advice: 'Stop the work that the lock protects, and acquire it again.',
+    advice:
+      'Stop the work that the lock protects, and acquire it again. After `lock.run`, the work has finished, and its result is in `details.result`: check its effects before you repeat it.',
   },
 
   SESSION_UNKNOWN: {

@@ -1,7 +1,6 @@
 // This file implements the state machine of a service, and the hooks through which its node calls it. Every
 // replica applies the writes in the log and answers queries. Only the leader runs commands and scheduled
 // tasks. The state changes only when a committed entry is applied.
-import { warnOfMisleadingTiming } from '@smalti/collections/cron';
 import { type ApplyContext, RejectCommand, SmaltiError, type Snapshot } from '@smalti/core';
 import {
   type Asker,
@@ -116,8 +115,6 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
 
   attach(host: ServiceHost): void {
     this.close();
-    for (const [name, { timing }] of this.#table.repetitions)
-      warnOfMisleadingTiming({ client: host, where: `the repeating task ${name}` }, timing.spec);
     const runs = new LimitedRuns(host, this.diagnostics.warn);
     const queries = new QueryQueue(runs, {
       current: () => this.store,

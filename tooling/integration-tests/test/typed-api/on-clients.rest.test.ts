@@ -18,7 +18,6 @@ Object.assign(backend, {
   isClient: true,
   Collections,
   of: connectClient,
-  putOp: 'enqueue',
   microtaskTurns: MICROTASK_TURNS,
 });
 

@@ -129,6 +129,12 @@ export const PROMISES = {
     text: 'Without a fault, no lock or job loses its lease.',
     conditions: '`close()` has not timed out.',
   },
+  'runs-report-losses': {
+    subject: 'Locks',
+    text: '`lock.run` rejects with `LOCK_LOST` if its lease has ended while its function ran.',
+    conditions:
+      'The effects of the function are not undone. If the function throws, `run` rejects with that error.',
+  },
   'locks-are-fair': {
     subject: 'Locks',
     text: 'Waiters get a lock in order of arrival.',

@@ -22,6 +22,8 @@ import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, parseStoredJson } from './job-info.ts';
+import { parseMs } from './job-options.ts';
+import type { JsonForm } from './json-form.ts';
 import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
@@ -76,10 +78,11 @@ export interface BatchMember<R = unknown> {
    * The value that the handler of a completed member has returned. The field is absent if `resultDropped` is
    * set.
    */
-  readonly result?: R;
+  readonly result?: JsonForm<R>;
   /**
-   * Set if the result is not available. A result is not stored if it is too large or not JSON, or if memory
-   * or the run's space for results is full. `cancel` or a shortage of memory can also delete a stored result.
+   * Set if the result is not available. A result is not stored if it is too large or would lose content in
+   * JSON, or if memory or the run's space for results is full. `cancel` or a shortage of memory can also
+   * delete a stored result.
    */
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
@@ -152,11 +155,7 @@ export class Batch<R = unknown> {
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
     const [at, { name }] = [this.#storedKey, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
-    const keepMs = at.whole(
-      'keepMs',
-      Math.ceil(toNumber(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS)),
-      1,
-    );
+    const keepMs = parseMs(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS, 1);
     await demandFeature(at, 'open', pickCallOptions(read));
     const { result } = await at.execute({ op: 'openbatch', name, keepMs }, pickCallOptions(read));
     return new Batch(at.client, { name, run: integerOf(result) });
@@ -265,7 +264,7 @@ function toBatchMember<R>({ id, queue, state, result, reason, after }: MemberVie
     queue: toText(queue),
     state,
     ...(state === 'completed' &&
-      (result === undefined ? { resultDropped: true } : { result: parseStoredJson(result) as R })),
+      (result === undefined ? { resultDropped: true } : { result: parseStoredJson(result) as JsonForm<R> })),
     ...(reason !== undefined && { reason: toText(reason) }),
     ...(after && { after: toText(after.name), afterRun: after.run }),
   };

@@ -15,6 +15,7 @@ import { parseJson, valuesOf } from '../../calls/results.ts';
 import { describeValue, toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import type { JobError } from './job-error.ts';
+import type { JsonForm } from './json-form.ts';
 
 export type { JobState };
 
@@ -52,7 +53,7 @@ export interface JobStatus<R = unknown> {
   /** The last value of `job.progress`, until the job ends. */
   readonly progress?: unknown;
   /** The value that the handler returned, if the job has completed. */
-  readonly result?: R;
+  readonly result?: JsonForm<R>;
   /** Why a dead job was moved to the dead-letter queue, in one line. */
   readonly reason?: string;
   /** The error that a dead job's last attempt threw, if any. */
@@ -118,7 +119,7 @@ export function toJobStatus<R>(client: Backend, view: JobView): JobStatus<R> {
     createdAt: dateOf(client, createdAt(id)),
     ...(at === undefined ? {} : { [state === 'delayed' ? 'dueAt' : 'endedAt']: dateOf(client, at) }),
     ...(progress === undefined ? {} : { progress: parseStoredJson(progress) }),
-    ...(result ? { result: parseStoredJson(result) as R } : {}),
+    ...(result ? { result: parseStoredJson(result) as JsonForm<R> } : {}),
     ...(reason === undefined ? {} : { reason: toText(reason) }),
     ...(error ? { error: parseStoredJson(error) as JobError } : {}),
     ...(view.errors ? { errors: toFailedAttempts(client, view.errors) } : {}),

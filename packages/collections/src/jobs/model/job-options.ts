@@ -8,7 +8,7 @@ import {
   NO_TERMS,
 } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
-import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { badOption, readOptions, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { VALUE_OPTIONS, type ValueOptions } from '../../keys/values.ts';
 import type { Batch } from './batch.ts';
@@ -53,13 +53,14 @@ export interface JobOptions {
    */
   readonly maxLostLeases?: number;
   /**
-   * The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff.
+   * The delay before a failed job is retried: a fixed number of milliseconds, or an exponential backoff.
    * Default: the worker's `retryMs`.
    */
   readonly backoff?: number | Backoff;
   /**
    * An attempt in `work` may take this many milliseconds. Then `job.signal` aborts. The attempt fails when
-   * the handler returns, or after another `leaseMs` if the handler is still running. Default: no limit.
+   * the handler returns, or after another `leaseMs` if the handler is still running. Default: no limit. For a
+   * job from `take`, the limit only aborts the signal.
    *
    * Smalti cannot stop a handler that ignores its signal or blocks the event loop. Its attempt fails too, and
    * {@link WorkOptions.onTimeLimit} decides whether the handler still counts against `concurrency`.
@@ -230,7 +231,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /**
    * A job moves to the dead-letter queue if no worker has taken it within this many milliseconds. The time
    * counts from the put, even if the job has `runAt`. If the deadline would pass before the job is due, the
-   * put is refused or logs a warning. Default: no deadline.
+   * put is refused. Default: no deadline.
    *
    * A job has started once a worker has taken it, even if that worker gives it back, so a deadline does not
    * limit retries. Requeuing a dead job clears its deadline. A job that has missed its deadline never starts.
@@ -239,7 +240,8 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    */
   readonly startWithinMs?: number;
   /**
-   * Sets a deadline like {@link startWithinMs}, but as a date in one of the forms of `runAt`. Default: no
+   * Sets a deadline like {@link startWithinMs}, but as a date in one of the forms of `runAt`. If the date
+   * has already passed, the job moves to the dead-letter queue, and a warning is logged. Default: no
    * deadline.
    */
   readonly startBy?: Date | number | string;
@@ -332,5 +334,5 @@ export function parseBackoff(where: string, backoff: number | Backoff): JobBacko
  * @throws SmaltiError `BAD_OPTION`
  */
 export function parseMs(where: string, option: string, value: unknown, min: number): number {
-  return wholeNumber(where, option, Math.ceil(toNumber(where, option, value)), min);
+  return wholeNumber(where, option, Math.ceil(toDuration(where, option, value)), min);
 }

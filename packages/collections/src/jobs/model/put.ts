@@ -7,14 +7,16 @@ import {
   MAX_JOB_KEY_BYTES,
   MAX_LINKED_JOBS_PER_PUT,
   NO_EXTRAS,
+  type ValueOrigin,
+  withValueOrigin,
 } from '@smalti/keyspace/wire';
-import { badOption } from '../../calls/option-checks.ts';
+import { badOption, readOptions } from '../../calls/option-checks.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { Batch, linkedPutOp, parseRunReference } from './batch.ts';
-import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
+import { warnOfCappedBackoff } from './ineffective-options.ts';
 import {
   type JobKey,
   type JobOptions,
@@ -24,6 +26,7 @@ import {
   resolveJobTerms,
 } from './job-options.ts';
 import { hasVersion5 } from './queue-state.ts';
+import { checkStartWindow } from './start-window.ts';
 import type { JobTracing } from './tracing.ts';
 
 /**
@@ -59,6 +62,7 @@ export interface PutDefaults {
   /** The option as it was passed. */
   readonly backoff: JobOptions['backoff'];
   readonly tracing: JobTracing | null;
+  readonly origin: ValueOrigin;
 }
 
 /**
@@ -124,10 +128,11 @@ export function preparePut<V>(
       () =>
         `dedupKey returned the same key for all ${values.length} values of a putAll, so at most the ${replaces ? 'last' : 'first'} is added`,
     );
-  warnOfTimestamp(at, common.delay);
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
   const runAt = options.runAt === undefined ? null : parseRunAt(where, options.runAt);
-  const trace = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
+  const context = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
+  // A node drops the mark for an older state machine version.
+  const trace = at.client.downgrades ? withValueOrigin(context, defaults.origin) : context;
   const linked = parseLinkedFields(at, options, common.delay, runAt);
   if (linked !== null && values.length > MAX_LINKED_JOBS_PER_PUT) {
     const expected = `at most ${MAX_LINKED_JOBS_PER_PUT} with batch, after or a deadline: use several calls`;
@@ -192,18 +197,8 @@ function parseLinkedFields<V>(at: StoredKey, options: PutOptions<V>, delayMs: nu
   ];
   if (batch !== null) warnOfAccidentalKey(at, 'batch', batch.name, SHARED_KEY_WARNINGS.batch);
   const startWithin = startWithinMs === undefined ? null : parseMs(where, 'startWithinMs', startWithinMs, 1);
-  if (startWithin !== null && startWithin <= delayMs)
-    throw badOption(
-      where,
-      'startWithinMs',
-      startWithin,
-      `more than the delay of ${delayMs} ms, because it counts from the put`,
-    );
-  warnOfTimestamp(at, startWithin ?? 0, 'startWithinMs');
   const startBy = options.startBy === undefined ? null : parseRunAt(where, options.startBy, 'startBy');
-  if (startBy !== null && runAt !== null && startBy <= runAt)
-    throw badOption(where, 'startBy', options.startBy, 'later than runAt');
-  warnOfEarlyDeadline(at, { delayMs, runAt, startWithin, startBy }, options.debounceMs !== undefined);
+  checkStartWindow(at, { delayMs, runAt, startWithin, startBy });
   return {
     op: linkedPutOp(at.client, options.batch),
     batch,
@@ -241,9 +236,7 @@ function parseDedup(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished')
   if (typeof until !== 'object')
     throw badOption(where, 'dedupUntil', until, "'finished', 'started' or { afterMs }");
   const dedupMs = parseMs(where, 'dedupUntil.afterMs', until.afterMs, 1);
-  const unknown = Object.keys(until).find((name) => name !== 'afterMs');
-  if (unknown !== undefined)
-    warnOnce(at, 'dedupUntil', () => `dedupUntil.${unknown} is unknown, and has no effect`);
+  readOptions(`${where}: dedupUntil`, until, { afterMs: true });
   return { dedupUntil: 'finished', dedupMs } as const;
 }
 

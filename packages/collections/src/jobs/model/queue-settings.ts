@@ -1,12 +1,11 @@
 import type { OptionNames } from '@smalti/core';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
-import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
+import { badOption, readOptions, toBoolean, toDuration, toNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { parseRateLimit, type RateLimit } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
-import { warnOfTimestamp } from './ineffective-options.ts';
 import { isVersionError } from './job-error.ts';
 import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
@@ -196,8 +195,7 @@ export async function pause(at: StoredKey, options: PauseOptions): Promise<Chang
   // A missing header of an HTTP response must not pause the queue for good.
   if (forMs === undefined && !(options != null && 'forMs' in options))
     return await configure(at, [configureCommand(at, {}, true)], call);
-  const pauseMs = Math.ceil(Math.max(1, toNumber(at.where, 'forMs', forMs)));
-  warnOfTimestamp(at, pauseMs, 'forMs');
+  const pauseMs = Math.ceil(Math.max(1, toDuration(at.where, 'forMs', forMs)));
   return await configure(at, [setLimitsCommand(at, {}, at.whole('forMs', pauseMs))], call);
 }
 

@@ -1,4 +1,4 @@
-import { MAX_TRACE_BYTES } from '@smalti/keyspace/wire';
+import { MAX_MARKED_TRACE_BYTES } from '@smalti/keyspace/wire';
 import { badOption } from '../../calls/option-checks.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
@@ -78,12 +78,12 @@ export class JobTracing {
     this.#api.propagation.inject(this.#api.context.active(), carrier);
     if (Object.keys(carrier).length === 0) return '';
     const whole = toStored(JSON.stringify(carrier), 'the trace context');
-    if (whole.length <= MAX_TRACE_BYTES) return whole;
+    if (whole.length <= MAX_MARKED_TRACE_BYTES) return whole;
     warnOnce(
       this.#storedKey,
       'telemetry',
       () =>
-        `the trace context has ${whole.length} bytes, but the limit is ${MAX_TRACE_BYTES}, so only traceparent is stored`,
+        `the trace context has ${whole.length} bytes, but the limit is ${MAX_MARKED_TRACE_BYTES}, so only traceparent is stored`,
     );
     return JSON.stringify({ traceparent: carrier.traceparent });
   }

@@ -12,9 +12,11 @@ import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { Values } from '../../keys/values.ts';
+import { continuous } from '../../waiting/deadline.ts';
 import type { EventStream } from '../../waiting/iterators.ts';
 import type { CancelOptions } from '../model/cancel-options.ts';
 import { warnOfCappedBackoff, warnOfIneffective } from '../model/ineffective-options.ts';
+import { toFailure } from '../model/job-error.ts';
 import {
   type JobInfo,
   type JobState,
@@ -31,6 +33,7 @@ import {
   resolveJobTerms,
   type WorkQueueOptions,
 } from '../model/job-options.ts';
+import type { JsonForm } from '../model/json-form.ts';
 import {
   type PutAllResult,
   type PutDefaults,
@@ -53,8 +56,11 @@ import { type ResultOptions, ResultWaiters } from '../model/result-waiters.ts';
 import { JobTracing } from '../model/tracing.ts';
 import { StoredSchedules } from '../schedule/stored-schedules.ts';
 import { Job } from '../worker/job.ts';
+import type { JobLease } from '../worker/job-lease.ts';
+import { retryDelayMs } from '../worker/retry-delay.ts';
 import { Taker } from '../worker/taker.ts';
-import { withValidation } from '../worker/validation.ts';
+import { abortAtTimeLimit } from '../worker/time-limit.ts';
+import { createJobCheck } from '../worker/validation.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
 import { cancel, type Drained, drain, type JobReference, lookUpJob } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
@@ -67,8 +73,7 @@ const JOBS_PER_PAGE = 100;
  * once, so handlers should be idempotent. `V` is the type of a job's `value`, and `R` that of its result.
  *
  * A ticket with the grant `put` allows `put`, `putAll`, `status`, `result`, `size` and `stats`. The other
- * calls need `work`. An option that has no effect where it is given, such as `timeLimitMs` with `take`,
- * causes one warning for each queue.
+ * calls need `work`.
  */
 export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
@@ -89,12 +94,13 @@ export class WorkQueue<V, R = unknown> {
     const tracing =
       options.telemetry === undefined ? null : new JobTracing(this.#storedKey, options.telemetry);
     const terms = resolveJobTerms(this.#storedKey.where, options);
-    this.#taker = new Taker(this.#storedKey, terms, workers.shutdown, options.codec !== undefined);
+    this.#taker = new Taker(this.#storedKey, terms, workers.shutdown);
     this.#defaults = {
       terms,
       extras: resolveJobExtras(this.#storedKey.where, options),
       backoff: options.backoff,
       tracing,
+      origin: this.#codec.hasSchema ? 'checked' : 'raw',
     };
     this.schedules = new StoredSchedules({
       at: this.#storedKey,
@@ -159,15 +165,16 @@ export class WorkQueue<V, R = unknown> {
     checkFunction(this.#storedKey.where, 'the handler', work);
     const read = this.#storedKey.options(options, WORK_OPTIONS);
     const { terms, extras, backoff, tracing } = this.#defaults;
-    const handler = withValidation(this.#storedKey, this.#codec, read.validate, work);
+    const check = createJobCheck(this.#storedKey, this.#codec, read.validate);
     if (read.retryMs === undefined) warnOfCappedBackoff(this.#storedKey, backoff, extras.backoff, terms);
     else if (backoff !== undefined) warnOfIneffective(this.#storedKey, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
-      return new Worker(this.#taker, this.#codec, this.#workers, handler, {
+      return new Worker(this.#taker, this.#codec, this.#workers, work, {
         ...read,
         signal,
         defaults: extras,
         tracing,
+        check,
       }).run();
     });
   }
@@ -175,8 +182,8 @@ export class WorkQueue<V, R = unknown> {
   /**
    * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits
    * until the job has ended. `take` waits until there is a job, or returns undefined after `timeoutMs`.
-   * `timeLimitMs` and `backoff` do not apply to a job from `take`, and the caller renews its lease with
-   * {@link Job.extend}.
+   * The caller renews the lease with {@link Job.extend}, and `timeLimitMs` only aborts `job.signal`. The
+   * queue's `schema` checks jobs as it does in `work`, and a job that fails the check is not returned.
    *
    * @example
    * ```ts
@@ -189,15 +196,36 @@ export class WorkQueue<V, R = unknown> {
    */
   async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
     const call = this.#storedKey.callOf(options, CALL_OPTIONS);
+    const check = createJobCheck(this.#storedKey, this.#codec, undefined);
+    const clock = continuous(this.#storedKey.client.clock);
+    const startedAt = clock.now();
+    for (let rest = call; ; ) {
+      const lease = await this.#takeLease(rest);
+      if (lease === undefined) return undefined;
+      const job = new Job(lease, this.#codec);
+      try {
+        if (check !== null) await check(job, lease);
+        const limitMs = lease.job.extras.timeLimitMs || this.#defaults.extras.timeLimitMs;
+        if (limitMs > 0) abortAtTimeLimit(lease, limitMs);
+        return job;
+      } catch (error) {
+        const failure = toFailure(error);
+        const { client, where } = this.#storedKey;
+        client.logger.warn(`${where}: a job has failed`, { job: job.id, reason: failure.reason });
+        await lease.fail(retryDelayMs(lease, undefined, this.#defaults.extras.backoff), failure, {});
+      }
+      if (call.timeoutMs !== undefined)
+        rest = { ...call, timeoutMs: Math.max(0, startedAt + call.timeoutMs - clock.now()) };
+    }
+  }
+
+  async #takeLease(call: CallOptions): Promise<JobLease | undefined> {
     const { drained } = this.#workers.shutdown;
     try {
       const [lease] = await withSignal([call.signal, drained], (signal) =>
         this.#taker.take(() => 1, { ...call, signal }, null),
       );
-      if (lease === undefined) return undefined;
-      if (lease.job.extras.timeLimitMs > 0 || this.#defaults.extras.timeLimitMs > 0)
-        warnOfIneffective(this.#storedKey, 'timeLimitMs');
-      return new Job(lease, this.#codec);
+      return lease;
     } catch (error) {
       if (call.signal?.aborted !== true) drained.throwIfAborted();
       throw error;
@@ -274,14 +302,14 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Waits until a job has completed, and returns what its handler returned. The job must have been put with
-   * `keepResultMs`.
+   * Waits until a job has completed, and returns what its handler returned, after a round trip through JSON.
+   * The job must have been put with `keepResultMs`.
    *
    * If no result can come, the error's `details.reason` is one of these:
    *
    * - `dead`, `cancelled` or `not-found`;
    * - `not-retained`, if the job has no `keepResultMs`. Once such a job has ended, the reason is `not-found`;
-   * - `result-dropped`, if the result was too large or not JSON, or memory was full.
+   * - `result-dropped`, if the result was too large or would have lost content in JSON, or memory was full.
    *
    * @example
    * ```ts
@@ -296,14 +324,14 @@ export class WorkQueue<V, R = unknown> {
    * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced
    * put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
    */
-  async result(id: string | null, options: ResultOptions = {}): Promise<R> {
+  async result(id: string | null, options: ResultOptions = {}): Promise<JsonForm<R>> {
     const read = this.#storedKey.options(options, { ...CALL_OPTIONS, onProgress: true });
     const stored = toStoredJobId(this.#storedKey.where, id);
     const [{ key }, { resultWaiters }] = [this.#storedKey, this.#workers];
     const waiters =
       resultWaiters.get(key) ?? new ResultWaiters(this.#storedKey, () => resultWaiters.delete(key));
     resultWaiters.set(key, waiters);
-    return (await waiters.wait(stored, read)) as R;
+    return (await waiters.wait(stored, read)) as JsonForm<R>;
   }
 
   /**
@@ -373,11 +401,18 @@ export class WorkQueue<V, R = unknown> {
     return configure(this.#storedKey, [configureCommand(this.#storedKey, {}, false)], options);
   }
 
-  /** Stores the settings that are given, for all processes. */
+  /** Stores the settings that are given, for all processes. `false` removes a limit, and null is refused. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(settings, { ...QUEUE_LIMIT_OPTIONS, events: true });
     const { events, keyConcurrency, ...removable } = { ...settings };
-    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#storedKey, 'limit');
+    for (const [option, value] of Object.entries<unknown>(removable))
+      if (value === null)
+        throw badOption(
+          this.#storedKey.where,
+          option,
+          value,
+          'false to remove the limit, or omitted to keep it',
+        );
     return await configure(this.#storedKey, settingsCommands(this.#storedKey, read), options);
   }
 

@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import { type OptionNames, SmaltiError } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -6,7 +6,7 @@ import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';
 import type { ProcessWorkers, WorkOptions } from '../worker/worker.ts';
 import type { Interval, ScheduleOptions } from './schedule-types.ts';
 import { Scheduler } from './scheduler.ts';
-import { resolveTiming, TIMING_OPTIONS, type Timing, warnOfMisleadingTiming } from './timing.ts';
+import { resolveTiming, TIMING_OPTIONS, type Timing } from './timing.ts';
 
 const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
   ...JOB_OPTIONS,
@@ -55,14 +55,13 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
     throw badOption(at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
   const timing = resolveTiming(`schedule ${name}`, expression, options);
-  warnOfMisleadingTiming(at, timing.spec);
   const work = call.workerOf(jobOptions);
   const calls = runningCalls.get(workers) ?? new Set();
   runningCalls.set(workers, calls);
   const failed = new AbortController();
   await withSignal([signal, workers.shutdown.closing, failed.signal], async (stop) => {
     const own = { name, timing, handler, stop };
-    warnOfSameName(at, own, calls);
+    refuseSameName(own, calls);
     calls.add(own);
     const worker = work({ signal: stop, onTimeLimit }).catch((error) => failed.abort(error));
     const scheduler = new Scheduler(at, timing)
@@ -74,16 +73,13 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   failed.signal.throwIfAborted();
 }
 
-function warnOfSameName({ client }: StoredKey, own: RunningCall, others: Iterable<RunningCall>): void {
+/** @throws SmaltiError `BAD_OPTION` */
+function refuseSameName(own: RunningCall, others: Iterable<RunningCall>): void {
   for (const { name, timing, handler, stop } of others) {
     const isSame = timing.text === own.timing.text;
     if (name !== own.name || stop.aborted || (isSame && handler === own.handler)) continue;
-    const effect = isSame
-      ? 'each occurrence runs only one of the two handlers'
-      : `only one of "${timing.spec.expression}" and "${own.timing.spec.expression}" applies, the other never runs, and either handler may get a job`;
-    client.logger.warn(
-      `schedule ${name}: this process already runs a schedule of this name, so ${effect}; give each schedule its own name`,
-    );
-    return;
+    const other = isSame ? 'another handler' : `another declaration ("${timing.spec.expression}")`;
+    const text = `schedule ${name}: this process already runs a schedule of this name with ${other}; give each schedule its own name, or abort the signal of the first`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'name' } });
   }
 }

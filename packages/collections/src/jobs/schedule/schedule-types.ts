@@ -33,7 +33,7 @@ export interface Interval {
 export interface TimingOptions {
   /**
    * An IANA time zone, such as `Europe/Berlin`. Default `UTC`. An abbreviation such as `BST` is ambiguous,
-   * and logs a warning. See also [daylight-saving time](docs/reference/schedules.md#daylight-saving-time).
+   * and is refused. See also [daylight-saving time](docs/reference/schedules.md#daylight-saving-time).
    */
   readonly timeZone?: string;
   /**

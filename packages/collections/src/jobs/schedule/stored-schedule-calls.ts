@@ -35,7 +35,7 @@ import type {
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
-import { parseTiming, resolveTiming, TIMING_OPTIONS, warnOfMisleadingTiming } from './timing.ts';
+import { parseTiming, resolveTiming, TIMING_OPTIONS } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
 
@@ -116,8 +116,7 @@ function parseEntry<V>(
   const id = toStoredId(at, givenId);
   const where = describeSchedule(at, id);
   const options = readOptions(where, given, STORED_OPTIONS);
-  const { text: spec, skipAfterMs, spec: timing } = resolveTiming(where, expression, options);
-  warnOfMisleadingTiming(at, timing);
+  const { text: spec, skipAfterMs } = resolveTiming(where, expression, options);
   const terms = resolveJobTerms(where, options, defaults.terms);
   const extras = resolveJobExtras(where, options, defaults.extras);
   const withPayload = (payload: string): ScheduleToStore => {

@@ -1,10 +1,9 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { OVERLAPS } from '@smalti/keyspace/wire';
-import { badOption } from '../../calls/option-checks.ts';
+import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
-import { type WarningSubject, warnOnce } from '../../calls/warnings.ts';
 import { parseStoredJson } from '../model/job-info.ts';
-import { parseMs } from '../model/job-options.ts';
+import { refuseAmbiguousTiming } from './ambiguous-timing.ts';
 import { Calendar, type Occurrences } from './calendar.ts';
 import { formatInterval, IntervalCalendar, parseInterval } from './interval.ts';
 import type { Interval, Spec, TimingOptions } from './schedule-types.ts';
@@ -36,10 +35,20 @@ export interface Timing {
 const timingCache = new Map<string, Timing>();
 
 /**
+ * Checks a new declaration. It is stricter than {@link parseTiming}, so code that all replicas run must not
+ * call it.
+ *
  * @param where names the schedule in errors.
  * @throws SmaltiError `BAD_OPTION`
  */
 export function resolveTiming(where: string, given: string | Interval, options: TimingOptions): Timing {
+  toDuration(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS);
+  const timing = buildTiming(where, given, options);
+  if (!timing.isInterval) refuseAmbiguousTiming(where, timing.spec);
+  return timing;
+}
+
+function buildTiming(where: string, given: string | Interval, options: TimingOptions): Timing {
   const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
   const interval = parseInterval(where, given);
   if (interval !== null && timeZone !== 'UTC')
@@ -52,7 +61,8 @@ export function resolveTiming(where: string, given: string | Interval, options: 
   const expression = interval === null ? (given as string) : formatInterval(interval);
   if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
   if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
-  const graceMs = parseMs(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
+  const givenGraceMs = toNumber(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS);
+  const graceMs = wholeNumber(where, 'graceMs', Math.ceil(givenGraceMs), MIN_GRACE_MS);
   const spec = { expression, timeZone, missed, graceMs, overlap };
   // Without `overlap`, the text must be that of release 0.3.0, whose processes then share the declaration.
   const text = toStored(
@@ -79,7 +89,7 @@ export function parseTiming(where: string, text: string): Timing {
   const known = timingCache.get(text);
   if (known !== undefined) return known;
   const spec = { ...(parseStoredJson(text) as Spec) };
-  return resolveTiming(where, spec.expression, spec);
+  return buildTiming(where, spec.expression, spec);
 }
 
 function createCalendar(where: string, { expression, timeZone }: Spec): Calendar {
@@ -91,19 +101,4 @@ function createCalendar(where: string, { expression, timeZone }: Spec): Calendar
     const text = `${where}: invalid ${what}: ${message}`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', cause });
   }
-}
-
-/** Warns of an expression or a time zone that is valid, but probably means something else to its author. */
-export function warnOfMisleadingTiming(at: WarningSubject, { expression, timeZone }: Spec): void {
-  if (/^(?!UTC|UCT|GMT|[CEMW]ET)[a-z]{3}$/i.test(timeZone))
-    warnOnce(at, 'timeZone', () => {
-      const { timeZone: resolved } = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions();
-      return `the time zone "${timeZone}" is ambiguous, and is read as ${resolved}; use an IANA name such as Europe/London`;
-    });
-  if (/\?\s+\S+\s+\d\S*\s*$/.test(expression))
-    warnOnce(
-      at,
-      'weekday',
-      () => `in "${expression}", weekday 1 is Monday, not Sunday as in Quartz; use names such as MON`,
-    );
 }

@@ -10,8 +10,9 @@ import {
 } from '@smalti/keyspace/wire';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, type Placed, processFailure, subjectGuard } from '../../calls/results.ts';
-import { toStored, toText } from '../../calls/stored-text.ts';
-import { warnOfJsonLoss } from '../../keys/json-losses.ts';
+import { textToStored, toText } from '../../calls/stored-text.ts';
+import { warnOnce } from '../../calls/warnings.ts';
+import { describeJsonLoss, findJsonLoss } from '../../keys/json-losses.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { RENEW_SHARE, SAFE_TTL_SHARE } from '../../locks/claim.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
@@ -24,13 +25,13 @@ import type { Slots } from './slots.ts';
 
 type SettleMode = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
+export const JSON_RESULT_ADVICE = 'convert it: results are JSON, whatever the codec of the queue';
+
 /** The dependencies that the leases of one queue share in this process. */
 export interface LeaseContext {
   readonly at: StoredKey;
   readonly shutdown: Shutdown;
   readonly cancellations: Cancellations;
-  /** True if the queue has a codec of its own, which the program may expect to apply to results too. */
-  readonly hasCodec: boolean;
 }
 
 /**
@@ -65,7 +66,6 @@ export class JobLease {
   readonly #checkSubject: () => void;
   readonly #cancellations: Cancellations;
   readonly #takenAt: number;
-  readonly #hasCodec: boolean;
   readonly #cleanups: (() => void)[];
   /** Most handlers never read the signal, so it is created on demand. */
   #controller: AbortController | null = null;
@@ -92,12 +92,7 @@ export class JobLease {
   #forcedOutcome: { readonly refusal: SmaltiError; readonly send: () => Promise<void> } | null = null;
 
   /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
-  constructor(
-    { at, shutdown, cancellations, hasCodec }: LeaseContext,
-    job: TakenJob,
-    terms: JobTerms,
-    sentAt: number,
-  ) {
+  constructor({ at, shutdown, cancellations }: LeaseContext, job: TakenJob, terms: JobTerms, sentAt: number) {
     this.#cancellations = cancellations;
     this.at = at;
     this.job = job;
@@ -106,7 +101,6 @@ export class JobLease {
     this.#shutdown = shutdown;
     this.#checkSubject = subjectGuard(at.client);
     this.#takenAt = sentAt;
-    this.#hasCodec = hasCodec;
     this.#expiresAt = sentAt + SAFE_TTL_SHARE * terms.leaseMs;
     this.#watchExpiry();
     this.#cleanups = [
@@ -260,7 +254,7 @@ export class JobLease {
       return this.#settle(this.#prepareGiveBack(refusal, delayMs, options), ready);
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
-    const reason = toStored(failure.reason, 'the reason');
+    const reason = textToStored(failure.reason);
     const { id, token } = this.job;
     const command: KvPlainCommand = isLast
       ? {
@@ -269,7 +263,7 @@ export class JobLease {
           id,
           token,
           reason,
-          error: toStored(JSON.stringify(failure.error) ?? '', 'the error'),
+          error: textToStored(JSON.stringify(failure.error) ?? ''),
         }
       : hasVersion5(this.at.client)
         ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
@@ -291,8 +285,17 @@ export class JobLease {
   }
 
   progress(value: unknown): Promise<void> {
-    this.#nextProgress = this.json('progress', value, MAX_PROGRESS_BYTES);
-    if (this.isEnded) return Promise.resolve();
+    const report = this.json('progress', value, MAX_PROGRESS_BYTES);
+    // Throwing would fail the attempt for a report such as `0 / 0`.
+    const loss = findJsonLoss(value, true);
+    if (loss !== null)
+      warnOnce(
+        this.at,
+        'progress',
+        () => `a report is dropped, because ${describeJsonLoss('progress', loss)}`,
+      );
+    if (loss !== null || this.isEnded) return Promise.resolve();
+    this.#nextProgress = report;
     this.#progressSent ??= this.#sendProgress();
     return this.#progressSent;
   }
@@ -369,10 +372,11 @@ export class JobLease {
    */
   json(what: 'result' | 'step result' | 'progress', value: unknown, maxBytes: number): string {
     try {
-      const text = toStored(JSON.stringify(value) ?? '', what);
+      const text = textToStored(JSON.stringify(value) ?? '');
       if (text.length > maxBytes)
         throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
-      warnOfJsonLoss(this.at, what === 'progress' ? 'a progress report' : 'a result', value, this.#hasCodec);
+      const loss = what === 'result' ? findJsonLoss(value, true) : null;
+      if (loss !== null) throw new TypeError(`${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`);
       return text;
     } catch (cause) {
       const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${toFailure(cause).reason}`;

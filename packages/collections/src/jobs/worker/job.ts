@@ -9,16 +9,18 @@ import {
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/call-options.ts';
-import { toNumber } from '../../calls/option-checks.ts';
+import { toDuration } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import { asMemberHandle, Batch } from '../model/batch.ts';
-import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
+import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { failureFromReason, toFailure } from '../model/job-error.ts';
 import { type FailedAttempt, parseStoredJson, toFailedAttempts } from '../model/job-info.ts';
+import type { JsonForm } from '../model/json-form.ts';
 import type { TraceContext } from '../model/tracing.ts';
 import type { JobLease } from './job-lease.ts';
+import { retryDelayMs } from './retry-delay.ts';
 import { Steps } from './steps.ts';
 
 /** The options of {@link Job.done}. */
@@ -158,6 +160,8 @@ export class Job<V> {
    * later attempt gets the stored result without calling `run`. A step runs at least once: if the worker
    * crashes before the result is stored, the next attempt calls `run` again.
    *
+   * - A `Date` in the result becomes text. A `Map`, a `Set` and the like lose their content, which logs a
+   *   warning, because failing the step would repeat its effect. The type {@link JsonForm} shows both.
    * - Steps may run in parallel. Their promises resolve in the same order in every attempt, so a
    *   `Promise.race` of steps keeps its winner.
    * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that
@@ -180,14 +184,14 @@ export class Job<V> {
    *   name twice, `REJECTED` if the lease is lost; `UnrecoverableError` if the result is not JSON or exceeds
    *   256 KiB, or if the job exceeds 1,000 steps or 1 MiB of step results.
    */
-  step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
+  step<T>(name: string, run: () => T | PromiseLike<T>): Promise<JsonForm<T>> {
     this.#steps ??= new Steps(this.#lease);
     this.#lease.steps = this.#steps;
     const result = this.#steps.run(name, run).catch((error) => {
       // Once the attempt is over, the handler may never await this step. Its error must not end the process.
       if (this.#lease.hasFailed || this.#lease.isEnded) result.catch(() => {});
       throw error;
-    }) as Promise<T>;
+    }) as Promise<JsonForm<T>>;
     return result;
   }
 
@@ -226,7 +230,8 @@ export class Job<V> {
   /**
    * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is
    * being sent, only the newest of the later reports is kept, and a report that the group does not store is
-   * dropped. The promise need not be awaited, and never rejects.
+   * dropped. So is a report that would lose content in JSON, which logs a warning. The promise need not be
+   * awaited, and never rejects.
    *
    * @throws SmaltiError `ENCODING`, synchronously, if the value is too large or is not JSON.
    */
@@ -235,7 +240,8 @@ export class Job<V> {
   }
 
   /**
-   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last
+   * Fails this attempt. The job can be taken again after `delayMs`, by default after the `backoff` with
+   * which it was put, or else at once. After its last
    * attempt it moves to the dead-letter queue. The call waits for running steps as {@link giveBack} does.
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
@@ -243,8 +249,7 @@ export class Job<V> {
   async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
-    const delay = this.#parseDelay(delayMs);
-    if (delayMs == null && this.#lease.job.extras.backoff !== null) warnOfIneffective(at, 'backoff');
+    const delay = delayMs == null ? retryDelayMs(this.#lease, 0, null) : this.#parseDelay(delayMs);
     // Callers may also pass the error itself as `reason`.
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? failureFromReason('') : toFailure(thrown);
@@ -305,9 +310,7 @@ export class Job<V> {
 
   #parseDelay(delayMs: number | undefined): number {
     const { at } = this.#lease;
-    const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
-    warnOfTimestamp(at, delay);
-    return delay;
+    return at.whole('delayMs', Math.ceil(Math.max(0, toDuration(at.where, 'delayMs', delayMs ?? 0))), 0);
   }
 
   /** A handler may return a value by accident, but a result that is passed explicitly is meant to be read. */

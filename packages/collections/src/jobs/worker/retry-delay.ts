@@ -1,5 +1,6 @@
 import { backoffMs, type Random } from '@smalti/core';
 import type { JobBackoff } from '@smalti/keyspace/wire';
+import { isTimestamp } from '../../calls/durations.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { toFailure } from '../model/job-error.ts';
 import { DEFAULT_BACKOFF } from '../model/job-options.ts';
@@ -29,9 +30,9 @@ export function retryDelayMs(
     const ms: unknown = typeof retryMs === 'function' ? retryMs(job.attempt) : (retryMs ?? defaultMs);
     const isNumeric = typeof ms === 'number' || (typeof ms === 'string' && /\S/.test(ms));
     if (isNumeric && Number(ms) < 0) warnOfIneffective(at, 'negativeRetry');
-    if (isNumeric && !Number.isNaN(Number(ms)))
+    if (isNumeric && !Number.isNaN(Number(ms)) && !isTimestamp(Number(ms)))
       return Math.ceil(Math.min(Math.max(0, Number(ms)), MAX_DELAY_MS));
-    problem = `returned ${String(ms)}, which is not a number`;
+    problem = `returned ${String(ms)}, which is not a duration`;
   } catch (error) {
     problem = `threw ${toFailure(error).reason}`;
   }

@@ -10,11 +10,12 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
+import { describeJsonLoss, findJsonLoss } from '../../keys/json-losses.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import { isVersionError, noteStepError, UnrecoverableError } from '../model/job-error.ts';
 import { parseStoredJson } from '../model/job-info.ts';
 import { checkFeature } from '../model/needed-version.ts';
-import type { JobLease } from './job-lease.ts';
+import { type JobLease, JSON_RESULT_ADVICE } from './job-lease.ts';
 import { enclosingSteps, runInside } from './step-context.ts';
 
 /** The pause before a record is sent again. It doubles while memory is full. */
@@ -217,6 +218,13 @@ export class Steps {
   async #record(step: RunningStep, value: unknown): Promise<string> {
     const lease = this.#lease;
     const result = lease.json('step result', value, MAX_STEP_RESULT_BYTES);
+    // Failing the step would repeat its effect.
+    warnOnce(lease.at, 'step result', () => {
+      const loss = findJsonLoss(value, true);
+      return (
+        loss && `in step ${toText(step.name)}, ${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`
+      );
+    });
     step.resultBytes = result.length;
     const previous = /* mark: previous-record */ this.#lastRecordWrite;
     const sent = previous.then(() => this.#sendRecord(step, result));

@@ -62,11 +62,11 @@ export class Taker {
   /** The number of followers that are `work()` calls. */
   #workerCount = 0;
 
-  constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown, hasCodec: boolean) {
+  constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
     this.at = at;
     this.terms = terms;
     this.completions = new Completions(at);
-    this.#leaseContext = { at, shutdown, cancellations: new Cancellations(at), hasCodec };
+    this.#leaseContext = { at, shutdown, cancellations: new Cancellations(at) };
   }
 
   /**

@@ -21,8 +21,7 @@ export function withinTimeLimit(
   return new Promise((resolve, reject) => {
     let overdue: SmaltiError | undefined;
     const expire = (): void => {
-      const text = `${lease.at.where}: job ${lease.id} timed out after its time limit of ${limitMs} ms`;
-      overdue ??= new SmaltiError('TIMEOUT', text);
+      overdue ??= timeLimitError(lease, limitMs);
       lease.abort(overdue);
     };
     let timer = clock.setTimer(limitMs, () => {
@@ -50,6 +49,17 @@ export function withinTimeLimit(
       );
     });
   });
+}
+
+/** Aborts the signal of a job from `take` at its time limit. Its caller decides how the attempt ends. */
+export function abortAtTimeLimit(lease: JobLease, limitMs: number): void {
+  const abort = (): void => lease.abort(timeLimitError(lease, limitMs));
+  const timer = continuous(lease.at.client.clock).setTimer(limitMs, abort);
+  lease.onDisposed(() => timer.cancel());
+}
+
+function timeLimitError({ at, id }: JobLease, limitMs: number): SmaltiError {
+  return new SmaltiError('TIMEOUT', `${at.where}: job ${id} timed out after its time limit of ${limitMs} ms`);
 }
 
 /**

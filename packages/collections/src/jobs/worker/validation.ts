@@ -1,63 +1,120 @@
+import { SmaltiError } from '@smalti/core';
+import { decodeJobNotes, type ValueOrigin, valueOriginOf } from '@smalti/keyspace/wire';
+import { dequal } from 'dequal';
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { type Schema, Values } from '../../keys/values.ts';
-import type { Work } from './worker.ts';
+import { UnrecoverableError } from '../model/job-error.ts';
+import type { Job } from './job.ts';
+import type { JobLease } from './job-lease.ts';
 
 const STORED_FORM_HINT =
-  "A job holds the output of its producer's schema, as the codec returns it: if that differs from the input, pass a schema of the stored value as validate";
+  "A job holds the output of its producer's schema, as the codec returns it: if that differs from the input, pass a schema of the stored value to work() as validate";
 
 /**
- * Returns a handler that first checks each job against a schema, as the option `validate` of `work`
- * describes. By default a mismatch only causes a warning: the stored value is the schema's output, which a
- * schema that transforms its input may reject.
+ * Checks a job before its handler runs, and may replace `job.value`. It returns a promise only for an
+ * asynchronous schema, so that handlers start in the order of their jobs.
  *
+ * @throws UnrecoverableError if the schema rejects a value that no trusted schema has checked.
+ */
+export type JobCheck<V> = (job: Job<V>, lease: JobLease) => unknown;
+
+/**
+ * Returns the check that the option `validate` of `work` describes; null if there is no schema.
  * @throws SmaltiError `BAD_OPTION`
  */
-export function withValidation<V>(
+export function createJobCheck<V>(
   at: StoredKey,
   values: Values<V>,
   validate: boolean | Schema<unknown> | undefined,
-  handler: Work<V>,
-): Work<V> {
+): JobCheck<V> | null {
   if (validate !== undefined && typeof validate !== 'boolean') {
     if (validate['~standard'] === undefined)
-      throw badOption(at.where, 'validate', validate, 'true, false or a Standard Schema');
+      throw badOption(at.where, 'validate', validate, 'true or a Standard Schema');
     const stored = new Values(at, { schema: validate as Schema<V> });
-    return (job) =>
-      whenResolved(stored.validated(job.value), (value) =>
-        handler(Object.defineProperty(job, 'value', { value })),
-      );
+    return (job, lease) => replaceValue(job, originOf(lease), () => stored.validated(job.value));
   }
   if (validate === true && !values.hasSchema)
     throw badOption(at.where, 'schema', undefined, 'an option of the queue if validate is true');
-  if (validate === false || !values.hasSchema) return handler;
-  // The output is dropped, because `put` has already applied the schema's transformations.
-  if (validate === true)
-    return (job) => whenResolved(values.validated(job.value, STORED_FORM_HINT), () => handler(job));
-  let hasWarned = false;
-  const check = async (read: () => V, id: string): Promise<void> => {
-    try {
-      await values.validated(read());
-    } catch (error) {
-      hasWarned = true;
-      const advice = 'pass validate: true to work() to fail such jobs, or validate: false to skip the check';
-      warnOnce(
-        at,
-        'schema',
-        () => `job ${id} runs although ${(error as Error)?.message}; ${advice}. ${STORED_FORM_HINT}`,
-      );
-    }
-  };
-  return (job) => {
-    if (!hasWarned) void check(() => job.value, job.id);
-    return handler(job);
+  if (!values.hasSchema) return null;
+  if (validate === false) {
+    const expected =
+      "omitted, because the queue's schema checks the jobs that no schema has checked; or pass a schema of the stored value";
+    throw badOption(at.where, 'validate', validate, expected);
+  }
+  return (job, lease) => {
+    const origin = originOf(lease);
+    if (origin === 'raw') return replaceValue(job, origin, () => values.validated(job.value));
+    if (origin === 'untrusted') return replaceValue(job, origin, () => checkUntrusted(at, values, job.value));
+    // The output is dropped, because `put` has already applied the schema's transformations.
+    if (validate === true) return values.validated(job.value, STORED_FORM_HINT);
+    if (origin === null) void warnOfMismatch(at, values, job);
+    return undefined;
   };
 }
 
-/**
- * Calls `next` at once unless the schema is asynchronous, so that handlers start in the order of their jobs.
- */
-function whenResolved<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
+/** Calls `next` at once unless `value` is a promise. */
+export function whenResolved<T, Next>(
+  value: T | Promise<T>,
+  next: (value: T) => Next | Promise<Next>,
+): Next | Promise<Next> {
   return value instanceof Promise ? value.then(next) : next(value);
+}
+
+function originOf({ job }: JobLease): ValueOrigin | null {
+  return valueOriginOf(decodeJobNotes(job.notes).trace);
+}
+
+function replaceValue<V>(job: Job<V>, origin: ValueOrigin | null, parse: () => V | Promise<V>): unknown {
+  const replace = (value: V) => void Object.defineProperty(job, 'value', { value });
+  const fail = (error: unknown): never => {
+    // A schema that throws, as when its lookup fails, may succeed in the next attempt.
+    const isMismatch = error instanceof SmaltiError && error.details.issues !== undefined;
+    throw isMismatch && origin !== null ? new UnrecoverableError(error.message) : error;
+  };
+  try {
+    const value = parse();
+    return value instanceof Promise ? value.then(replace, fail) : replace(value);
+  } catch (error) {
+    return fail(error);
+  }
+}
+
+/**
+ * Checks a value that may be the schema's input or its output. The schema's output is used if a second
+ * transformation would not change it, as with defaults, trimming and coercion. Otherwise the value counts as
+ * transformed, provided that it has the types and the properties of an output.
+ */
+function checkUntrusted<V>(at: StoredKey, values: Values<V>, value: V): V | Promise<V> {
+  return whenResolved(values.validated(value, STORED_FORM_HINT), (output) => {
+    if (dequal(output, value)) return value;
+    return whenResolved(values.isFixedPoint(output), (isFixedPoint) => {
+      if (isFixedPoint) return output;
+      if (haveSameShape(output, value)) return value;
+      throw new UnrecoverableError(
+        `${at.where}: the value of a ticket holder's job is not an output of the schema. ${STORED_FORM_HINT}`,
+      );
+    });
+  });
+}
+
+function haveSameShape(a: unknown, b: unknown): boolean {
+  if (Object.prototype.toString.call(a) !== Object.prototype.toString.call(b)) return false;
+  if (typeof a !== 'object' || a === null) return true;
+  const [entries, other] = [Object.entries(a), new Map(Object.entries(b as object))];
+  return (
+    entries.length === other.size &&
+    entries.every(([key, each]) => other.has(key) && haveSameShape(each, other.get(key)))
+  );
+}
+
+/** A job without a mark may hold the output of a schema, which that same schema may reject as its input. */
+async function warnOfMismatch<V>(at: StoredKey, values: Values<V>, job: Job<V>): Promise<void> {
+  try {
+    await values.validated(job.value);
+  } catch (error) {
+    const advice = `pass validate: true to work() to fail such jobs. ${STORED_FORM_HINT}`;
+    warnOnce(at, 'schema', () => `job ${job.id} runs although ${(error as Error)?.message}; ${advice}`);
+  }
 }

@@ -24,6 +24,7 @@ import { retryDelayMs } from './retry-delay.ts';
 import { Slots } from './slots.ts';
 import type { Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
+import { type JobCheck, whenResolved } from './validation.ts';
 
 /**
  * The options of a worker. If queue limits are given, the worker stores them in the group before it takes its
@@ -51,12 +52,14 @@ export interface WorkOptions extends QueueLimits {
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
   /**
-   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's
-   * `schema`. By default such a job runs, and a warning is logged. `false` skips the check.
+   * By default, the queue's `schema` checks
+   * [the jobs that no schema has checked](docs/reference/jobs.md#schemas), and a job that fails moves to the
+   * dead-letter queue. With `true`, it also checks all other jobs, whose attempts then fail before the
+   * handler runs. `false` is refused if the queue has a schema.
    *
-   * A job's stored value is the output of the producer's schema. If that schema transforms its input, pass a
-   * schema of the stored value here; `job.value` is then the output of the schema that you pass. Also pass a
-   * schema if the producer's schema accepts a `Date`, which JSON stores as text.
+   * A job's stored value is the output of the producer's schema. If that schema transforms its input, you can
+   * pass a schema of the stored value here. It checks every job in place of the queue's schema, and
+   * `job.value` is its output.
    */
   readonly validate?: boolean | Schema<unknown>;
 }
@@ -73,9 +76,9 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
 /**
  * A handler runs one job, and returns the job's result.
  *
- * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text, and
- * the worker logs a warning if JSON loses a `Map`, bytes or the like. The same conversion applies to
- * {@link Job.progress}.
+ * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text. A
+ * result that would lose content, such as a `Map`, bytes or `NaN`, is dropped: the job completes, and
+ * {@link WorkQueue.result} fails with the reason `result-dropped`.
  */
 export type Work<V> = (job: Job<V>) => unknown;
 
@@ -102,6 +105,7 @@ export class Worker<V> {
   readonly #codec: Values<V>;
   readonly #process: ProcessWorkers;
   readonly #handler: Work<V>;
+  readonly #check: JobCheck<V> | null;
   readonly #slots: Slots;
   readonly #retryMs: WorkOptions['retryMs'];
   readonly #abandonsHandlers: boolean;
@@ -127,12 +131,14 @@ export class Worker<V> {
       readonly signal: AbortSignal;
       readonly defaults: JobExtras;
       readonly tracing: JobTracing | null;
+      readonly check: JobCheck<V> | null;
     },
   ) {
     this.#taker = taker;
     this.#codec = values;
     this.#process = process;
     this.#handler = handler;
+    this.#check = options.check;
     const concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
     this.#slots = new Slots(taker.at.client.clock, concurrency);
     this.#retryMs = options.retryMs;
@@ -270,7 +276,7 @@ export class Worker<V> {
     const { timedOut } = this.#process.shutdown;
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
     const job = new Job(lease, this.#codec);
-    const run = (): unknown => this.#handler(job);
+    const run = (): unknown => whenResolved(this.#check?.(job, lease), () => this.#handler(job));
     let isAbandoned = false;
     const abandon = (ended: Promise<void>): void => {
       isAbandoned = true;

@@ -128,14 +128,14 @@ describe('a rollback', () => {
 
 describe('two schedules with one name', () => {
   it.each([
-    ['4 * * * *', 'only one of "2 * * * *" and "4 * * * *" applies'],
-    ['2 * * * *', 'only one of the two handlers'],
-  ])('in one process cause a warning: %s', async (second, warning) => {
+    ['4 * * * *', 'with another declaration ("2 * * * *")'],
+    ['2 * * * *', 'with another handler'],
+  ])('in one process are refused, and the first goes on: %s', async (second, message) => {
     const group = new Group();
     const process = group.start('2 * * * *');
-    void process.collections.schedule('report', second, () => {});
-    await group.runFor(1);
-    expect(warningsOf(process).split('\n')).toEqual([expect.stringContaining(warning)]);
+    await expect(process.collections.schedule('report', second, () => {})).rejects.toThrow(message);
+    await group.until(5);
+    expect(group.runs).toEqual([2]);
   });
 
   it('cause no warning if the first was stopped', async () => {

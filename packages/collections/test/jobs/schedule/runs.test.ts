@@ -317,14 +317,3 @@ it('a dead run that is requeued holds back the next occurrence if overlap is ski
   await group.until(3.5);
   expect(starts).toEqual([1, 1, 3]);
 });
-
-it.each([
-  ['0 9 * * *', 'BST', 'is read as Asia/Dhaka'],
-  ['0 0 12 ? * 6#3', 'UTC', 'not Sunday as in Quartz'],
-  ['0 0 12 ? * FRI', 'CET', /^$/],
-])('warns of %s in %s only if that is misleading', async (expression, timeZone, warning) => {
-  const group = new Group();
-  const process = group.start(expression, { timeZone });
-  await group.runFor(0.1);
-  expect(warningsOf(process)).toMatch(warning);
-});

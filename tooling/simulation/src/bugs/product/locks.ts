@@ -11,6 +11,12 @@ const TYPED_CALLS_FILE = 'packages/node/src/gateway/typed-calls.ts';
 
 /** Bugs in locks, leases and their release at a close. */
 export const LOCK_BUGS: readonly Bug[] = [
+  ...bugsFor(forced(['locks'], ['pause', 'partition', 'pause']), /run resolved although its lease ended/, {
+    'run-hides-loss': {
+      what: 'lock.run returns the result of its work although the lock was lost',
+      marks: { 'run-lost-lock': 'false' },
+    },
+  }),
   ...bugsFor(
     forced(['locks'], ['close', 'hasty-close', 'close', 'hasty-close']),
     /while its work was running/,

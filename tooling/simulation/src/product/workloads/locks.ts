@@ -1,4 +1,4 @@
-import type { Held } from 'smalti';
+import type { Held, Lock } from 'smalti';
 import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
@@ -53,6 +53,7 @@ export const workload: Workload = {
     'grant with a line',
     'grant',
     'lost lock',
+    'run that outlasts its lease',
     'lock held at a close',
     'lock taken by draining work',
     'holder with unawaited writes',
@@ -69,10 +70,12 @@ class LockWorkload implements RunningWorkload {
   readonly #ledger: LockLedger;
   readonly #unawaitedMapName: string;
   readonly #apps = new Map<string, App>();
-  /** These three are keyed by fencing token. */
+  /** These four are keyed by fencing token. */
   readonly #workByToken = new Map<number, Work>();
   readonly #grantedAt = new Map<number, number>();
   readonly #releasedTokens = new Set<number>();
+  /** The leases that the log has ended while their work was running. */
+  readonly #outlastedTokens = new Set<number>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -182,8 +185,35 @@ class LockWorkload implements RunningWorkload {
       const held = await (how === 'try' ? lock.tryAcquire() : lock.acquire(options));
       if (held !== undefined) await work(held).finally(() => held.release());
     };
-    await app.attemptStrictly(how === 'run' ? lock.run(work) : hold(), () => how === 'hurry');
+    await app.attemptStrictly(how === 'run' ? this.#checkRun(lock, work) : hold(), () => how === 'hurry');
     order.leave(wait);
+  }
+
+  /** Calls `run`, which must reject if its work has outlasted the lease, and only after a loss. */
+  async #checkRun(lock: Lock, work: (held: Held) => Promise<void>): Promise<void> {
+    const { world, calm } = this.#cluster;
+    const calledAt = world.sim.now;
+    let finished: Held | undefined;
+    const isRejected = await lock
+      .run(async (held) => {
+        await work(held);
+        finished = held;
+        return held.token;
+      })
+      .then(
+        () => false,
+        (error) => {
+          if (finished === undefined) throw error;
+          if (!finished.lostSignal.aborted || error.details.result !== finished.token)
+            world.fail('runs-report-losses', `run rejected without a loss, or without its result: ${error}`);
+          return true;
+        },
+      );
+    // Under state machine version 3, a jump of group time ends leases early.
+    if (!this.#outlastedTokens.delete(finished?.token ?? 0) || calm.jumpedAt >= calledAt) return;
+    world.count('run that outlasts its lease');
+    if (!isRejected)
+      world.fail('runs-report-losses', 'run resolved although its lease ended during its work');
   }
 
   /**
@@ -304,6 +334,7 @@ class LockWorkload implements RunningWorkload {
     const [lock, app] = [this.#locks.find((each) => each.name === name), this.#apps.get(note)];
     if (lock === undefined || app === undefined) return;
     lock.changedAt = world.sim.now;
+    if (how === 'expired' && this.#workByToken.has(token)) this.#outlastedTokens.add(token);
     if (how === 'released') {
       this.#releasedTokens.add(token);
       if (this.#workByToken.has(token))
