@@ -8,7 +8,7 @@ import {
 } from '@smalti/core';
 import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { tappedGroup } from '@smalti/simulation/tapped-group';
-import { decodeMessage, type GroupMessage } from '@smalti/wire';
+import { decodeMessage, GROUP_PROTOCOL, type GroupMessage } from '@smalti/wire';
 
 /**
  * The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded
@@ -57,6 +57,8 @@ export class WireTap {
   readonly oldProtocolNodes = new Set<string>();
   /** Replaces the protocol that those nodes advertise. */
   oldProtocol = 2;
+  /** The other nodes advertise at most this protocol from their next start. With 5, no group is activated. */
+  maxProtocol = GROUP_PROTOCOL;
   /**
    * Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport
    * might.
@@ -103,8 +105,13 @@ export class WireTap {
     events: BondEvents,
     from: string,
   ): TransportGroup {
-    const local = () => ({ ...credentials.local(), protocol: { min: 1, max: this.oldProtocol } });
-    const shown = this.oldProtocolNodes.has(from) ? { ...credentials, local } : credentials;
+    const isOld = this.oldProtocolNodes.has(from);
+    const max = isOld ? this.oldProtocol : this.maxProtocol;
+    const local = () => {
+      const identity = credentials.local();
+      return { ...identity, protocol: { min: isOld ? 1 : identity.protocol.min, max } };
+    };
+    const shown = max < GROUP_PROTOCOL ? { ...credentials, local } : credentials;
     return tappedGroup((tapped) => transport.attach(shown, tapped), events, {
       arrive: (_, lane, bytes, deliver) => this.arrive(() => deliver(bytes), lane, bytes),
       send: (bond, lane, bytes, topic) => {

@@ -24,6 +24,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'product-bugs': { bugs: ['product'] },
   'feature-bugs': {
     bugs: [
+      'activation',
       'archive',
       'crowding',
       'defined-machine',

@@ -248,6 +248,11 @@ describe('smalti restore of a dump', () => {
     expect(dump.split('\n').slice(1)).toEqual(given.split('\n').slice(1));
   });
 
+  it('keeps the activation for the next dump', async () => {
+    const { dump } = await dumpBackup(await backupOf(ACTIVATED_SAMPLE));
+    expect(JSON.parse(dump.split('\n')[0] as string)).toMatchObject({ format: 2, activation: 6 });
+  });
+
   it('names the due tasks and the hold', async () => {
     expect(await restore(SAMPLE)).toMatch(
       /index 912.*tasks are due.*purge: 1 \("nightly"\).*empty the data directory.*--hold-tasks/s,

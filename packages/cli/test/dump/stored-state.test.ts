@@ -17,6 +17,7 @@ import {
 import { SessionTable, sessionKeyAt } from '@smalti/core/client-session';
 import {
   type EntryDraft,
+  encodeActivation,
   encodeEnvelope,
   encodeMachineVersion,
   encodeSkip,
@@ -46,6 +47,7 @@ const machine = defineMachine({
       if (amount < 0) throw new Error('negative');
       a.update('x', (sum = 0) => sum + amount);
     },
+    empty: ({ a }, prefix: string) => Reflect.apply(a.clear, a, [{ prefix }]),
   },
 });
 const seal = (first: number, drafts: EntryDraft[]) =>
@@ -148,6 +150,19 @@ describe('the replay of a stored state', () => {
     const state = stateWith(seal(11, [add]), 1, ['@index\0catalog', STAMP_KEY, `${ENTRY_KEY_RANGE[0]}x`]);
     const { rows } = await collect(await replayHandlers(state, machine()));
     expect(rows).toEqual(['@index catalog 0', 'a x 5', 'a y 0', 'b x 0', 'b y 0']);
+  });
+
+  it('runs a handler by the rules of its position, whether the checkpoint or the log has the activation', async () => {
+    const empty = inSession(1, machine.codecs.commands.encode(machine.command('empty', 'x')));
+    const activate = { kind: EntryKind.activation, payload: encodeActivation(6) };
+    const replayed = async (drafts: EntryDraft[], activation = 0) => {
+      const { root, ...state } = stateWith(seal(11, drafts));
+      return collect(await replayHandlers({ ...state, root: { ...root, activation } }, machine()));
+    };
+    const rejected = { activation: 6, rows: ['a x 0', 'a y 0', 'b x 0', 'b y 0'] };
+    expect(await replayed([empty], 6)).toMatchObject(rejected);
+    expect(await replayed([activate, empty])).toMatchObject(rejected);
+    expect(await replayed([empty, activate])).toMatchObject({ activation: 6, rows: ['b x 0', 'b y 0'] });
   });
 
   it('needs the handlers of defineMachine, and honours a skip after the last entry', async () => {

@@ -26,7 +26,6 @@ import {
   memberId,
   memberIncarnation,
   membersOf,
-  NEWEST_ACTIVATION,
 } from '@smalti/core/internal';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
@@ -56,6 +55,8 @@ export interface BootstrapDeps {
   readonly mayBootstrap: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
   readonly machineVersion: number;
+  /** Returns the activation with which such a cluster would begin now, or 0. */
+  activation(): number;
   /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
   discoveryDecision(): BootstrapDecision | null;
   /** Called while this node would bootstrap, but still listens for an existing cluster. */
@@ -194,15 +195,13 @@ export class Bootstrap {
       isListableAddress(transport, each.address) ? each : { ...each, address: '' },
     );
     const cluster = toHex(random.bytes(16)) as ClusterId;
-    // With discovery, the connected nodes that are not initial members join right afterwards.
-    const protocols = this.#deps.connectedPeers().map(({ peer }) => peer.protocol.max);
-    const isActivated = /* mark: founders-protocol */ protocols.every((each) => each >= NEWEST_ACTIVATION);
+    const activation = this.#deps.activation();
     const genesis: Genesis = {
       cluster,
       group: groups[0] as GroupId,
       configuration: { voters: members, outgoing: [], learners: [] },
       machineVersion: this.#deps.machineVersion,
-      ...(isActivated && { activation: NEWEST_ACTIVATION }),
+      ...(activation > 0 && { activation }),
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };

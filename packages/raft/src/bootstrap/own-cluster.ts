@@ -9,7 +9,7 @@ import {
   type Refusal,
   SmaltiError,
 } from '@smalti/core';
-import { keyOf, membersOf } from '@smalti/core/internal';
+import { keyOf, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { GROUP_PROTOCOL, type GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
@@ -313,6 +313,11 @@ export class OwnCluster {
       mayBootstrap: this.#mayBootstrap || this.#discoveryBootstrap !== null,
       discoveryDecision: () => this.#discoveryBootstrap?.decideBootstrap() ?? null,
       machineVersion: oldestVersion,
+      // With discovery, the connected nodes that are not initial members join right afterwards.
+      activation: () =>
+        bonds.entries().some(([, bond]) => /* mark: founders-protocol */ bond.protocol < NEWEST_ACTIVATION)
+          ? 0
+          : NEWEST_ACTIVATION,
       onImminent: () => this.#warning.onBootstrapImminent(),
       connectedPeers: () =>
         bonds

@@ -493,7 +493,7 @@ export class Replica implements ReplicaComponents {
     const appliedVersion = this.checkpoints?.format?.version ?? 0;
     this.#group.presences.setMarkerVersion(Math.max(appliedVersion, this.#skipsInLog.markerVersion));
     this.#group.presences.setLogHasEpochs(this.ancestry.logHasEpochs);
-    this.#group.presences.setActivation(this.activator.stored);
+    this.#group.presences.setActivation(/* mark: stored-activation */ this.activator.stored);
     this.stallDetector.poll();
     this.stalls.poll();
     this.crowding.poll();

@@ -44,7 +44,7 @@ export class Activator {
   /** The highest activation in this node's checkpoint and log, committed or not. */
   get stored(): number {
     this.#committed = Math.max(this.#committed, this.#deps.committed());
-    return Math.max(this.#committed, /* mark: uncommitted-activation */ this.#deps.skipsInLog.activation);
+    return Math.max(this.#committed, this.#deps.skipsInLog.activation);
   }
 
   /** Called in each event loop turn before the commands are proposed, so that the new rules cover them. */
@@ -65,7 +65,7 @@ export class Activator {
     const { self, consensus } = this.#deps.context;
     const members = /* mark: activation-members */ membersOf(consensus.configuration);
     const unready = members.map(keyOf).filter((key) => key !== self && !this.#isReady(key));
-    return [...new Set([...unready.map(memberId), ...this.#deps.invitees()])];
+    return [...new Set([...unready.map(memberId), .../* mark: activation-invitees */ this.#deps.invitees()])];
   }
 
   get #isPending(): boolean {
@@ -76,7 +76,8 @@ export class Activator {
   #isReady(key: MemberKey): boolean {
     const { bonds, reports } = this.#deps;
     const protocol = /* mark: activation-protocol */ bonds.get(key)?.protocol ?? 0;
-    return protocol >= NEWEST_ACTIVATION && reports.getCurrent(key) !== null;
+    const report = /* mark: activation-report */ reports.getCurrent(key);
+    return protocol >= NEWEST_ACTIVATION && report !== null;
   }
 }
 

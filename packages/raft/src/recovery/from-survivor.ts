@@ -77,7 +77,7 @@ async function beginWithGenesisEntry(
     from.configurations[0]?.frame ?? new Uint8Array(0),
     hasher,
   );
-  const genesisEntry = createGenesisEntry(old.stamp, genesis, founder, hasher);
+  const genesisEntry = createGenesisEntry(old.stamp, /* mark: recovered-genesis */ genesis, founder, hasher);
   await awaitCallback((done) =>
     to.write({ entries: [genesisEntry], hardState: hardState(genesisEntry.index) }, done),
   );

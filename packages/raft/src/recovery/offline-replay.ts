@@ -87,7 +87,7 @@ export class OfflineReplay {
       fault: (error) => this.#settle(error),
     });
     this.#applier.version.installed(root.machine.version);
-    this.#applier.activation = /* mark: replayed-activation */ root.activation ?? 0;
+    this.#applier.activation = root.activation ?? 0;
   }
 
   /** The log index, the group time, the machine version and the activation after the last applied entry. */

@@ -55,6 +55,7 @@ function createUninitializedNode(
       machineVersion: 1,
       discoveryDecision: () => null,
       onImminent: () => {},
+      activation: () => 0,
       connectedPeers: () =>
         peers.map(
           (peer) =>

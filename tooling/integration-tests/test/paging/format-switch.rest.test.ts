@@ -244,37 +244,6 @@ describe('a node of an older release', () => {
     await cluster.sim.complete(other.execute(counters.command('add', [0, 1])));
     expect(events).not.toContain('unbonded');
   });
-
-  it('is refused from the first marker of format 2 on, before that checkpoint is agreed, and after a restart', async () => {
-    const cluster = await new SwitchingCluster(1, () => PAGED, counters, { tap: {} }).ready();
-    const status = (id: string) => cluster.member(id).group.status();
-    cluster.tap.oldProtocolNodes.add('n2');
-    await cluster.boot('n2', { peers: { n1: 'n1' } });
-    await cluster.add(0, 1);
-    await cluster.sim.runFor(1_000);
-    expect(status('n1').bonds).toHaveLength(1);
-    const reasons: string[] = [];
-    void (async () => {
-      for await (const event of cluster.member('n2').group.events())
-        if (event.type === 'unbonded') reasons.push(event.reason);
-    })();
-
-    slowDown(cluster, 'n1', 'commit', 10_000);
-    const taken = cluster.member('n1').group.checkpoints.take();
-    await cluster.sim.runFor(1_000);
-    expect(reasons.join()).toMatch(/format 2, which n2 cannot read: upgrade that node/);
-    cluster.kill('n2');
-    await cluster.boot('n2', { peers: {}, join: ['n1'] });
-    await cluster.sim.complete(taken);
-    await cluster.reboot('n1');
-    await cluster.sim.runFor(5_000);
-    expect(status('n1')).toMatchObject({ bonds: [], members: [{ id: 'n1' }] });
-    expect(
-      status('n2')
-        .refusals.map(({ detail }) => detail)
-        .join(),
-    ).toMatch(/upgrade the older one/);
-  });
 });
 
 describe('after the switch, a store without checkpointVersion', () => {

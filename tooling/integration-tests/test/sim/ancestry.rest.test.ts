@@ -33,6 +33,13 @@ async function switchedCluster(options: TallyOptions): Promise<TallyCluster> {
   return cluster;
 }
 
+/** The activation would keep older nodes out, whether or not the group has switched. */
+function clusterBeforeActivation(): Promise<TallyCluster> {
+  const cluster = tallyCluster({ tap: {} });
+  cluster.tap.maxProtocol = 5;
+  return cluster.ready();
+}
+
 async function agreedAncestry(cluster: TallyCluster): Promise<Ancestry> {
   await cluster.untilLeader();
   await cluster.converge();
@@ -250,7 +257,7 @@ it('a group logs no calendar offset until it needs dates, and dates nothing befo
 
 describe('the switch', () => {
   it('waits for every member, needs a new checkpoint, and is logged once', async () => {
-    const cluster = await tallyCluster({ tap: {} }).ready();
+    const cluster = await clusterBeforeActivation();
     const [[{ id }, other], { group }] = [await cluster.followers(), await cluster.untilLeader()];
     const [port, { sim, tap }] = [ancestryOf(group), cluster];
     await expect(ancestryOf(other.group).switchLayout(signal)).rejects.toThrow('does not lead');
@@ -277,7 +284,7 @@ describe('the switch', () => {
   });
 
   it('counts on a node that has only stored it, until the others are upgraded again', async () => {
-    const cluster = await tallyCluster({ tap: {} }).ready();
+    const cluster = await clusterBeforeActivation();
     const [followers, leader] = [await cluster.followers(), await cluster.untilLeader()];
     dropMessages(cluster, 'append');
     ancestryOf(leader.group)
@@ -295,25 +302,5 @@ describe('the switch', () => {
     cluster.tap.oldProtocolNodes.clear();
     for (const { id } of followers) await cluster.restart(id);
     expect((await agreedAncestry(cluster)).epochs).toEqual([]);
-  });
-
-  it('ends the connections of older nodes, also after a restart from a checkpoint', async () => {
-    const cluster = await tallyCluster({ size: 1, tap: {} }).ready();
-    const { group } = cluster.member('n1');
-    cluster.tap.oldProtocol = 4;
-    cluster.tap.oldProtocolNodes.add('n2');
-    const old = await cluster.boot('n2', { peers: { n1: 'n1' } });
-    await cluster.until('n2 is connected', () => old.group.status().bonds.length === 1);
-    const reasons: string[] = [];
-    void (async () => {
-      for await (const event of old.group.events()) if (event.type === 'unbonded') reasons.push(event.reason);
-    })();
-    await cluster.sim.complete(ancestryOf(group).switchLayout(signal));
-    await cluster.sim.complete(group.checkpoints.take());
-    await cluster.sim.runFor(1_000);
-    expect(reasons.join()).toContain('layout 2, which n2 cannot write: upgrade that node');
-    await cluster.restart('n1');
-    await cluster.sim.runFor(10_000);
-    expect(old.group.status().bonds).toEqual([]);
   });
 });

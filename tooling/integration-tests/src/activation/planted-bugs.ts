@@ -1,0 +1,89 @@
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
+import type { ScenarioName } from './scenarios.ts';
+
+const scenario = (name: ScenarioName) => async (seed: number) =>
+  void (await (await import('./scenarios.ts')).SCENARIOS[name](seed));
+
+/** Bugs in the activation, by the scenario that must find them. */
+export const BUGS: readonly Bug[] = [
+  ...bugsFor(
+    scenario('no replica differs in a rolling upgrade with rollbacks, on replay, or after a recovery'),
+    /in the model/,
+    {
+      'refuses-before-the-activation': {
+        what: 'An upgraded replica rejects a mistake that the older ones ignore',
+        marks: { 'refuses-from-activation': 'true' },
+      },
+      'replay-uses-new-rules': {
+        what: 'Commands get the activation of the release, not that of their position in the log',
+        marks: { 'context-activation': '6' },
+      },
+      'checkpoint-lacks-activation': {
+        what: 'A checkpoint does not record the activation',
+        marks: { 'captured-activation': 'false' },
+      },
+      'install-loses-activation': {
+        what: 'A replica that starts from a checkpoint returns to the old rules',
+        marks: { 'installed-activation': '0' },
+      },
+      'activation-ignores-protocol': {
+        what: 'The leader logs the activation as soon as all members are connected',
+        marks: { 'activation-protocol': '6' },
+        symptom: /is not upgraded/,
+      },
+    },
+  ),
+  ...bugsFor(
+    scenario('a new group begins with the activation only if all its founders are upgraded'),
+    /left out|in the model/,
+    {
+      'genesis-ignores-older-founder': {
+        what: 'A founder activates a group whose other founder runs the older release',
+        marks: { 'founders-protocol': '6' },
+      },
+      'recovery-drops-activation': {
+        what: 'The genesis entry of a recovered cluster lacks the activation of the old one',
+        marks: { 'recovered-genesis': '({ machineVersion: genesis.machineVersion })' },
+      },
+    },
+  ),
+  ...bugsFor(
+    scenario('an absent learner and a member without a state delay the activation'),
+    /is not upgraded/,
+    {
+      'activation-ignores-learners': {
+        what: 'Only the voters must be upgraded',
+        marks: { 'activation-members': 'consensus.configuration.voters' },
+      },
+      'activation-before-the-load': {
+        what: 'A member counts as upgraded while its load can still fail',
+        marks: { 'activation-report': 'true' },
+        symptom: /has not waited for a report/,
+      },
+    },
+  ),
+  ...bugsFor(
+    scenario('a node refuses an older peer once it has stored the activation, committed or not'),
+    /was let in/,
+    {
+      'older-peer-until-the-commit': {
+        what: 'A node accepts older peers until it has applied the activation',
+        marks: { 'stored-activation': 'this.applier.activation' },
+      },
+      'older-peer-after-the-activation': {
+        what: 'An activated node accepts older peers',
+        marks: { 'activation-gate': '0' },
+      },
+    },
+  ),
+  ...bugsFor(
+    scenario('a node that was recovered before the activation waits for its older peers'),
+    /locked/,
+    {
+      'recovered-node-activates-alone': {
+        what: 'A recovered node activates before it has added its peers',
+        marks: { 'activation-invitees': '[]' },
+      },
+    },
+  ),
+];
