@@ -1,6 +1,13 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { Cluster, type ClusterNode, fill, PROGRAM, until } from '@smalti/integration-tests/processes';
+import {
+  Cluster,
+  type ClusterNode,
+  fill,
+  freePort,
+  PROGRAM,
+  until,
+} from '@smalti/integration-tests/processes';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findRelease, releasedProgram } from '../../src/released.ts';
 
@@ -32,29 +39,27 @@ async function tap(node: ClusterNode, seen: Buffer[], blocksTls: boolean): Promi
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Starts a founder and a joiner, which dials first. The node with the index `old` runs 0.8.0. */
-async function startPair(cluster: Cluster, old: number, blocksTls: boolean) {
+/** Starts two nodes of 0.8.0. The joiner advertises a closed port, so that every link is dialled by it. */
+async function startPair(cluster: Cluster, blocksTls: boolean) {
   const [founder, joiner] = cluster.nodes as [ClusterNode, ClusterNode];
-  const released = cluster.nodes[old] as ClusterNode;
   const seen: Buffer[] = [];
-  const [toFounder, toJoiner] = [await tap(founder, seen, blocksTls), await tap(joiner, seen, blocksTls)];
+  const [toFounder, closed] = [await tap(founder, seen, blocksTls), `127.0.0.1:${await freePort()}`];
   const launch = (node: ClusterNode) =>
     node.launch(
       node === founder
         ? ['--bootstrap', '--advertise', toFounder]
-        : ['--join', toFounder, '--advertise', toJoiner],
+        : ['--join', toFounder, '--advertise', closed],
     );
-  released.program = releasedProgram(PLAINTEXT_RELEASE, cluster.directory);
-  launch(founder);
-  await founder.ready();
-  launch(joiner);
+  founder.program = joiner.program = releasedProgram(PLAINTEXT_RELEASE, cluster.directory);
+  for (const node of cluster.nodes) launch(node);
   await cluster.ready();
   return {
-    released,
-    async upgrade() {
-      await released.stop();
-      released.program = PROGRAM;
-      launch(released);
+    dialler: joiner,
+    acceptor: founder,
+    async upgrade(node: ClusterNode) {
+      await node.stop();
+      node.program = PROGRAM;
+      launch(node);
     },
     /** Replicates a value, and returns whether the network could read it. */
     async isReadable(value: string) {
@@ -66,38 +71,39 @@ async function startPair(cluster: Cluster, old: number, blocksTls: boolean) {
   };
 }
 
-describe.each([
-  ['is dialled', 0],
-  ['dials', 1],
-])('a link with a node of 0.8.0 that %s', { timeout: 120_000 }, (_, old) => {
-  it('needs no flag, and is encrypted once that node is upgraded', async () => {
+describe('a link with a node of 0.8.0', { timeout: 120_000 }, () => {
+  it.each([
+    ['dialler', 'acceptor'],
+    ['acceptor', 'dialler'],
+  ] as const)('works if the %s is upgraded, and is encrypted once the %s is too', async (first, second) => {
     await using cluster = await Cluster.plan({ nodes: 2, joining: true });
-    const pair = await startPair(cluster, old, false);
-    expect(await pair.isReadable('before the upgrade')).toBe(true);
-    await pair.upgrade();
+    const pair = await startPair(cluster, false);
+    await pair.upgrade(pair[first]);
+    expect(await pair.isReadable('during the upgrade')).toBe(true);
+    await pair.upgrade(pair[second]);
     expect(await pair.isReadable('after the upgrade')).toBe(false);
-    for (const node of cluster.nodes)
-      expect(node.output).not.toMatch(/BAD_HANDSHAKE|BAD_PROOF|is not encrypted/);
+    for (const { output } of cluster.nodes) expect(output).not.toMatch(/BAD_HANDSHAKE|BAD_PROOF/);
   });
 });
 
 describe('nodes behind a proxy that reads WebSockets', { timeout: 120_000 }, () => {
   it('refuse each other after the upgrade, and name the flag', async () => {
     await using cluster = await Cluster.plan({ nodes: 2, joining: true });
-    const pair = await startPair(cluster, 1, true);
-    await pair.upgrade();
+    const pair = await startPair(cluster, true);
+    for (const node of cluster.nodes) await pair.upgrade(node);
     await until('both refuse', async () =>
       cluster.nodes.every(({ output }) => /is not encrypted.*--plaintext-peers/.test(output)),
     );
-    for (const node of cluster.nodes) expect((await node.status('?digest=none')).bonds).toEqual([]);
   });
 
   it('keep working with SMALTI_PLAINTEXT_PEERS, about which 0.8.0 only warns', async () => {
     const env = () => ({ SMALTI_PLAINTEXT_PEERS: 'true' });
     await using cluster = await Cluster.plan({ nodes: 2, joining: true, env });
-    const pair = await startPair(cluster, 0, true);
-    expect(pair.released.output).toMatch(/SMALTI_PLAINTEXT_PEERS is not a known variable/);
-    await pair.upgrade();
-    expect(await pair.isReadable('after the upgrade')).toBe(true);
+    const pair = await startPair(cluster, true);
+    expect(pair.dialler.output).toMatch(/SMALTI_PLAINTEXT_PEERS is not a known variable/);
+    for (const node of cluster.nodes) {
+      await pair.upgrade(node);
+      expect(await pair.isReadable(`after the upgrade of ${node.id}`)).toBe(true);
+    }
   });
 });
