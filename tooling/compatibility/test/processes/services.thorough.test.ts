@@ -26,7 +26,7 @@ describe.each(RELEASES.filter(hasVersion7))('a service of $version', (release) =
     async (name) => {
       using scratch = scratchFolder();
       unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
-      const { service = [] }: MemberFacts = JSON.parse(recordedJson(LAST_RELEASE, 'facts', 'members'));
+      const { service = [] }: MemberFacts = JSON.parse(recordedJson(release, 'facts', 'members'));
       const source = join(scratch.path, name);
       const data = name === 'converting' ? source : join(scratch.path, 'restored');
       if (data !== source) {
