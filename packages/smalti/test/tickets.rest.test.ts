@@ -14,13 +14,14 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type ConnectOptions,
   connectSmalti,
+  defineMachine,
   type IssuedGrants,
   issueTicket,
+  mapOf,
   openSmalti,
   SmaltiError,
   type TicketValidator,
 } from '../src/index.ts';
-import { shop } from './shop.config.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-tickets-'));
 const [key, password] = ['t'.repeat(32), 'the password of the ticket tests'];
@@ -59,6 +60,20 @@ async function connect(ticket: ConnectOptions['ticket']) {
 }
 
 describe('a client with a ticket', LONG_TIMEOUT, () => {
+  it('has deduplication keys of its own', async () => {
+    const grants = { put: ['reports'], work: ['reports'] };
+    const queueOf = async (subject: string) =>
+      (await connect(await issueTicket({ key, subject, grants }))).queue('reports');
+    const [backend, ada, bob] = [member.queue('reports'), await queueOf('ada'), await queueOf('bob')];
+    const byKey = { dedupKey: 'export' };
+    const ids = [];
+    for (const queue of [backend, ada, bob, ada]) ids.push((await queue.put(1, byKey)).id);
+    expect([new Set(ids).size, ids[3]]).toEqual([3, ids[1]]);
+    expect(await bob.status(byKey)).toMatchObject({ id: ids[2] });
+    await bob.cancel(byKey);
+    expect([await bob.status(byKey), await backend.size()]).toEqual([undefined, 2]);
+  });
+
   it('needs a grant on a batch to add to it, wait for it, read it or cancel it, but not to work on it', async () => {
     const client = await connect(
       await issue({ put: ['photos'], work: ['photos'], batch: [{ prefix: 'ada:' }] }),
@@ -417,15 +432,21 @@ describe('a node', LONG_TIMEOUT, () => {
         return { subject: ticket, expiresAt: now + 600_000, grants: { [ticket]: true } };
       },
     };
-    await using node = await openSmalti({ ...served, machine: shop, plugins: { ticketValidator } });
-    const open = (ticket: string) => connectSmalti(node.servers.http as string, { machine: shop, ticket });
+    const machine = defineMachine({
+      name: 'example.com/stock',
+      state: { items: mapOf<boolean>() },
+      commands: { supply: ({ items }) => void items.set('tea', true) },
+      queries: { stock: ({ items }) => items.size },
+    });
+    await using node = await openSmalti({ ...served, machine, plugins: { ticketValidator } });
+    const open = (ticket: string) => connectSmalti(node.servers.http as string, { machine, ticket });
     await expect(open('other')).rejects.toThrow('unknown badge');
     await using reader = await open('queries');
     await using writer = await open('commands');
-    await writer.commands.supply({ item: 'tea', count: 1 });
-    await expect(reader.commands.sell('tea')).rejects.toMatchObject(DENIED);
-    await expect(writer.queries.stock('tea')).rejects.toMatchObject(DENIED);
-    expect(await reader.queries.stock('tea')).toBe(1);
+    await writer.commands.supply();
+    await expect(reader.commands.supply()).rejects.toMatchObject(DENIED);
+    await expect(writer.queries.stock()).rejects.toMatchObject(DENIED);
+    expect(await reader.queries.stock()).toBe(1);
   });
 
   it.each([

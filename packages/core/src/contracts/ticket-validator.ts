@@ -35,12 +35,12 @@ export interface TicketGrants {
    *
    * The holder may also read the queue's counters, and the status and the result of the jobs whose ids it
    * knows. A job id consists of a timestamp and 32 random bits. A node lets one ticket subject look up only
-   * 500 unknown ids or deduplication keys a second. A subject that knows a job's timestamp therefore needs
+   * 500 unknown ids a second. A subject that knows a job's timestamp therefore needs
    * about 50 days on one node to guess the id. If anybody can get tickets for new subjects, as with open
    * sign-up, keep `keepResultMs` short, or give each user a queue of their own.
    *
-   * Do not treat a `dedupKey` as a secret. A holder that guesses the key learns the id of its job. With
-   * `debounceMs`, the holder can also replace that job's value and deadline.
+   * A `dedupKey` is private to the ticket's subject and issuer: it deduplicates, finds and cancels only that
+   * holder's jobs. Any other caller, also one with the password, reaches such a job by its id.
    */
   readonly put?: readonly string[];
   /**

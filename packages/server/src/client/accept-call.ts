@@ -26,7 +26,7 @@ export function acceptCommand(
   const { service, serviceHooks } = context;
   const sent = rights.authorized('commands', decodeCommand(service, bytes));
   const origin = sentAtIndex === 0 ? rights.origin : { ...rights.origin, sentAtIndex };
-  const checked = checkCall(context, origin, 'command', sent, bytes, given);
+  const checked = checkCall(context, origin, 'command', rights.scoped(sent), bytes, given);
   // The handle would report a refusal by `outgoing` only after the client's next write had overtaken this
   // one.
   const command = serviceHooks === null ? checked : serviceHooks.outgoing(checked);
@@ -42,7 +42,7 @@ export function acceptQuery(
   given: Uint8Array | null = null,
 ): unknown {
   const sent = rights.authorized('queries', decodeQuery(context.service, bytes));
-  return checkCall(context, rights.origin, 'query', sent, bytes, given);
+  return checkCall(context, rights.origin, 'query', rights.scoped(sent), bytes, given);
 }
 
 /**

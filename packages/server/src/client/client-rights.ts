@@ -4,6 +4,7 @@ import { type CallOrigin, type DefinedCall, inputCheckOf } from '@smalti/core/in
 import type { KvCommand, KvQuery } from '@smalti/keyspace';
 import { checkedMachineOf, Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
 import { HANDSHAKE_MS } from '../shares/costs.ts';
+import { dedupKeysOf, withScopedDedupKeys } from '../shares/scoped-dedup-keys.ts';
 import { Tenant } from '../shares/tenant.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 
@@ -93,6 +94,19 @@ export class ClientRights {
     if (usesKeyspace(this.#context.service)) this.#ticket.authorize(call as KvCommand | KvQuery);
     else this.#ticket.authorizeCustom(kind, this.#nameOf(kind, call));
     return call;
+  }
+
+  /**
+   * Returns a decoded call with deduplication keys that are private to the ticket's holder. Until the
+   * activation, the keys stay as they are, because nodes of release 0.8.0 leave them so too.
+   * @throws SmaltiError `COMMAND_TOO_LARGE`
+   */
+  scoped<Call>(call: Call): Call {
+    const { service, group, maxCommandBytes } = this.#context;
+    if (this.#ticket === null || !usesKeyspace(service)) return call;
+    const operation = call as KvCommand | KvQuery;
+    if (dedupKeysOf(operation).length === 0 || group.status().activation.inForce === 0) return call;
+    return withScopedDedupKeys(operation, this.#ticket.principal, maxCommandBytes) as Call;
   }
 
   /** Returns null for a hand-written machine, in whose calls a field `name` may mean anything. */

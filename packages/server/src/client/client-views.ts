@@ -378,7 +378,9 @@ export class ClientViews {
     const machine = this.#machine;
     const outbox = this.#outbox;
     const { group, clock } = this.#context;
-    const subject = decodeFeedSubject(follow.subject);
+    const decoded = decodeFeedSubject(follow.subject);
+    // The client chooses the query for the content, which can therefore be the lookup of a job.
+    const subject = { ...decoded, content: this.#rights.scoped(decoded.content) };
     const feed = new LocalFeed(
       {
         changes: machine.changes,

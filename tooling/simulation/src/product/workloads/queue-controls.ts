@@ -64,6 +64,8 @@ export const workload: Workload = {
      * outcome.
      */
     const lastValues = new Map<string, number>();
+    /** The key under which each debounced job is logged. A ticket holder's key is private to that holder. */
+    const loggedDedupKeys = new Map<string, string>();
     /** The ids that the acknowledged debounced puts have returned. */
     const debouncedIds = new Set<string>();
     /** The group time of each death in the log. */
@@ -173,12 +175,16 @@ export const workload: Workload = {
       debouncedIds.add(`${id}`);
     };
     const refresh = (app: App, job: Job<{ value: number; dedupKey: string }>) =>
-      limited({ app, job, group: job.value.dedupKey }, ['refreshes-never-overlap', 1], async () => {
-        const [{ value }, last] = [job.value, lastValues.get(job.id)];
-        verify('last-value-runs', value === last, `${job.id} runs with ${value}, not ${last}`);
-        debouncedRuns.set(job.id, value);
-        await app.sleep(app.random.between(0, 2 * DELAY_MS));
-      });
+      limited(
+        { app, job, group: loggedDedupKeys.get(job.id) ?? job.value.dedupKey },
+        ['refreshes-never-overlap', 1],
+        async () => {
+          const [{ value }, last] = [job.value, lastValues.get(job.id)];
+          verify('last-value-runs', value === last, `${job.id} runs with ${value}, not ${last}`);
+          debouncedRuns.set(job.id, value);
+          await app.sleep(app.random.between(0, 2 * DELAY_MS));
+        },
+      );
     const empty = async (app: App): Promise<void> => {
       const [queue, how] = [queueOf(app, 'markers'), app.random.pick(['drain', 'destroy'] as const)];
       const earlier = markers.splice(0);
@@ -227,11 +233,11 @@ export const workload: Workload = {
       verify('dead-jobs-are-trimmed', `${found.sort()}` === `${newest}`, text);
     };
     const observeStep = (step: KvStep, result: KvResult | undefined, time: number): void => {
-      if (step.op === 'enqueue' && step.name === `${prefix}debounced` && result?.kind === 'scored')
-        lastValues.set(
-          formatJobId(result.members[0]?.member ?? ''),
-          JSON.parse(step.payloads[0] ?? '').value,
-        );
+      if (step.op === 'enqueue' && step.name === `${prefix}debounced` && result?.kind === 'scored') {
+        const id = formatJobId(result.members[0]?.member ?? '');
+        lastValues.set(id, JSON.parse(step.payloads[0] ?? '').value);
+        loggedDedupKeys.set(id, step.dedupKeys[0] ?? '');
+      }
       const dies = step.op === 'bury' || (step.op === 'settle' && step.how === 'dead');
       if (dies && step.name === `${prefix}limited` && result?.kind === 'integer' && result.value === 1)
         deaths.set(formatJobId(step.id), time);
