@@ -33,6 +33,7 @@ export interface NodeStatus {
   readonly voter: boolean;
   readonly trouble: string | null;
   readonly machineVersion: { readonly inForce: number; readonly newest: number };
+  readonly activation: { readonly inForce: number };
   readonly doubt: boolean;
   readonly bonds: readonly { readonly id: string; readonly incarnation: string }[];
   readonly refusals: readonly { readonly code: string; readonly detail: string }[];

@@ -59,6 +59,8 @@ export class Cluster implements AsyncDisposable {
     const config = join(directory, 'config.json');
     writeFileSync(config, JSON.stringify({ timing, limits, checkpoints }));
     const ports = await freePorts(3 * count);
+    // The address of a namespace is no loopback address. Release 0.8.0 would refuse the flag.
+    const access = namespaces && { SMALTI_ALLOW_ANONYMOUS: 'true' };
     const places = Array.from({ length: count }, (_, i) => {
       const [resp = 0, http = 0, listen = 0] = ports.slice(3 * i, 3 * i + 3);
       const id = `n${i + 1}`;
@@ -66,13 +68,11 @@ export class Cluster implements AsyncDisposable {
       const namespace = namespaces?.name(i) ?? null;
       const data = join(directory, id);
       const place = { id, host, ports: { resp, http, listen }, data, log: `${data}.log`, namespace };
-      return { ...place, env: env?.(id, directory) ?? {}, redis: options.redis ?? true };
+      return { ...place, env: { ...access, ...env?.(id, directory) }, redis: options.redis ?? true };
     });
     const peers = places.map(({ id, host, ports: { listen } }) => `${id}=${host}:${listen}`).join(',');
     const named = options.joining === true ? [] : ['--peers', peers];
-    // The address of a namespace is no loopback address.
-    const access = namespaces === undefined ? [] : ['--allow-anonymous'];
-    const flags = [...named, ...access, '--key-file', keyFile, '--config', config, ...more];
+    const flags = [...named, '--key-file', keyFile, '--config', config, ...more];
     return new Cluster(
       directory,
       keyFile,
