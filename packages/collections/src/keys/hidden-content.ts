@@ -19,7 +19,7 @@ const factsByPrototype = new WeakMap<object, ClassFacts>();
 export function describeHiddenContent(value: object): string | null {
   const { hasPrivateFields, hasInheritedData, showsContent } = factsOf(Object.getPrototypeOf(value));
   if (hasInheritedData) return 'an object with inherited properties';
-  if (!hasPrivateFields && !(showsContent && Object.keys(value).length === 0)) return null;
+  if (!hasPrivateFields && !(showsContent && isEmpty(value))) return null;
   return `an instance of ${value.constructor?.name || 'a class'} with private content`;
 }
 
@@ -44,6 +44,11 @@ function factsOf(prototype: object | null): ClassFacts {
   };
   factsByPrototype.set(prototype, facts);
   return facts;
+}
+
+function isEmpty(value: object): boolean {
+  for (const key in value) if (Object.hasOwn(value, key)) return false;
+  return true;
 }
 
 function isFunction(value: unknown): boolean {

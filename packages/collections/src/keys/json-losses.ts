@@ -25,7 +25,7 @@ export function findJsonLoss(value: unknown, allowsConversions: boolean): JsonLo
     const what = describeInstance(value, hasToJson, allowsConversions);
     if (what !== null) return lossOf(what);
   }
-  return hasToJson ? null : findInProperties(value as Readonly<Record<string, unknown>>, allowsConversions);
+  return hasToJson ? null : findInProperties(value, allowsConversions);
 }
 
 /** Returns a clause such as `result.tags is a Set, which JSON does not keep`. */
@@ -44,12 +44,14 @@ function findInArray(items: readonly unknown[], allowsConversions: boolean): Jso
 }
 
 function findInProperties(
-  object: Readonly<Record<string, unknown>>,
+  object: object,
   allowsConversions: boolean,
 ): JsonLoss | null {
-  for (const key in object) {
-    const loss = findJsonLoss(object[key], allowsConversions);
-    if (loss === null || !Object.hasOwn(object, key)) continue;
+  const values = Object.values(object);
+  for (let place = 0; place < values.length; place++) {
+    const loss = findJsonLoss(values[place], allowsConversions);
+    if (loss === null) continue;
+    const key = Object.keys(object)[place] ?? '';
     const step = /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
     return { path: step + loss.path, what: loss.what };
   }
@@ -57,16 +59,18 @@ function findInProperties(
 }
 
 function describeInstance(value: object, hasToJson: boolean, allowsConversions: boolean): string | null {
-  // A `Buffer` has `toJSON`, but is read back as an object that holds an array of numbers.
-  if (ArrayBuffer.isView(value)) return 'bytes';
   if (typeof (value as { readonly then?: unknown }).then === 'function') return 'a promise (await it first)';
   // Unlike `instanceof`, the `toString` tag also identifies objects from other realms.
-  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  const described = Object.prototype.toString.call(value);
+  if (described === '[object Object]') return hasToJson ? null : describeHiddenContent(value);
+  // A `Buffer` has `toJSON`, but is read back as an object that holds an array of numbers.
+  if (ArrayBuffer.isView(value)) return 'bytes';
+  const tag = described.slice('[object '.length, -1);
   if (tag === 'Date' && Number.isNaN(Number(value))) return 'an invalid Date';
   if (tag === 'Date') return allowsConversions ? null : 'a Date';
   if (hasToJson || tag === 'String' || tag === 'Boolean') return null;
   if (tag === 'Number') return findJsonLoss(Number(value), false)?.what ?? null;
-  const isBuiltIn = tag !== 'Object' && (Symbol.iterator in value || Object.keys(value).length === 0);
+  const isBuiltIn = Symbol.iterator in value || Object.keys(value).length === 0;
   if (isBuiltIn || tag === 'Error') return `${/^[AEIO]/.test(tag) ? 'an' : 'a'} ${tag}`;
   return describeHiddenContent(value);
 }
