@@ -1,7 +1,10 @@
 import { type Codec, SmaltiError } from '@smalti/core';
 import { Latin1Writer, latin1Of } from '@smalti/keyspace/wire';
 
-/** A name or a key: a string, which is stored as UTF-8, or bytes. */
+/**
+ * A name or a key: a string, which is stored as UTF-8, or bytes. A string with a lone surrogate is refused.
+ * Listings return keys as strings, in which bytes that are not UTF-8 become U+FFFD.
+ */
 export type Name = string | Uint8Array;
 
 const encoder = new TextEncoder();
@@ -78,6 +81,18 @@ export function describeValue(value: unknown): string {
   return typeof value === 'function' || typeof value === 'symbol'
     ? `a ${typeof value}`
     : `the ${typeof value} ${value}`;
+}
+
+/**
+ * Adds an entry to the copy of a map.
+ * @throws SmaltiError `ENCODING` if the copy has that key already, because two keys of bytes give one text.
+ */
+export function addEntry<V>(copy: Map<string, V>, key: string, value: V, where: string): void {
+  if (copy.has(key)) {
+    const text = `${where} has several keys that are not UTF-8 and read as ${JSON.stringify(key)}, so a copy would lose entries; store such keys as hex or base64`;
+    throw new SmaltiError('ENCODING', text, { details: { key } });
+  }
+  copy.set(key, value);
 }
 
 export function bytesOf(stored: string): Uint8Array {

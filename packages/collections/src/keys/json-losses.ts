@@ -43,10 +43,7 @@ function findInArray(items: readonly unknown[], allowsConversions: boolean): Jso
   return null;
 }
 
-function findInProperties(
-  object: object,
-  allowsConversions: boolean,
-): JsonLoss | null {
+function findInProperties(object: object, allowsConversions: boolean): JsonLoss | null {
   const values = Object.values(object);
   for (let place = 0; place < values.length; place++) {
     const loss = findJsonLoss(values[place], allowsConversions);

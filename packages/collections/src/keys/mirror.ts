@@ -5,7 +5,7 @@ import { captureContext } from '@smalti/core/internal';
 import { dequal } from 'dequal';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from '../backend/state-view.ts';
 import { textIn, throwIfError, throwIfFailed, valuesOf } from '../calls/results.ts';
-import { toText } from '../calls/stored-text.ts';
+import { addEntry, toText } from '../calls/stored-text.ts';
 
 /** Decodes the values of a collection. `name` identifies a value in the error if it cannot be decoded. */
 export interface Decoder {
@@ -56,7 +56,7 @@ export function createMirror(
         else if (type === 'list') snapshot = deepFreeze(texts.map(decode));
         else
           snapshot = makeReadOnly(
-            type === 'set' ? new Set(texts.map((each) => decode(each))) : decodeMap(texts, decode),
+            type === 'set' ? new Set(texts.map((each) => decode(each))) : decodeMap(texts, decode, where),
           );
         builtContent = content;
         decoded = next;
@@ -82,11 +82,15 @@ export function createMirror(
   };
 }
 
-function decodeMap(flat: readonly string[], decode: Decoder['fromStored']): Map<string, unknown> {
+function decodeMap(
+  flat: readonly string[],
+  decode: Decoder['fromStored'],
+  where: string,
+): Map<string, unknown> {
   const entries = new Map<string, unknown>();
   for (let i = 0; i + 1 < flat.length; i += 2) {
     const key = toText(flat[i] ?? '');
-    entries.set(key, decode(flat[i + 1] ?? '', key));
+    addEntry(entries, key, decode(flat[i + 1] ?? '', key), where);
   }
   return entries;
 }

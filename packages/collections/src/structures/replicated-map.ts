@@ -11,7 +11,7 @@ import {
   type Seen,
   valuesOf,
 } from '../calls/results.ts';
-import { describeValue, type Name, toText } from '../calls/stored-text.ts';
+import { addEntry, describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { type ValueOptions, Values } from '../keys/values.ts';
 import {
@@ -367,7 +367,8 @@ export class ReplicatedMap<V> {
   ): Promise<ReadonlyMap<string, V> | undefined> {
     const state = new Map<string, V>();
     for await (const page of regroupIntoPairs(pages)) {
-      for (const [key, value] of this.#decodePairs(page, decode)) state.set(key, value);
+      for (const [key, value] of this.#decodePairs(page, decode))
+        decode(() => addEntry(state, key, value, this.#storedKey.where));
     }
     return state.size === 0 ? undefined : state;
   }

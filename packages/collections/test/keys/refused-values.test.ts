@@ -147,3 +147,12 @@ describe('a lone surrogate', () => {
     expect(decisions.map(({ allowed }) => allowed)).toEqual([true, true, true, false]);
   });
 });
+
+it('a copy of a map fails rather than merge two keys of bytes', async () => {
+  const map = setUp().collections.map('m');
+  await map.extend([0xfe, 0xff].map((byte) => [Uint8Array.of(byte), byte]));
+  const { getSnapshot } = await map.mirror();
+  expect(getSnapshot).toThrow('several keys that are not UTF-8');
+  await expect(map.watch({ from: 0 }).next()).rejects.toMatchObject({ code: 'ENCODING' });
+  expect(await map.get(Uint8Array.of(0xfe))).toBe(0xfe);
+});
