@@ -39,7 +39,7 @@ export type {
   OpenTelemetrySpan,
   OpenTelemetryTracer,
 } from './telemetry/open-telemetry.ts';
-export type { IssuedGrants } from './tickets/grants.ts';
+export type { IssuedGrants, NamePrefix } from './tickets/grants.ts';
 export { type IssueTicketOptions, issueTicket } from './tickets/issue-ticket.ts';
 
 // Former names, which earlier releases exported.

@@ -65,7 +65,7 @@ export type {
   NodeMachine,
   Plugins,
 } from '@smalti/node';
-export { type IssuedGrants, type IssueTicketOptions, issueTicket } from '@smalti/node';
+export { type IssuedGrants, type IssueTicketOptions, issueTicket, type NamePrefix } from '@smalti/node';
 export { connectService, connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';

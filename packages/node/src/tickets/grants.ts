@@ -57,6 +57,12 @@ export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): Ticke
   return value;
 }
 
+/** Stands for several names in {@link IssuedGrants}. */
+export interface NamePrefix {
+  /** The grant covers every name that starts with this text. End it with a separator, such as `:`. */
+  readonly prefix: string;
+}
+
 /**
  * The grants that `issueTicket` takes. Each list holds whole names, and prefixes in the form
  * `{ prefix: 'cart:ada:' }`. Neither may contain `*`, so that a name which comes from a user stays one name.
@@ -64,7 +70,7 @@ export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): Ticke
 export type IssuedGrants = {
   readonly [Name in keyof TicketGrants]: TicketGrants[Name] extends boolean | undefined
     ? TicketGrants[Name]
-    : readonly (string | { readonly prefix: string })[];
+    : readonly (string | NamePrefix)[];
 };
 
 /**
