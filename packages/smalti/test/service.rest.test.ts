@@ -1,3 +1,4 @@
+import { anyInput } from '@smalti/config/any-input';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger, type TicketValidator } from '@smalti/core';
 import type { InputSchema } from '@smalti/machine';
@@ -23,11 +24,14 @@ const journal = defineService({
       lines.update(String(lines.size).padStart(4, '0'), () => `${text} ${crypto.randomUUID()}`),
     double: { schema: digits, run: (_, amount) => 2 * amount },
     context: (_, __: undefined, { caller, time, random }) => ({ caller, time, number: random() }),
-    fail({ lines }, how: 'reject' | 'throw' | 'grow' | 'loop', { reject }) {
-      lines.set('failed', how === 'grow' ? 'x'.repeat(5 << 20) : how);
-      if (how === 'reject') reject('REFUSED');
-      if (how === 'throw') throw new TypeError('a secret mistake');
-      while (how === 'loop');
+    fail: {
+      schema: anyInput<'reject' | 'throw' | 'grow' | 'loop'>(),
+      run({ lines }, how, { reject }) {
+        lines.set('failed', how === 'grow' ? 'x'.repeat(5 << 20) : how);
+        if (how === 'reject') reject('REFUSED');
+        if (how === 'throw') throw new TypeError('a secret mistake');
+        while (how === 'loop');
+      },
     },
     erase: { internal: true, run: ({ lines }) => lines.clear() },
   },
@@ -221,6 +225,7 @@ describe('the callers of a service', { timeout: 60_000 }, () => {
     expect(await queries.caller(undefined)).toBe('["test","ada"]');
     // @ts-expect-error The type of a client lacks internal commands.
     await expect(commands.erase()).rejects.toMatchObject({ code: 'DENIED' });
+    await expect(commands.append('no schema')).rejects.toMatchObject({ code: 'DENIED' });
     await expect(commands.fail('throw')).rejects.toMatchObject({
       ...rejected('exception'),
       message: expect.not.stringContaining('secret'),

@@ -1,3 +1,4 @@
+import { anyInput } from '@smalti/config/any-input';
 import { silentLogger, type TicketValidator } from '@smalti/core';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
@@ -33,7 +34,9 @@ it('the calls and live queries of a service end with their subject', async () =>
   const machine = defineService({
     name: 'example.com/notes',
     state: { notes: mapOf<string | null>() },
-    commands: { write: ({ notes }, text: string, { caller }) => notes.set(text, caller) },
+    commands: {
+      write: { schema: anyInput<string>(), run: ({ notes }, text, { caller }) => notes.set(text, caller) },
+    },
     queries: { me: (_state, _input, { caller }) => caller, all: ({ notes }) => Object.fromEntries(notes) },
   });
   const cluster = await testCluster({ ...OPTIONS, machine });
