@@ -28,7 +28,10 @@ describe.each(['n1', 'c1'])('a pause of %s', (id) => {
     await cluster.advance(8_000);
     await other.lock('report').run(() => seen.push('second'));
     cluster.resume(id);
-    expect((await cluster.run(first)).aborted).toBe(true);
+    await expect(cluster.run(first)).rejects.toMatchObject({
+      code: 'LOCK_LOST',
+      details: { result: { aborted: true } },
+    });
     expect(seen).toEqual(['second', { first: false }]);
   });
 

@@ -1,4 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
+import { isOptionsObject } from '@smalti/core/internal';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
@@ -338,7 +339,8 @@ export class ReplicatedMap<V> {
    */
   #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
-    if (pair.length === 2) return pair as [Name, V];
+    // Like `new Map`, this ignores further columns, but not an object, which would pass for the entry's options.
+    if (pair.length >= 2 && !isOptionsObject((pair as readonly unknown[])[2])) return pair as [Name, V];
     throw badOption(this.#storedKey.where, 'an entry', entry, 'a pair [key, value]');
   }
 

@@ -267,9 +267,7 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     time: () => client.time(),
     leadMs: () => client.leadMs?.() ?? 0,
     machineVersion: () => client.machineVersion?.() ?? 0,
-    // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded
-    // when it is sent.
-    downgrades: true,
+    downgrades: client.downgrades === true,
     execute: async (command, options) => {
       refuseCallOptions(what, options);
       if (command.op !== 'transaction') {

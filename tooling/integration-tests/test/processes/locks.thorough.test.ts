@@ -32,6 +32,8 @@ await smalti.lock('report', { ttlMs: 1_000 }).run(async ({ token }) => {
   } catch (error) {
     console.log(error.message);
   }
+}).catch((error) => {
+  if (error.code !== 'LOCK_LOST') throw error;
 });
 `;
 

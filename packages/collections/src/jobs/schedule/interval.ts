@@ -1,6 +1,5 @@
 import type { Occurrence } from '@smalti/keyspace/wire';
-import { badOption, readOptions } from '../../calls/option-checks.ts';
-import { parseMs } from '../model/job-options.ts';
+import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { parseRunAt } from '../model/put.ts';
 import type { Occurrences } from './calendar.ts';
 import type { Interval } from './schedule-types.ts';
@@ -38,7 +37,12 @@ export function parseInterval(where: string, given: string | Interval): Interval
   if (typeof given !== 'object' || given === null)
     throw badOption(where, 'the expression', given, "a string, such as '0 3 * * *', or { everyMs, startAt }");
   const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
-  const everyMs = parseMs(where, 'everyMs', read.everyMs, MIN_EVERY_MS);
+  const everyMs = wholeNumber(
+    where,
+    'everyMs',
+    Math.ceil(toNumber(where, 'everyMs', read.everyMs)),
+    MIN_EVERY_MS,
+  );
   if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
   return { everyMs, startAt: read.startAt === undefined ? null : parseStart(where, read.startAt, 'startAt') };
 }
