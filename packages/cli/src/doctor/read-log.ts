@@ -12,7 +12,7 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
-import { decodeGenesis, decodeMachineVersion, Framer } from '@smalti/core/internal';
+import { decodeActivation, decodeGenesis, decodeMachineVersion, Framer } from '@smalti/core/internal';
 import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
@@ -44,6 +44,8 @@ export interface GroupReport {
    * The group's state machine. For the built-in keyspace, `signature` is null until there is a checkpoint.
    */
   readonly machine: { readonly signature: string | null; readonly version: number };
+  /** The activation in the checkpoint or the log, committed or not, or 0. */
+  readonly activation: number;
 }
 
 /** Returns the owner of the directory, or null if it cannot be determined. Errors are added to `findings`. */
@@ -111,7 +113,7 @@ export async function readGroup(
       findings.push(logLossFinding(survivor));
     const root =
       survivor.checkpoint === null ? null : readRoot(own as OpenedCheckpoints, survivor.checkpoint);
-    const version = await verifyEntries(log, survivor.cluster, nodeHasher);
+    const { version, activation } = await verifyEntries(log, survivor.cluster, nodeHasher);
     return {
       group,
       cluster: survivor.cluster,
@@ -124,6 +126,7 @@ export async function readGroup(
         signature: root?.machine.signature ?? null,
         version: Math.max(1, version, root?.machine.version ?? 0),
       },
+      activation: Math.max(activation, root?.activation ?? 0),
     };
   } catch (error) {
     findings.push(toDamageFinding(error));
@@ -153,12 +156,12 @@ function membersOf({
 }
 
 /**
- * Verifies each entry as a node does before applying it. Returns the highest machine version in the entries,
- * or 0.
+ * Verifies each entry as a node does before applying it. Returns the highest machine version and activation
+ * in the entries, each of which is 0 if there is none.
  */
-async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): Promise<number> {
+async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher) {
   const framer = new Framer(cluster, hasher);
-  let newest = 0;
+  const newest = { version: 0, activation: 0 };
   for (let next = (log.base.index + 1) as Index; next <= log.last.index; ) {
     const from = next;
     const entries = await awaitStore<readonly Entry[]>((done) =>
@@ -167,13 +170,19 @@ async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher):
     for (const entry of entries) {
       if (!framer.verify(entry))
         throw new SmaltiError('STORAGE_CORRUPT', `entry ${entry.index} is corrupt: checksum mismatch`);
-      newest = Math.max(newest, machineVersionIn(entry));
+      newest.version = Math.max(newest.version, machineVersionIn(entry));
+      newest.activation = Math.max(newest.activation, activationIn(entry));
     }
     if (entries.length === 0)
       throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing from the log`);
     next = (next + entries.length) as Index;
   }
   return newest;
+}
+
+function activationIn(entry: Entry): number {
+  if (entry.kind === EntryKind.genesis) return decodeGenesis(payloadOf(entry)).activation ?? 0;
+  return entry.kind === EntryKind.activation ? decodeActivation(payloadOf(entry)) : 0;
 }
 
 function machineVersionIn(entry: Entry): number {

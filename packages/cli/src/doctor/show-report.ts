@@ -9,7 +9,7 @@ import type { GroupReport } from './read-log.ts';
 
 /**
  * The highest machine version and checkpoint format that each release knows, oldest first. Logs still have
- * the format of the first.
+ * the format of the first. None of these releases knows an activation.
  */
 const RELEASES = [
   { name: '0.1.0', machine: 1, checkpoints: 1 },
@@ -76,7 +76,7 @@ function showNode(node: NodeReport): string {
 }
 
 function showGroup(
-  { cluster, group, members, first, last, committed, term, machine }: GroupReport,
+  { cluster, group, members, first, last, committed, term, machine, activation }: GroupReport,
   checkpointFormat: number,
 ): string {
   const voters = members.filter(({ votes }) => votes).map(({ id }) => id);
@@ -90,7 +90,7 @@ function showGroup(
     ['members', `${voters.join(', ')}${learning}`],
     ['log', `${range}, term ${last.term}${written}`],
     ['committed', `at least up to ${committed}; the highest term seen is ${term}`],
-    ['formats', describeReleases(machine, checkpointFormat)],
+    ['formats', describeReleases(machine, checkpointFormat, activation)],
   ]);
 }
 
@@ -109,9 +109,15 @@ function formatFacts(facts: readonly (readonly [string, string])[]): string {
 }
 
 /** Describes which releases can open the data. */
-function describeReleases({ signature, version }: GroupReport['machine'], checkpointFormat: number): string {
-  const formats = `log 1, checkpoints ${checkpointFormat}`;
-  const tooOldForFormat = RELEASES.findLast((release) => release.checkpoints < checkpointFormat);
+function describeReleases(
+  { signature, version }: GroupReport['machine'],
+  checkpointFormat: number,
+  activation: number,
+): string {
+  const formats = `log 1, checkpoints ${checkpointFormat}${activation > 0 ? `, activation ${activation}` : ''}`;
+  const tooOldForFormat = RELEASES.findLast(
+    (release) => activation > 0 || release.checkpoints < checkpointFormat,
+  );
   const since = tooOldForFormat === undefined ? '' : `, on a release after ${tooOldForFormat.name}`;
   const { signature: ours, version: newest } = new KvMachine();
   if (signature !== null && signature !== ours)

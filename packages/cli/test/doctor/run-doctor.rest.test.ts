@@ -29,7 +29,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
-import { encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
+import { encodeActivation, encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
 import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,
@@ -168,6 +168,22 @@ describe('smalti doctor', () => {
     expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 7: for releases after 0\.5\.0\n/);
     expect(out.endsWith(`${data}: whole\n`)).toBe(true);
     expect(snapshotFiles(dir)).toEqual(before);
+  });
+
+  it('does not offer release 0.8.0 for a log with the activation', async () => {
+    const draft = { kind: EntryKind.activation, payload: encodeActivation(6) };
+    const framer = new Framer(OLD_CLUSTER, platform.hasher);
+    const entries = framer.seal([draft], 21 as Index, 3 as Term, 1_700_000_000_021);
+    const wal = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n3') });
+    const log = await promisify<GroupLog>((done) => wal.openGroup(GROUP, done));
+    await promisify((done) => log.write({ entries }, done));
+    await promisify((done) => log.close(done));
+    await promisify((done) => wal.close(done));
+
+    const { report } = await doctor();
+    expect(showReport(report)).toContain('activation 6, state machine 7: for releases after 0.8.0\n');
+    report.nodes[0].groups[0].machine.signature = 'test/own';
+    expect(showReport(report)).toContain('with that state machine, on a release after 0.8.0\n');
   });
 
   it('lists the learners after the voters, if there are any', async () => {
