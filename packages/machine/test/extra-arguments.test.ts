@@ -167,6 +167,7 @@ it.each<[string, string, Script]>([
   ['the callback of a Set', '', (rows) => new Set('ab').forEach(rows.delete, rows)],
   ['the callback of a Map', 'abc', (rows) => new Map([[1, 'c']]).forEach(rows.set, rows)],
   ['cancel as a callback', 'ab', (_, { cancel }) => ['a', 'b'].forEach(cancel)],
+  ['cancel as the callback of an iterator', 'ab', (_, { cancel }) => Array.from('ab', cancel)],
   ['an option without a value', 'abc', (rows) => rows.set('c', 1, { ttlMs: undefined })],
   ['a range with an option without a value', 'ab', (rows) => list(rows.keys({ limit: undefined }))],
   ['empty options', '', (rows) => rows.clear({})],

@@ -59,6 +59,8 @@ export function describeInvalidRange(call: string, range: unknown): string | nul
 }
 
 function isCallback(method: CheckedMethod, extra: unknown, next: unknown): boolean {
+  // The `forEach` of an iterator passes no collection after the index, as in `keys().forEach(cancel)`.
+  if (method === 'cancel' && typeof extra === 'number') return true;
   try {
     if (method === 'set') return extra instanceof Map;
     return Array.isArray(next) || next instanceof Set || next instanceof Map;
