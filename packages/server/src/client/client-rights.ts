@@ -3,6 +3,7 @@ import { type Outcome, SmaltiError, type Timer } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, inputCheckOf } from '@smalti/core/internal';
 import type { KvCommand, KvQuery } from '@smalti/keyspace';
 import { checkedMachineOf, Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
+import { readBriefStatus } from '@smalti/raft/internal';
 import { HANDSHAKE_MS } from '../shares/costs.ts';
 import { dedupKeysOf, withScopedDedupKeys } from '../shares/scoped-dedup-keys.ts';
 import { Tenant } from '../shares/tenant.ts';
@@ -105,7 +106,7 @@ export class ClientRights {
     const { service, group, maxCommandBytes } = this.#context;
     if (this.#ticket === null || !usesKeyspace(service)) return call;
     const operation = call as KvCommand | KvQuery;
-    if (dedupKeysOf(operation).length === 0 || group.status().activation.inForce === 0) return call;
+    if (dedupKeysOf(operation).length === 0 || readBriefStatus(group).activation.inForce === 0) return call;
     return withScopedDedupKeys(operation, this.#ticket.principal, maxCommandBytes) as Call;
   }
 
