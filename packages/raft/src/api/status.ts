@@ -100,7 +100,7 @@ export interface GroupStatus {
   readonly checkpoints: CheckpointStatus | null;
   /** The active state machine version (`inForce`), and the `newest` version that this program supports. */
   readonly machineVersion: MachineVersionStatus;
-  /** The [activation](docs/reference/words.md#activation) that is `inForce`, and this release's `newest`. */
+  /** The activation that is `inForce`, and this release's `newest`. */
   readonly activation: ActivationStatus;
   /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
