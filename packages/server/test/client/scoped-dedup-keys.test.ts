@@ -33,10 +33,11 @@ it.each([
   [0, false],
   [6, true],
 ])('with the activation %i, a key is scoped: %s', async (inForce, isScoped) => {
-  const rights = new ClientRights(testEndpoint(), { end() {} } as never);
+  const endpoint = testEndpoint();
+  const rights = new ClientRights(endpoint, { end() {} } as never);
   onTestFinished(() => rights.close());
   await rights.authenticate({ ticket: ticketFor({ put: ['exports'] }), password: '' } as never, '127.0.0.1');
   const status = { ...member.group.status(), activation: { inForce, newest: 6 } };
-  vi.spyOn(member.group, 'status').mockReturnValueOnce(status);
+  vi.spyOn(endpoint, 'group', 'get').mockReturnValueOnce({ status: () => status } as never);
   expect(dedupKeysOf(rights.scoped(find))).toEqual(isScoped ? keysFor(find) : ['export']);
 });
