@@ -339,7 +339,7 @@ export class ReplicatedMap<V> {
    */
   #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
-    // Like `new Map`, this ignores further columns, but not an object, which would pass for the entry's options.
+    // Like `new Map`, this ignores further columns, but not an object, which would pass for options.
     if (pair.length >= 2 && !isOptionsObject((pair as readonly unknown[])[2])) return pair as [Name, V];
     throw badOption(this.#storedKey.where, 'an entry', entry, 'a pair [key, value]');
   }

@@ -16,13 +16,12 @@ import {
   pickCallOptions,
   type ReadOptions,
 } from '../../calls/call-options.ts';
-import { badOption, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, parseJson } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, parseStoredJson } from './job-info.ts';
-import { parseMs } from './job-options.ts';
 import type { JsonForm } from './json-form.ts';
 import { demandFeature } from './needed-version.ts';
 
@@ -155,7 +154,8 @@ export class Batch<R = unknown> {
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
     const [at, { name }] = [this.#storedKey, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
-    const keepMs = parseMs(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS, 1);
+    const givenMs = toDuration(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS);
+    const keepMs = at.whole('keepMs', Math.ceil(givenMs), 1);
     await demandFeature(at, 'open', pickCallOptions(read));
     const { result } = await at.execute({ op: 'openbatch', name, keepMs }, pickCallOptions(read));
     return new Batch(at.client, { name, run: integerOf(result) });
