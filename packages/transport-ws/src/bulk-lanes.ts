@@ -109,8 +109,8 @@ export class BulkLanes {
   }
 
   /**
-   * Attaches an outgoing bulk connection once the peer has proven that it is the other end. A failure ends the
-   * link, because the peer may have accepted the ticket and sent frames that are now lost.
+   * Attaches an outgoing bulk connection once the peer has proven that it is the other end. A failure ends
+   * the link, because the peer may have accepted the ticket and sent frames that are now lost.
    */
   #attachAfterReceipt(link: WsLink, connection: Connection, secret: Uint8Array): void {
     const { ws, socket, binding } = connection;

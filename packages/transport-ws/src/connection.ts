@@ -37,8 +37,8 @@ export function outgoingBinding(socket: Socket, headers: IncomingHttpHeaders): U
 }
 
 /**
- * Returns the channel binding of a connection that this node has accepted, given the request's headers and the
- * node's certificate in PEM.
+ * Returns the channel binding of a connection that this node has accepted, given the request's headers and
+ * the node's certificate in PEM.
  */
 export function incomingBinding(
   socket: Socket,
@@ -50,8 +50,9 @@ export function incomingBinding(
 }
 
 /**
- * Binds to the TLS exporter (RFC 9266) or, if an end lacks it, to the accepting side's certificate (RFC 5929).
- * The latter also covers which end lacks it, so that a relay cannot choose it for two ends that have one.
+ * Binds to the TLS exporter (RFC 9266) or, if an end lacks it, to the accepting side's certificate (RFC
+ * 5929). The latter also covers which end lacks it, so that a relay cannot choose it for two ends that have
+ * one.
  */
 function bind(
   socket: Socket,

@@ -69,14 +69,15 @@ export interface WsTransportOptions {
    */
   readonly namedAt?: string;
   /**
-   * This node's own certificate. With it, the node accepts and dials only TLS. Without it, links are encrypted
-   * too: the node makes a certificate in memory and verifies none, and the group key authenticates the peer.
+   * This node's own certificate. With it, the node accepts and dials only TLS. Without it, links are
+   * encrypted too: the node makes a certificate in memory and verifies none, and the group key authenticates
+   * the peer.
    */
   readonly tls?: WsTlsOptions;
   /**
-   * Set to true to dial peers without encryption, and to accept such links. Anyone on the network can then read
-   * and modify the traffic. It is meant for a proxy that reads WebSockets; set it on all nodes. It cannot be
-   * combined with `tls`. The default is false.
+   * Set to true to dial peers without encryption, and to accept such links. Anyone on the network can then
+   * read and modify the traffic. It is meant for a proxy that reads WebSockets; set it on all nodes. It
+   * cannot be combined with `tls`. The default is false.
    */
   readonly plaintext?: boolean;
   /** Dials peers with TLS even without `tls`, which the transport always does. False is refused. */
@@ -100,8 +101,8 @@ export interface WsTransport extends Transport {
   /**
    * Uses a new certificate for future connections. Existing connections are not affected.
    *
-   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport was created without `tls`.
-   * The previous certificate then stays in use.
+   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport was created
+   * without `tls`. The previous certificate then stays in use.
    */
   renewCertificate(certificate: WsCertificate): void;
   /**

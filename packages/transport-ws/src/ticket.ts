@@ -24,8 +24,8 @@ export function ticketProof(hasher: Hasher, secret: Uint8Array, binding: Uint8Ar
 }
 
 /**
- * Encodes the answer to a ticket. It proves that the same connection ends at a node that knows the secret, and
- * not at a relay.
+ * Encodes the answer to a ticket. It proves that the same connection ends at a node that knows the secret,
+ * and not at a relay.
  */
 export function encodeReceipt(hasher: Hasher, secret: Uint8Array, binding: Uint8Array): Uint8Array {
   const proof = hasher.hmacSha256(secret, RECEIPT_LABEL, binding);

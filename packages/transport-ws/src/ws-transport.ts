@@ -246,12 +246,12 @@ function checkEncryption({ tls, plaintext = false, followTls = true }: WsTranspo
 
 /**
  * Creates a WebSocket transport, and starts listening at `options.listen`. It is the default of `openSmalti`.
- * To use it in `composeNode`, pass `plugins: { transport: wsTransport }`. Its links are encrypted with TLS 1.3,
- * and need no certificate.
+ * To use it in `composeNode`, pass `plugins: { transport: wsTransport }`. Its links are encrypted with TLS
+ * 1.3, and need no certificate.
  *
- * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an option is invalid, or an address does
- * not belong to this machine. The `BAD_OPTION` error is `retryable` if the machine may still get the address,
- * as during boot.
+ * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an option is invalid, or an
+ * address does not belong to this machine. The `BAD_OPTION` error is `retryable` if the machine may still get
+ * the address, as during boot.
  *
  * @example
  * ```ts

@@ -25,7 +25,9 @@ export interface Link {
    * Called after `opened`.
    */
   binding(): Uint8Array;
-  /** Makes the handshake refuse this link if it should be encrypted and is not. By default, any link passes. */
+  /**
+   * Makes the handshake refuse this link if it should be encrypted and is not. By default, any link passes.
+   */
   readonly encryption?: EncryptionPolicy | undefined;
   /**
    * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject
