@@ -17,7 +17,7 @@ const QUEUE_OPTIONS = {
   maxLostLeases: 1_000,
   backoff: 0,
   timeLimitMs: 800,
-  keepResultMs: 2 ** 40,
+  keepResultMs: 2 ** 39,
 };
 const PROGRESS_STEPS = 3;
 

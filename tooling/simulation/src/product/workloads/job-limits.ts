@@ -14,7 +14,7 @@ const QUEUE_OPTIONS = {
   attempts: 1_000,
   maxLostLeases: 1_000,
   backoff: 150,
-  keepResultMs: 2 ** 40,
+  keepResultMs: 2 ** 39,
 };
 
 /** Puts keyed jobs and awaits their results, works on them under a rate limit, and uses a rate limiter. */
