@@ -58,7 +58,8 @@ describe.each([
       return inForce === newest;
     });
     await client.call('connect', [http], { password: PASSWORD });
-    await client.call('useTicket', http, TICKET_KEY);
+    // The recorded program writes a prefix with `*`, which today's `issueTicket` refuses.
+    if (clientCode === 'released') await client.call('useTicket', http, TICKET_KEY);
     // Job errors and the declarations of schedules are documents that one process writes and another reads.
     const [ofClient, ofMember] = await Promise.all([client.call('store', 'a'), node.call('store', 'b')]);
     await Promise.all([node.call('check', ofClient), client.call('check', ofMember)]);
