@@ -469,13 +469,6 @@ describe('a hook of join', () => {
     expect((await runWith({ policy })).logged).toEqual([expect.stringContaining(text)]);
   });
 
-  it.each([
-    [{ bootstrapWarning: boom }, 'option bootstrapWarning failed: Error: boom'],
-    [{ bootstrapWarning: () => 'there are backups' }, 'although there are backups'],
-  ])('is logged if it is synchronous (%#)', async (options, text) => {
-    expect((await runWith(options)).logged).toContainEqual(expect.stringContaining(text));
-  });
-
   it('is logged if the audit callback rejects', async () => {
     const { sim, group, logged } = await runWith({ ordered: async () => boom() });
     await sim.complete(group.skip(1, { reason: 'a test' }).catch(() => {}));
@@ -485,6 +478,7 @@ describe('a hook of join', () => {
   it.each([
     [{ policy: {} }, 'policy.decide is missing'],
     [{ checkJoiner: true }, 'checkJoiner is missing'],
+    [{ checkBootstrap: true }, 'checkBootstrap is missing'],
     [{ preparer: { wants() {} } }, 'preparer.isReady is missing'],
   ])('is refused if it lacks a method (%#)', async (options, text) => {
     expect(await firstError({}, options)).toContain(text);

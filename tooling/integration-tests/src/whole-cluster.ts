@@ -32,6 +32,8 @@ export interface WholeClusterOptions<Machine> {
   readonly machine: (isUpgraded: boolean) => Machine;
   /** The settings of every node. */
   readonly settings?: Settings;
+  /** Makes the nodes refuse a new cluster beside backups. */
+  readonly checksEarlierBackups?: boolean;
   /** Returns the script interpreter of a node. */
   readonly scripts?: (id: string) => Awaited<ReturnType<NonNullable<Protocols['scripts']>>>;
 }
@@ -89,6 +91,7 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
     const config = {
       peers: this.ids,
       options: { logger },
+      checksEarlierBackups: this.#options.checksEarlierBackups,
       // Unlike a test cluster, these nodes keep the default delay of commits.
       settings: {
         timing: {},

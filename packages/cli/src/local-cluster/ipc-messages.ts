@@ -15,8 +15,6 @@ export type NodeMessage =
   | { readonly type: 'waiting'; readonly why: string }
   /** The progress of a slow startup stage; null once it is over. */
   | { readonly type: 'stage'; readonly stage: StartStage | null }
-  /** The user should see this warning without reading the node's log. */
-  | { readonly type: 'warning'; readonly text: string }
   /** The node is exiting because of this error. */
   | { readonly type: 'failed'; readonly line: string }
   /** The node is exiting because the group has removed it. */
@@ -45,7 +43,6 @@ const TYPES: readonly string[] = [
   'online',
   'waiting',
   'stage',
-  'warning',
   'failed',
   'removed',
   'imported',

@@ -37,11 +37,6 @@ const STOP_TIMEOUT_MS = 9_000;
 const EPHEMERAL_STOP_MS = 60_000 + STOP_TIMEOUT_MS;
 /** How often an offline node reports why it is offline. */
 const OFFLINE_REPORT_MS = 5_000;
-/**
- * How long a node that bootstraps waits for the archive's listing, before it reports that it could not check
- * for earlier backups.
- */
-const ARCHIVE_CHECK_MS = 10_000;
 
 type LineWriter = Pick<LogOutput, 'write'>;
 
@@ -134,7 +129,6 @@ async function runNode(
   node.rehearsal = demo;
   demo.listen();
   sendToParent({ type: 'started', pid: process.pid });
-  if (settings.bootstrap && process.connected === true) void reportEarlierBackups(node);
   signals.onReload(() => {
     logger.info(
       node.hasLiveFiles ? 'SIGHUP: reloading password and certificate files' : 'SIGHUP: nothing to reload',
@@ -193,12 +187,6 @@ function reportOnline(node: KvNode<AnyStateMachine>, logger: Logger, online: boo
   const leader = status?.leader ?? null;
   logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
   sendToParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
-}
-
-async function reportEarlierBackups({ earlierBackups }: KvNode<AnyStateMachine>): Promise<void> {
-  // The node logs a failure of this check itself.
-  const text = await earlierBackups?.warningWithin(ARCHIVE_CHECK_MS).catch(() => null);
-  if (text != null) sendToParent({ type: 'warning', text });
 }
 
 function reportWaitReason(node: KvNode<AnyStateMachine>): void {

@@ -17,8 +17,6 @@ export interface NodeListener {
   changed(): void;
   /** The node has made progress in a slow startup stage. */
   advanced(): void;
-  /** The node has a warning for the user. */
-  warned(text: string): void;
   /** A user of the node's dashboard has sent a request for `start`. */
   requested(request: DemoRequest): void;
   /** Receives the events that a node has only under `--watch`. */
@@ -79,7 +77,6 @@ export class ChildNode {
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;
       if (message.type === 'strike' || message.type === 'write') listener.requested(message);
-      else if (message.type === 'warning') listener.warned(message.text);
       else if (message.type === 'imported') watch?.imported(message);
       else if (message.type === 'stage') {
         this.stage = message.stage;
@@ -146,7 +143,7 @@ export class ChildNode {
   }
 
   #receive(
-    message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'warning' | 'imported' }>,
+    message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'imported' }>,
   ): void {
     if (message.type === 'online') {
       this.online = message.online;

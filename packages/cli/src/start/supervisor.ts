@@ -114,7 +114,6 @@ export class Supervisor {
     const node = new ChildNode(place, this.#commandFor(place), {
       changed: () => this.#onNodeChange(),
       advanced: () => this.#showStage(),
-      warned: (text) => this.#output.error(`warning: ${text}\n`),
       requested: (request) => {
         if (!this.#isStopping) this.#faults.handle(request);
       },
@@ -215,6 +214,11 @@ export class Supervisor {
       this.#resolveExitCode(ExitCode.failed);
       return;
     }
+    // Only the first node bootstraps, so the others would wait forever.
+    if (this.#cluster === null && node.place === this.#layout.nodes[0]) {
+      this.#fail();
+      return;
+    }
     const members = this.#nodes.filter((each) => !each.removed);
     const majority = Math.floor(members.length / 2) + 1;
     const rest =
@@ -233,7 +237,7 @@ export class Supervisor {
     this.#checkNodes();
   }
 
-  /** Stops the remaining nodes, because too few are left to form the group. */
+  /** Stops the remaining nodes, because they cannot form the group. */
   #fail(): void {
     const end = this.#resolveExitCode;
     this.#resolveExitCode = () => end(ExitCode.failed);

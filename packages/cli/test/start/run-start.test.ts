@@ -20,10 +20,13 @@ it('calls a machine function once, and closes its machine before a node starts',
     const close = () => new Promise(setImmediate).then(() => calls.push('closed'));
     return { descriptor, signature: 'names/1', close } as never;
   };
-  const script = "process.send({ type: 'warning', text: 'running' }); setTimeout(() => {}, 30_000)";
+  const script = "process.send({ type: 'online', online: true, leader: null, cluster: null }); setTimeout(() => {}, 30_000)";
   const output = {
-    out: (text: string) => text.startsWith('starting') && calls.push('starting'),
-    error: () => on.mock.calls.find(([name]) => name === 'SIGINT')?.[1](),
+    out(text: string) {
+      if (text.startsWith('starting')) calls.push('starting');
+      if (text.startsWith('ready')) on.mock.calls.find(([name]) => name === 'SIGINT')?.[1]();
+    },
+    error() {},
   };
   const basePort = await freeBase(1);
   const settings = { nodes: 1, basePort, data, fresh: false, logLevel: 'info', machine } as const;

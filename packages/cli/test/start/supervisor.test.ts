@@ -28,25 +28,17 @@ it('treats a forwarded Ctrl-C as the same request, and kills the nodes on a late
   expect(await ended).toBe(0);
 });
 
-it('prints the warning of a node', async () => {
+it('fails if the node that bootstraps exits, because the others would wait forever', async () => {
   const data = mkdtempSync(join(tmpdir(), 'smalti-cluster-'));
   onTestFinished(() => rmSync(data, { recursive: true }));
-  const settings = { nodes: 1, basePort: 7_000, data, fresh: false, logLevel: 'info' } as const;
-  const script = "process.send({ type: 'warning', text: 'it has backups' }); setTimeout(() => {}, 30_000)";
+  const settings = { nodes: 3, basePort: 7_000, data, fresh: false, logLevel: 'info' } as const;
+  const script = `
+    if (process.argv.includes('--bootstrap')) process.send({ type: 'failed', line: 'it has backups' }, () => process.exit(1));
+    else setTimeout(() => {}, 30_000);`;
   const lines: string[] = [];
-  const error = (line: string): void => {
-    lines.push(line);
-    supervisor.stop();
-  };
+  const output = { out() {}, error: (line: string) => void lines.push(line) };
   const program = [process.execPath, '--eval', script, '--'];
-  const supervisor = new Supervisor(
-    createLayout(data, 1, 7_000),
-    settings,
-    program,
-    { out() {}, error },
-    null,
-    () => {},
-  );
-  await supervisor.run();
-  expect(lines).toEqual(['warning: it has backups\n']);
+  const supervisor = new Supervisor(createLayout(data, 3, 7_000), settings, program, output, null, () => {});
+  expect(await supervisor.run()).toBe(1);
+  expect(lines).toEqual([expect.stringMatching(/n1 .* exited: .*it has backups/)]);
 });

@@ -77,7 +77,7 @@ describe('a node without signals', () => {
     const place = createLayout(data, 1, 7_000).nodes[0] as NodeLayout;
     const command = [process.execPath, '--input-type=module', '--eval', program, join(data, 'resumed')];
     const node = onWindows(
-      () => new ChildNode(place, command, { changed() {}, advanced() {}, warned() {}, requested() {} }),
+      () => new ChildNode(place, command, { changed() {}, advanced() {}, requested() {} }),
     );
     const kill = vi.spyOn(node, 'kill');
     // Pausing twice must not require resuming twice.

@@ -201,10 +201,10 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   ALREADY_BORN: {
     about: 'starting',
     meaning:
-      'The node was started to bootstrap a cluster, but found an existing one of which it is not a member. For ' +
-      '`smalti recover`: members of the old cluster are still running.',
+      'The node was started to bootstrap a cluster, but found an existing one of which it is not a member, or the backups of ' +
+      'an earlier one in its archive. For `smalti recover`: members of the old cluster are still running.',
     advice:
-      'Start the node with `--join` and the address of a member. With `smalti recover`, do what the message says.',
+      'Start the node with `--join` and the address of a member. With backups or `smalti recover`, do what the message says.',
   },
   TWO_BOOTSTRAPS: { about: 'starting', meaning: UNUSED_CODE_TEXT, advice: '' },
   NOT_BLANK: { about: 'starting', meaning: UNUSED_CODE_TEXT, advice: '' },

@@ -1,126 +1,117 @@
 /**
- * Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty
- * cluster for the lost one.
+ * Refuses a new cluster beside the backups of an earlier one. Nodes that have all lost their data directories
+ * would otherwise serve an empty state as if it were the old one.
  */
+import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
-import { ArchiveClient, type ArchivedCluster, listClusters } from '@smalti/backup';
-import { backoffMs, type CheckpointArchive, type Timer } from '@smalti/core';
+import { ArchiveClient, listCheckpoints, listClusters } from '@smalti/backup';
+import { type CheckpointArchive, SmaltiError } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
-import type { KvEarlierBackups } from '../service/node-service.ts';
+import { SETTINGS, settingName, variableOf } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { showCommand } from '../settings/shell-quoting.ts';
 import { describeCluster } from './archive-labels.ts';
-import { locationForCommand, openArchive } from './open-archive.ts';
+import { locationForCommand } from './open-archive.ts';
 
-/** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
-const MIN_RETRY_MS = 1_000;
-const MAX_RETRY_MS = 60_000;
+/** How long a node tries to list its archive before it gives up bootstrapping. */
+const LISTING_TIMEOUT_MS = 30_000;
+/** How long a refusal waits for the times and hosts of the backups, which are slower to read than their ids. */
+const DETAILS_TIMEOUT_MS = 3_000;
 /**
  * The peer address that a restored node with a key and without a peer port is recorded with. Nothing listens
  * there or dials it.
  */
 const PLACEHOLDER_ADDRESS = '127.0.0.1:9001';
 
-type Ports = Pick<Platform, 'clock' | 'random' | 'hasher'>;
+/** The node that is about to create a cluster. */
+export interface Founding {
+  readonly settings: AllSettings;
+  readonly archive: CheckpointArchive;
+  readonly ports: Pick<Platform, 'clock' | 'random' | 'hasher'>;
+  /** False for a program that supplies no group key. */
+  readonly hasKey: boolean;
+}
 
-/** Lists the archive in the background when it is first asked, and keeps trying until that succeeds. */
-export class EarlierBackups implements KvEarlierBackups {
-  readonly #settings: AllSettings;
-  readonly #archive: CheckpointArchive;
-  readonly #ports: Ports;
-  readonly #ownCluster: () => string | null;
-  readonly #hasKey: boolean;
-  readonly #closeController = new AbortController();
-  #listing: Promise<readonly ArchivedCluster[]> | null = null;
-  #retryTimer: Timer | null = null;
-  /** Why there is no listing yet. */
-  #whyNoListing = 'it has not answered in time';
+/**
+ * Resolves if the archive has no backups, or if the setting `confirmEmptyStart` confirms exactly those that it
+ * has.
+ * @throws SmaltiError `ALREADY_BORN`; `ARCHIVE_FAILED` if the archive cannot be listed.
+ */
+export async function refuseEarlierBackups(founding: Founding, signal: AbortSignal): Promise<void> {
+  const { settings, archive, hasKey } = founding;
+  const checkpoints = await readArchive(founding, LISTING_TIMEOUT_MS, signal, listCheckpoints).catch(
+    (error: Error) => /* mark: unlisted-archive */ Promise.reject(unlistedError(archive, error)),
+  );
+  const clusters = [...new Set(checkpoints.map(({ cluster }) => cluster))].sort();
+  const code = confirmationCode(/* mark: confirmed-clusters */ clusters);
+  if (clusters.length === 0 || settings.confirmEmptyStart === code) return;
+  const names = await readArchive(founding, DETAILS_TIMEOUT_MS, signal, listClusters).then(
+    (listing) => listing.map(describeCluster),
+    () => clusters.map((cluster) => `cluster ${cluster}`),
+  );
+  // The newest backup may be that of a staging copy, so only the operator can choose among several.
+  const lost = clusters.length === 1 ? (clusters[0] as string) : null;
+  const message =
+    `a new cluster would start empty, but the archive ${archive.location} has backups of ${names.join(', and of ')}. ` +
+    `To start empty nevertheless, ${confirmationAdvice(settings, code)}. ` +
+    'To get the data back, stop all nodes, move their data directories aside, restore one node, and start all as usual' +
+    restoreAdvice(settings, lost, hasKey);
+  throw new SmaltiError('ALREADY_BORN', message, {
+    outcome: 'not-applied',
+    details: { clusters, confirmEmptyStart: code },
+  });
+}
 
-  private constructor(
-    settings: AllSettings,
-    archive: CheckpointArchive,
-    ports: Ports,
-    ownCluster: () => string | null,
-    hasKey: boolean,
-  ) {
-    this.#hasKey = hasKey;
-    this.#settings = settings;
-    this.#archive = archive;
-    this.#ports = ports;
-    this.#ownCluster = ownCluster;
-  }
+/**
+ * A node cannot remember that a confirmation was used, because its directory is what gets lost. The code
+ * therefore depends on all clusters in the archive, and the new cluster's first backup makes it invalid. Its
+ * prefix keeps YAML from reading it as a number.
+ */
+function confirmationCode(sortedClusters: readonly string[]): string {
+  return `empty-${createHash('sha256').update(sortedClusters.join()).digest('hex').slice(0, 12)}`;
+}
 
-  /**
-   * Opens the archive without accessing it.
-   * @param source the archive's location, or the plugin that provides it.
-   * @param ownCluster returns the id of this node's cluster, whose backups do not count.
-   * @param hasKey false for a program that supplies no group key.
-   */
-  static async open(
-    settings: AllSettings,
-    source: string | CheckpointArchive,
-    ports: Ports,
-    ownCluster: () => string | null,
-    hasKey = true,
-  ): Promise<EarlierBackups> {
-    const archive = typeof source === 'string' ? await openArchive(source) : source;
-    return new EarlierBackups(settings, archive, ports, ownCluster, hasKey);
-  }
+function confirmationAdvice(settings: AllSettings, code: string): string {
+  const name = settingName(settings, 'confirmEmptyStart');
+  const how =
+    settings.origin === 'options'
+      ? `the option ${name}: '${code}'`
+      : `${name} ${code} or ${variableOf(SETTINGS.confirmEmptyStart)}=${code}`;
+  const given = settings.confirmEmptyStart;
+  const stale = given === undefined ? '' : ` (the given ${given} does not confirm these backups)`;
+  return `give every node ${how}${stale}`;
+}
 
-  /**
-   * Describes the backups and how to restore them, or returns null if there are none. It stays pending while
-   * the archive fails.
-   */
-  async describe(): Promise<string | null> {
-    this.#listing ??= new Promise((listed) => this.#list(listed));
-    const listing = await this.#listing;
-    const own = this.#ownCluster();
-    const others = listing.filter(({ cluster }) => cluster !== own);
-    const [first] = others;
-    if (first === undefined) return null;
-    // The newest backup may be that of a staging copy, or of another empty cluster, so only the operator can
-    // choose.
-    const cluster = others.length === 1 ? first.cluster : null;
-    return (
-      `the archive ${this.#archive.location} has backups of ${others.map(describeCluster).join(', and of ')}. ` +
-      'To get that data back, stop all nodes, move their data directories aside, restore one node, and start all as usual' +
-      restoreAdvice(this.#settings, cluster, this.#hasKey)
-    );
-  }
+/** An archive that cannot be listed has no code, and a fixed one would disable the check for good. */
+function unlistedError({ location }: CheckpointArchive, cause: Error): SmaltiError {
+  const message =
+    `a new cluster would start empty, and the archive ${location} cannot be checked for backups of an earlier one: ${cause.message}. ` +
+    'Repair the access to the archive. If it has backups, smalti restore gets that data back. ' +
+    'To start empty without the check, start once without the archive';
+  return new SmaltiError('ARCHIVE_FAILED', message, { cause, outcome: 'not-applied' });
+}
 
-  async warningWithin(timeoutMs: number): Promise<string | null> {
-    let timer: Timer | undefined;
-    const late = new Promise<string>((warn) => {
-      timer = this.#ports.clock.setTimer(timeoutMs, () =>
-        warn(
-          `the archive ${this.#archive.location} could not be checked for backups of an earlier cluster (${this.#whyNoListing}). ` +
-            'If it has some, smalti restore gets that data back',
-        ),
-      );
-    });
-    const text = await Promise.race([this.describe(), late]).finally(() => timer?.cancel());
-    return text === null ? null : `a new cluster starts empty, and ${text}`;
-  }
-
-  close(): void {
-    this.#closeController.abort();
-    this.#retryTimer?.cancel();
-  }
-
-  #list(listed: (clusters: readonly ArchivedCluster[]) => void, failures = 0): void {
-    const { signal } = this.#closeController;
-    listClusters(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
-      if (signal.aborted) return;
-      this.#whyNoListing = error.message;
-      const again = () => this.#list(listed, failures + 1);
-      this.#retryTimer = this.#ports.clock.setTimer(backoffMs(MIN_RETRY_MS, failures, MAX_RETRY_MS), again);
-    });
+/** Runs `read`, whose requests are retried for at most `timeoutMs`. */
+async function readArchive<T>(
+  { archive, ports }: Founding,
+  timeoutMs: number,
+  signal: AbortSignal,
+  read: (client: ArchiveClient, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const client = new ArchiveClient(archive, ports, Number.POSITIVE_INFINITY);
+  const late = new AbortController();
+  const timer = ports.clock.setTimer(timeoutMs, () =>
+    late.abort(new Error(`timed out after ${timeoutMs} ms (${client.trouble ?? 'the listing is too slow'})`)),
+  );
+  try {
+    return await read(client, AbortSignal.any([signal, late.signal]));
+  } finally {
+    timer.cancel();
   }
 }
 
 /**
- * Returns the end of a sentence, with the command that restores a cluster into this node. The command always
- * selects the cluster, because an empty one adds its own backups to the archive.
+ * Returns the end of a sentence, with the command that restores a cluster into this node.
  * @param cluster null if the operator has to choose one.
  */
 function restoreAdvice(settings: AllSettings, cluster: string | null, hasKey: boolean): string {

@@ -21,6 +21,7 @@ import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import { ArchiveMemory } from './archive-memory.ts';
 import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
+import { refuseEarlierBackups } from './earlier-backups.ts';
 import { locationForCommand, openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
@@ -105,7 +106,7 @@ export class NodeArchive {
   }
 
   /**
-   * Opens the configured archive without accessing it, so an outage cannot prevent a start.
+   * Opens the configured archive without accessing it, so an outage cannot prevent a restart or a join.
    * @throws SmaltiError `BAD_OPTION`.
    */
   static async open(
@@ -167,6 +168,11 @@ export class NodeArchive {
       platform: this.#platform,
     });
     return this.#archiver;
+  }
+
+  /** See {@link refuseEarlierBackups}. */
+  checkBootstrap(settings: AllSettings, hasKey: boolean, signal: AbortSignal): Promise<void> {
+    return refuseEarlierBackups({ settings, archive: this.#store, ports: this.#platform, hasKey }, signal);
   }
 
   /** See {@link Archiver.awaitLayout}. */

@@ -39,6 +39,7 @@ export function memberSettings(
     PEER_PORT_OPTIONS.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
   const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
   const requireData = () => (hasData ? source.require('data', 'set the data directory of this process') : '');
+  checkMemory(source, hasData);
   if (!hasPort) {
     const id = common.id ?? storedId ?? PORTLESS_ID;
     return { ...common, id, listen: '', peers: {}, bootstrap: true, data: requireData() };
@@ -64,6 +65,25 @@ export function memberSettings(
     bootstrap: !joins && Object.keys(peers).length === 1 && common.cluster === null,
     data: requireData(),
   };
+}
+
+/**
+ * Clients and backups expect that acknowledged writes outlast a restart, so a member that has either must ask
+ * for memory by name. A member with peers never may: a voter that forgets its log can lose the group's writes.
+ */
+function checkMemory(source: SettingsSource, hasData: boolean): void {
+  const { inMemory, http, resp, archive, plugins } = source.values();
+  if (inMemory && hasData) {
+    const rule =
+      'cannot be given with data, a peer port or a store plugin, which need a data directory: remove inMemory';
+    throw source.error('inMemory', undefined, rule);
+  }
+  if (inMemory || hasData) return;
+  const needs = { http, redis: resp, archive, 'plugins.archive': plugins.archive, 'inMemory: false': inMemory };
+  const [name] = Object.entries(needs).find(([, value]) => value != null) ?? [];
+  if (name === undefined) return;
+  const rule = `is missing, so this process with ${name} would lose all acknowledged writes when it stops: set data to a directory, or set inMemory: true to accept that`;
+  throw source.error('data', undefined, rule);
 }
 
 /**

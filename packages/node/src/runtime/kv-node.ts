@@ -19,7 +19,6 @@ import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } 
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
 import type { AdminOperation, GroupEvent, LeaveOptions, LoadProgress, Platform } from '@smalti/raft';
 import { closeRefused } from '@smalti/raft/internal';
-import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
 import { AuditLog } from '../audit/audit-log.ts';
@@ -125,7 +124,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
   archive: NodeArchive | null = null;
-  earlierBackups: EarlierBackups | null = null;
   /** Resolves when the node stops because of a fatal error. It never resolves if the node is closed first. */
   failed: Promise<SmaltiError> = new Promise(() => {});
   /** Resolves when the group has removed this node. The node then serves nothing and can be closed. */
@@ -424,14 +422,16 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const ordered = (order: AdminOperation): void => this.#onAdminOperation(order);
     const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
-    const warning = await this.#bootstrapWarningOption(keys, platform);
+    const checkedArchive = this.#deps.ignoresEarlierBackups ? null : this.archive;
     // Joining also runs the program's code, so only its disk calls are watched.
     const join = () =>
       node.join({
         ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
         ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
         ...claim,
-        ...warning,
+        ...(checkedArchive && {
+          checkBootstrap: (aborted) => checkedArchive.checkBootstrap(settings, keys !== NO_KEY.keys, aborted),
+        }),
         ...(preparer === null ? {} : { preparer }),
         ...(signal === undefined ? {} : { signal }),
         onLoadProgress: (progress) => {
@@ -470,25 +470,6 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     };
     const { signature } = this.machine;
     return await openNode({ ...settings, signature }, keys, transport, platform, withSpace, progress, stores);
-  }
-
-  /** Returns the join option with which this node warns of a new cluster beside an archive with data. */
-  async #bootstrapWarningOption(keys: readonly Uint8Array[], platform: Platform) {
-    const source = this.#settings.archive ?? this.plugins.given.archive;
-    // `smalti restore` cannot fill stores that the program supplies.
-    if (source === undefined || this.#deps.memoryStores !== undefined) return {};
-    const { EarlierBackups } = await import('../archive/earlier-backups.ts');
-    const cluster = () => this.group?.status().cluster ?? null;
-    const backups = await EarlierBackups.open(
-      this.#settings,
-      source,
-      platform,
-      cluster,
-      keys !== NO_KEY.keys,
-    );
-    this.earlierBackups = backups;
-    this.#shutdown.closers.push(async () => backups.close());
-    return { bootstrapWarning: () => backups.describe() };
   }
 
   /**

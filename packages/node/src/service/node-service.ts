@@ -124,10 +124,6 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly audit?: KvAudit | null;
   /** The checkpoint archive; null or absent if the node has none. */
   readonly archive?: { readonly status: ArchiveStatus } | null;
-  /**
-   * The backups that earlier clusters have left in the archive; null or absent if the node has no archive.
-   */
-  readonly earlierBackups?: KvEarlierBackups | null;
   /** Adds an admin operation to the audit log and to the dashboard's events. */
   recordOrder?(order: AuditOrder): void;
   /** The plugins in use; absent if the caller composed the node itself. */
@@ -136,15 +132,6 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly tracer?: KvTracer | null;
   /** Null or absent unless `smalti start` runs this node. */
   readonly rehearsal?: KvDemoMode | null;
-}
-
-/** The backups of other clusters in a node's archive. */
-export interface KvEarlierBackups {
-  /**
-   * Returns a warning against a new cluster if there are such backups, or if the archive has not been listed
-   * in time; otherwise null.
-   */
-  warningWithin(timeoutMs: number): Promise<string | null>;
 }
 
 /** The admin operations that this node received, and their requesters. */

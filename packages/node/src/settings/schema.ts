@@ -171,7 +171,18 @@ export const SETTINGS = {
     type: valueType(checks.path, 'dir'),
     help: 'The data directory. It is created if it is missing, and no other process may use it.',
     optionHelp:
-      'The data directory. It is created if it is missing, and no other process may use it. Omit both `data` and `listen` to keep everything in memory.',
+      'The data directory. It is created if it is missing, and no other process may use it. A process without it keeps everything in memory, and then needs `inMemory` to open a port or an archive.',
+  },
+  inMemory: {
+    option: 'inMemory',
+    type: booleanType,
+    help: 'Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. It cannot be combined with `data` or `listen`.',
+  },
+  allowUnlockedDirectory: {
+    flag: 'allow-unlocked-directory',
+    option: 'allowUnlockedDirectory',
+    type: booleanType,
+    help: 'Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data.',
   },
   listen: {
     flag: 'listen',
@@ -562,6 +573,12 @@ export const SETTINGS = {
     type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
     defaultText: 'auto',
     help: "With the value 2, the group switches to layout 2 of the archive's objects even if the location has backups in layout 1. Releases up to 0.6.0 then refuse to restore from that location, so prefer a new one.",
+  },
+  confirmEmptyStart: {
+    flag: 'confirm-empty-start',
+    option: 'confirmEmptyStart',
+    type: valueType(checks.text, 'code'),
+    help: 'Create an empty cluster although the archive has backups of an earlier one. The refusal prints the code, which is valid until the new cluster has made its first backup.',
   },
   scriptTimeLimitMs: {
     flag: 'script-time-limit',

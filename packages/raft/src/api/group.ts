@@ -211,11 +211,15 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly bootstrap?: boolean;
   /**
-   * Returns a reason not to create an empty cluster, such as "the archive has backups", or null if there is
-   * none. The node calls it when it could bootstrap, and again when it has become an initial member. The node
-   * logs the reason, but neither waits for this callback nor refuses to bootstrap. Default: none.
+   * Decides whether this node may create an empty cluster. Reject if an earlier cluster has left data, such as
+   * backups. The node calls it just before it would bootstrap, and waits for it. A node that joins or restarts
+   * never calls it. Default: none.
+   *
+   * After a rejection, the group fails with that error if it is a `SmaltiError`, and otherwise with
+   * `ALREADY_BORN`. If the node that receives `members.init` is refused, only that call fails. `signal` aborts
+   * when the answer is no longer needed, for example because a member of an existing cluster has made contact.
    */
-  readonly bootstrapWarning?: () => Promise<string | null>;
+  readonly checkBootstrap?: (signal: AbortSignal) => Promise<void>;
   /**
    * Marks this node as the first one of a cluster from `bootstrapFromCheckpoint` or `bootstrapFromSurvivor`,
    * so that its `peers` join it. Default: none.

@@ -31,6 +31,7 @@ import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { isListableAddress } from '../members/members.ts';
+import { type BootstrapCheck, runBootstrapCheck } from './bootstrap-check.ts';
 import { type BootstrapDecision, type ConnectedPeer, decideBootstrap } from './bootstrap-decision.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
@@ -59,8 +60,6 @@ export interface BootstrapDeps {
   activation(): number;
   /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
   discoveryDecision(): BootstrapDecision | null;
-  /** Called while this node would bootstrap, but still listens for an existing cluster. */
-  onImminent(): void;
   /** Returns the connected peers. */
   connectedPeers(): readonly ConnectedPeer[];
   /** Returns true once the group has ended. */
@@ -96,7 +95,8 @@ export function openGenesisEntry(bytes: Uint8Array, hasher: Hasher): GenesisEntr
  *
  * A node cannot distinguish a new directory from a disk that failed to mount. If it belonged to a cluster,
  * that cluster's members still dial its address. Before it bootstraps, the node therefore listens long enough
- * for those members to reach it. An existing cluster always overrides the node's options.
+ * for those members to reach it. An existing cluster always overrides the node's options. If all members have
+ * lost their disks, only the option `checkBootstrap` can know of the earlier cluster.
  */
 export class Bootstrap {
   readonly #options: RuntimeOptions;
@@ -106,6 +106,8 @@ export class Bootstrap {
   #timer: Timer | null = null;
   /** Runs while this node waits for a cluster that does not name it to add it. */
   #invitationTimer: Timer | null = null;
+  /** Aborts the pending call of `checkBootstrap`; null if there is none. */
+  #pendingCheck: AbortController | null = null;
   #isWriting = false;
   /** The genesis entry received from a peer, until it is written. */
   #receivedGenesis: GenesisEntry | null = null;
@@ -136,9 +138,32 @@ export class Bootstrap {
 
   /** Bootstraps if the conditions are met. Called whenever a peer connection starts or ends. */
   check(): void {
+    const members = this.#decideMembers();
+    if (members === null) return;
+    const { checkBootstrap } = this.#options;
+    if (/* mark: bootstrap-is-checked */ checkBootstrap) void this.#createClusterIfPermitted(checkBootstrap);
+    else this.#createCluster(members);
+  }
+
+  async #createClusterIfPermitted(checkBootstrap: BootstrapCheck): Promise<void> {
+    this.#setWaitStatus('bootstraps a cluster once it has checked for the data of an earlier one', []);
+    if (this.#pendingCheck !== null) return;
+    this.#pendingCheck = new AbortController();
+    const refusal = await runBootstrapCheck(checkBootstrap, this.#pendingCheck.signal);
+    this.#pendingCheck = null;
+    if (this.#deps.isEnded()) return;
+    // A member of an existing cluster may have made contact meanwhile. This node then joins, whatever the
+    // check has found.
+    const members = this.#decideMembers();
+    if (/* mark: refusal-is-current */ members && refusal !== null) this.#context.fail(refusal);
+    else if (members !== null) this.#createCluster(members);
+  }
+
+  /** Returns the initial members if this node must bootstrap now, and otherwise null. */
+  #decideMembers(): readonly Member[] | null {
     const { preference, bootstrap, configuredPeers, platform, bootstrapDelayMs } = this.#options;
     const { self } = this.#context;
-    if (!this.#deps.mayBootstrap || this.#isWriting || this.#receivedGenesis !== null) return;
+    if (!this.#deps.mayBootstrap || this.#isWriting || this.#receivedGenesis !== null) return null;
     const candidate = {
       id: memberId(self),
       incarnation: memberIncarnation(self),
@@ -150,22 +175,19 @@ export class Bootstrap {
       this.#deps.discoveryDecision() ?? decideBootstrap(candidate, this.#deps.connectedPeers());
     if (decision.type !== 'bootstraps') {
       this.#setWaitStatus(decision.why, decision.type === 'waits' ? decision.missing : null);
-      return;
+      return null;
     }
     // The cluster that this node has met still exists, even if its member has disconnected.
-    if (this.#invitationTimer !== null) return;
+    if (this.#invitationTimer !== null) return null;
     const leftMs = this.#listensUntil - platform.clock.now();
-    if (leftMs <= 0) {
-      this.#createCluster(decision.members);
-      return;
-    }
-    this.#deps.onImminent();
+    if (leftMs <= 0) return decision.members;
     const when = `${bootstrapDelayMs / 1_000} s after its start`;
     this.#setWaitStatus(
       `bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`,
       [],
     );
     this.#scheduleCheck(leftMs, () => this.check());
+    return null;
   }
 
   #setWaitStatus(why: string, missing: readonly PeerId[] | null): void {
@@ -184,6 +206,7 @@ export class Bootstrap {
   close(): void {
     this.#timer?.cancel();
     this.#invitationTimer?.cancel();
+    this.#pendingCheck?.abort();
   }
 
   #createCluster(initialMembers: readonly Member[]): void {
@@ -267,6 +290,7 @@ export class Bootstrap {
     }
     this.#invitationTimer?.cancel();
     this.#receivedGenesis = genesisEntry;
+    this.#pendingCheck?.abort();
     this.#writeGenesisEntry(genesisEntry);
   }
 

@@ -18,8 +18,8 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { Presences } from '../members/presences.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { openGenesisEntry } from './bootstrap.ts';
+import { runBootstrapCheck } from './bootstrap-check.ts';
 import type { BootstrapDecision } from './bootstrap-decision.ts';
-import type { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveredAddresses } from './discovered-addresses.ts';
 
 type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
@@ -33,7 +33,6 @@ const IPV6_ADVICE = '; to be reached at an IPv6 address, a node must listen on [
 export interface DiscoveryDeps {
   readonly bonds: Bonds;
   readonly presences: Presences;
-  readonly warning: BootstrapWarning;
   /** Returns true if this node was restored, and its cluster is still forming. */
   isForming(): boolean;
   nodeAt(address: string): MemberKey | null;
@@ -51,6 +50,10 @@ interface InitPermission {
    * on who they are.
    */
   nodes: string | null;
+  /** False until the option `checkBootstrap` has passed. */
+  isChecked: boolean;
+  /** Aborts when the call has ended. */
+  readonly signal: AbortSignal;
   resolve(cluster: ClusterId): void;
   reject(error: SmaltiError): void;
 }
@@ -193,10 +196,14 @@ export class DiscoveryBootstrap {
       { ...options, timeoutMs },
       { outcome: 'unknown', timeoutError: late },
       (resolve, reject) => {
-        const permission = { nodes: null, resolve, reject };
+        const ended = new AbortController();
+        const permission = { nodes: null, isChecked: false, signal: ended.signal, resolve, reject };
         this.#initPermissions.add(permission);
         this.#deps.check();
-        return () => this.#initPermissions.delete(permission);
+        return () => {
+          this.#initPermissions.delete(permission);
+          ended.abort();
+        };
       },
     );
   }
@@ -279,31 +286,47 @@ export class DiscoveryBootstrap {
       return false;
     }
     for (const permission of [...this.#initPermissions]) {
-      if (agree) permission.nodes ??= nodes;
+      if (agree && permission.nodes === null) {
+        permission.nodes = nodes;
+        this.#checkPermission(permission);
+      }
       if (permission.nodes === null || (permission.nodes === nodes && nodes !== '')) continue;
       const text =
         'init was cancelled, because the discovered nodes changed: check that no cluster exists, and run it again';
       permission.reject(callError('ABORTED', text, 'unknown'));
     }
-    return (
-      nodes !== '' &&
-      (this.#options.autoInit || [...this.#initPermissions].some((each) => each.nodes === nodes))
-    );
+    const isGiven = [...this.#initPermissions].some((each) => each.isChecked && each.nodes === nodes);
+    return nodes !== '' && (this.#options.autoInit || isGiven);
+  }
+
+  /**
+   * The node that bootstraps runs `checkBootstrap` too, and stops if it is refused. This earlier check returns
+   * the refusal to the caller of `init` instead, and leaves all nodes running.
+   */
+  #checkPermission(permission: InitPermission): void {
+    const { checkBootstrap } = this.#options;
+    if (!checkBootstrap) {
+      permission.isChecked = true;
+      return;
+    }
+    void runBootstrapCheck(checkBootstrap, permission.signal).then((refusal) => {
+      if (permission.signal.aborted) return;
+      if (refusal === null) {
+        permission.isChecked = true;
+        this.#deps.check();
+      } else if (this.#peerClusterIds().length === 0) permission.reject(refusal);
+    });
   }
 
   #decide(nodes: ReadonlyMap<MemberKey, string>): BootstrapDecision {
     const { self } = this.#context;
     const keys = [...nodes.keys()].sort();
     if (!keys.some((key) => this.#deps.presences.stateOf(key).permitted)) {
-      const { warning } = this.#deps;
-      warning.onBootstrapImminent();
-      const found = `found ${keys.length} nodes and no cluster`;
-      const init = 'run smalti init, or call members.init(), once';
-      return decideToWait(
-        warning.text === null
-          ? `${found}: to create a new one, ${init}`
-          : `${found}. To create an empty one, ${init}; but ${warning.text}`,
-      );
+      const isChecking = [...this.#initPermissions].some((each) => !each.isChecked);
+      const next = isChecking
+        ? 'checking for the data of an earlier one'
+        : 'to create a new one, run smalti init, or call members.init(), once';
+      return decideToWait(`found ${keys.length} nodes and no cluster: ${next}`);
     }
     const voters = this.#chooseVoters(keys);
     const [bootstrapper = self] = voters;

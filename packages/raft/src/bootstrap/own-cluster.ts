@@ -19,7 +19,6 @@ import type { Presences } from '../members/presences.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import { Bootstrap, findGenesisEntryInLog, type GenesisEntry } from './bootstrap.ts';
-import { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
 import { ForeignPeers } from './foreign-peers.ts';
 import { Invitations, type InvitationsDeps } from './invitations.ts';
@@ -58,7 +57,6 @@ export class OwnCluster {
   readonly foreignPeers: ForeignPeers;
   readonly #discoveryBootstrap: DiscoveryBootstrap | null;
   readonly #invitations: Invitations;
-  readonly #warning: BootstrapWarning;
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
   readonly #deps: OwnClusterDeps;
@@ -75,7 +73,6 @@ export class OwnCluster {
     this.#context = context;
     this.#deps = deps;
     this.#invitations = new Invitations(options, context, deps);
-    this.#warning = new BootstrapWarning(options.bootstrapWarning, context);
     const isForming = (): boolean => this.#invitations.isForming;
     this.foreignPeers = new ForeignPeers(options, context, {
       ...deps,
@@ -87,7 +84,6 @@ export class OwnCluster {
         ? null
         : new DiscoveryBootstrap(options.discovery, options, context, {
             ...deps,
-            warning: this.#warning,
             isForming,
             // A node of another cluster may keep serving after discovery has stopped listing it.
             dial: (addresses) =>
@@ -318,7 +314,6 @@ export class OwnCluster {
         bonds.entries().some(([, bond]) => /* mark: founders-protocol */ bond.protocol < NEWEST_ACTIVATION)
           ? 0
           : NEWEST_ACTIVATION,
-      onImminent: () => this.#warning.onBootstrapImminent(),
       connectedPeers: () =>
         bonds
           .entries()
@@ -329,7 +324,6 @@ export class OwnCluster {
         this.#context.note('info', `belongs to cluster ${genesisEntry.genesis.cluster}`);
         const members = membersOf(genesisEntry.genesis.configuration).map(keyOf);
         this.#isBootstrappedAlone = members.length === 1 && members[0] === this.#context.self;
-        this.#warning.onBootstrapped(genesisEntry.genesis.cluster, members.includes(this.#context.self));
         this.#adoptCluster(genesisEntry);
         for (const [, bond] of bonds.entries()) this.sendGenesisEntry(bond);
         this.#discoveryBootstrap?.onBootstrapped(genesisEntry.genesis.cluster);

@@ -42,7 +42,7 @@ export interface RuntimeOptions {
   readonly groups: readonly GroupId[];
   readonly configuredPeers: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
-  readonly bootstrapWarning?: (() => Promise<string | null>) | undefined;
+  readonly checkBootstrap?: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly restored?: RestoreRecord | undefined;
   /** True if the program set `leadAloneAtOnce`, and its options list no other node. */
   readonly leadsAloneAtOnce?: boolean;

@@ -14,7 +14,7 @@ import type { MemberChange } from '../engine/membership/membership.ts';
 
 type Hooks = Pick<
   RuntimeOptions,
-  'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'bootstrapWarning' | 'onLoadProgress'
+  'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'checkBootstrap' | 'onLoadProgress'
 >;
 
 /** @throws PluginMismatch if a hook lacks a method or property. */
@@ -22,7 +22,7 @@ export function checkedHooks<Command, Query, Result>(
   join: JoinOptions<Command, Query, Result> & Pick<Hooks, 'policy'>,
   logger: Logger,
 ): Hooks {
-  const { preparer, policy, checkJoiner, ordered, bootstrapWarning, onLoadProgress, checkpoints } = join;
+  const { preparer, policy, checkJoiner, ordered, checkBootstrap, onLoadProgress, checkpoints } = join;
   const reported = new Set<string>();
   // Hooks are called for every command or several times a second, so only the first mistake of each method is
   // logged.
@@ -34,14 +34,14 @@ export function checkedHooks<Command, Query, Result>(
     logger.error(text, { code: 'PLUGIN_MISMATCH', method });
   };
   if (checkpoints?.saver) checkSaver(checkpoints.saver);
-  for (const [name, hook] of Object.entries({ checkJoiner, ordered, bootstrapWarning, onLoadProgress }))
+  for (const [name, hook] of Object.entries({ checkJoiner, ordered, checkBootstrap, onLoadProgress }))
     if (typeof (hook ?? report) !== 'function') throw missingMethod(name);
   return {
     preparer: preparer && checkedPreparer(preparer, report),
     policy: policy && checkedPolicy(policy, report),
     checkJoiner,
     ordered: ordered ? catchCallbackErrors(ordered, (error) => report('ordered', error)) : null,
-    bootstrapWarning,
+    checkBootstrap,
     onLoadProgress:
       onLoadProgress && catchCallbackErrors(onLoadProgress, (error) => report('onLoadProgress', error)),
   };

@@ -44,7 +44,7 @@ const JOIN_OPTIONS: OptionNames<AnyJoinOptions> = {
   policy: true,
   ordered: true,
   bootstrap: true,
-  bootstrapWarning: true,
+  checkBootstrap: true,
   restored: true,
   leadAloneAtOnce: true,
   leasesAreOrphaned: true,

@@ -54,7 +54,6 @@ function createUninitializedNode(
       mayBootstrap: true,
       machineVersion: 1,
       discoveryDecision: () => null,
-      onImminent: () => {},
       activation: () => 0,
       connectedPeers: () =>
         peers.map(

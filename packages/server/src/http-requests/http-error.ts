@@ -69,6 +69,7 @@ export const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['OUT_OF_MEMORY', 507],
   ['MACHINE_FAILED', 500],
   ['MEMBERSHIP_REFUSED', 409],
+  ['ALREADY_BORN', 409],
   ['SKIP_REFUSED', 409],
   ['COMMAND_SKIPPED', 409],
 ]);

@@ -305,12 +305,3 @@ describe('changes through /admin', () => {
     });
   });
 });
-
-it('POST /admin/init warns of earlier backups only if it creates a cluster', async () => {
-  const warning = 'the archive has backups';
-  Object.assign(service, { earlierBackups: { warningWithin: async () => warning } });
-  expect((await call('POST', '/admin/init')).json).not.toHaveProperty('warning');
-  const status = group.status();
-  vi.spyOn(group, 'status').mockReturnValue({ ...status, cluster: null });
-  expect(await call('POST', '/admin/init')).toMatchObject({ status: 200, json: { created: true, warning } });
-});

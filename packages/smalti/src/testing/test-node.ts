@@ -38,6 +38,8 @@ export interface TestNodeConfig {
   readonly protocols?: Partial<Protocols>;
   /** A simulated heap. Without it, the node has no memory limit. */
   readonly heap?: NodeDeps['heap'];
+  /** Makes the node refuse a new cluster beside backups, as a real one does. */
+  readonly checksEarlierBackups?: boolean | undefined;
   /** Terminates an endless handler of a service. Without it, nothing depends on real time. */
   readonly watchdog?: Watchdog | undefined;
 }
@@ -111,6 +113,7 @@ export class TestNode {
       ...(heap && { heap }),
       plugins: { transport: hub, ...settings?.plugins },
       withoutMetrics: true,
+      ignoresEarlierBackups: !this.config.checksEarlierBackups,
       loadProtocols: async () => ({ ...protocols, http }) as Protocols,
       memoryStores: (platform) => this.openStores(platform),
     })) as Member<AnyStateMachine>;
@@ -157,7 +160,7 @@ export class TestNode {
     const discovers = options.plugins?.discovery !== undefined;
     // Discovery is valid only with a port and a data directory. The settings below replace both.
     const settings = memberSettings(
-      discovers ? { ...options, id: this.id, listen: 'test:1', data: '.' } : options,
+      discovers ? { ...options, id: this.id, listen: 'test:1', data: '.' } : { ...options, inMemory: true },
     );
     return {
       ...settings,

@@ -12,10 +12,6 @@ import { readNewMember, readSkipRequest } from './request-bodies.ts';
 
 /** The maximum number of nodes in one membership change. */
 const MAX_NODES = 256;
-/**
- * How long the response to `init` may wait for the archive's listing. The cluster itself never waits for it.
- */
-const ARCHIVE_LIST_TIMEOUT_MS = 3_000;
 
 /** The admin routes that work with any state machine. */
 export const CLUSTER_ROUTES: readonly AdminRoute[] = [
@@ -99,17 +95,12 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     method: 'POST',
     path: '/admin/init',
     answer:
-      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to a cluster. `warning` is set if the archive has backups of another cluster, or could not be checked.',
+      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to a cluster. The request fails if the archive has unconfirmed backups of another cluster, or cannot be listed.',
     async handle(context, service) {
       const group = requireGroup(service);
       const created = group.status().cluster === null;
-      const timeoutMs = parseTimeout(context);
-      const checked = created
-        ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_LIST_TIMEOUT_MS, timeoutMs))
-        : null;
-      await group.members.init({ timeoutMs, by: describeCaller(context) });
-      const warning = await checked;
-      return context.json({ ...(await membersView(group)), created, ...(warning ? { warning } : {}) });
+      await group.members.init({ timeoutMs: parseTimeout(context), by: describeCaller(context) });
+      return context.json({ ...(await membersView(group)), created });
     },
   },
   {
