@@ -3,7 +3,7 @@
  * release.
  */
 
-export { processHeap } from '@smalti/platform-node/internal';
+export { ignoreInGit, processHeap } from '@smalti/platform-node/internal';
 export { describeCluster, describeOrigin } from './archive/archive-labels.ts';
 export { ArchiveMemory } from './archive/archive-memory.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
@@ -11,6 +11,7 @@ export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
 export { auditCreation } from './audit/audit-log.ts';
 export { markAbandoned, readSuccessor, type Successor } from './data-directory/abandoned-marker.ts';
+export { realPath, refuseBuildOutput } from './data-directory/build-output.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
 export { DirectoryStores, refuseLocked, StoreMismatch } from './data-directory/directory-stores.ts';
 export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';

@@ -9,6 +9,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { ArchiveVolume } from './archive-volume.ts';
+import { ignoreInGit } from './disk/git-ignore.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
 import { explainDenial } from './permission-model.ts';
@@ -16,6 +17,8 @@ import { explainDenial } from './permission-model.ts';
 const KEY_SEGMENT_PATTERN = /^[\w-]+$/;
 /** The folder for objects that are being written. No object key can refer to this folder. */
 const TEMP_FOLDER = '.tmp';
+/** Matches the folders in which the layouts of backups keep their objects, and the temporary folder. */
+const OWN_FOLDER_PATTERN = /^(v\d+|log|\.tmp)$/;
 /** A temporary file of this age was left by a crash. */
 const STALE_TEMP_FILE_MS = 86_400_000;
 /**
@@ -101,7 +104,12 @@ class DirectoryArchive implements CheckpointArchive {
     try {
       await this.#volume.check();
       await makeFolder(dirname(temporary));
-      if (!this.#isSwept) await this.#sweepTempFiles(temporary);
+      if (!this.#isSwept) {
+        // The directory may also hold the user's own files, which git must still see.
+        if ((await readdir(this.location)).every((name) => OWN_FOLDER_PATTERN.test(name)))
+          await ignoreInGit(this.location);
+        await this.#sweepTempFiles(temporary);
+      }
       await writeFile(temporary, bytes, { mode: PRIVATE_FILE, flush: true, signal });
       await makeFolder(dirname(path));
       await rename(temporary, path);

@@ -1,5 +1,6 @@
 // These exports exist for Smalti's own packages, and may change in any release.
 export { findLiveHolder } from './disk/directory-lock.ts';
+export { GIT_IGNORE_FILE, ignoreInGit } from './disk/git-ignore.ts';
 export { type Heap, processHeap } from './heap.ts';
 export { explainDenial } from './permission-model.ts';
 export { printable } from './printable.ts';

@@ -20,6 +20,7 @@ import { STORE_PATHS } from './plugins/store-record.ts';
  * - `STORAGE_FOREIGN`: the directory belongs to another node or store, has an unfinished restore, or was
  *   replaced by `smalti recover`.
  * - `STORAGE_LOCKED`: another node is using the directory.
+ * - `STORAGE_ACCESS`: the directory cannot be written or locked.
  *
  * @example
  * ```ts
@@ -41,7 +42,7 @@ export async function composeNode(options: ComposeOptions): Promise<ComposedNode
   const transport = await openTransport(options);
   let directory: ComposedDirectory | undefined;
   try {
-    directory = await openDirectory(platform, data);
+    directory = await openDirectory(options, data);
     const store = await directory.openLog(plugins.logStore, toPeerId(id));
     return new NodeWithFactories({ ...options, network: toNetworkId(network), store, transport }, directory);
   } catch (error) {
@@ -61,9 +62,17 @@ function openTransport({ listen, advertise, platform, plugins }: ComposeOptions)
   });
 }
 
-async function openDirectory(platform: ComposeOptions['platform'], path: string): Promise<ComposedDirectory> {
+async function openDirectory(
+  { platform, allowUnlockedDirectory }: ComposeOptions,
+  path: string,
+): Promise<ComposedDirectory> {
   invariant(platform.openDisk !== undefined, 'the options were checked');
-  return new ComposedDirectory(platform, path, await platform.openDisk(path));
+  return new ComposedDirectory(
+    platform,
+    path,
+    await platform.openDisk(path),
+    allowUnlockedDirectory === true,
+  );
 }
 
 class NodeWithFactories extends Node implements ComposedNode {
@@ -83,7 +92,8 @@ class NodeWithFactories extends Node implements ComposedNode {
 
   override async join<C, Q, R>(options: ComposedJoinOptions<C, Q, R>): Promise<Group<C, Q, R>> {
     const join = toJoinOptions(options);
-    const { data, platform, plugins } = this.#options;
+    const nodeOptions = this.#options;
+    const { data, plugins } = nodeOptions;
     const {
       store,
       directory: path = `${data}/${STORE_PATHS.checkpoints}`,
@@ -101,7 +111,7 @@ class NodeWithFactories extends Node implements ComposedNode {
     let directory: ComposedDirectory | undefined;
     return await this.joinGroup(join, {
       async open(owner) {
-        directory = await openDirectory(platform, path);
+        directory = await openDirectory(nodeOptions, path);
         const opened = await directory.openCheckpoints(factory, owner).catch((error: unknown) => {
           throw explainForeign(
             error,

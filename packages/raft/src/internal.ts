@@ -11,6 +11,7 @@ export {
 } from './group/group.ts';
 export { isCrowded, memoryShortageAdvice } from './members/crowding.ts';
 export type { LaneTraffic } from './peers/peer-traffic.ts';
+export { unlockedError } from './plugins/directory-lock.ts';
 export {
   checkFactory,
   closeRefused,

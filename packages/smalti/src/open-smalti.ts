@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { CloseOptions } from '@smalti/collections';
-import type { AnyStateMachine, Logger } from '@smalti/core';
+import { type AnyStateMachine, type Logger, SmaltiError } from '@smalti/core';
 import { isMachineDefinition, type MachineDefinition, type ServiceDefinition } from '@smalti/machine';
 import { type HandWrittenMachine, type Member, type MemberOptions, openMember } from '@smalti/node';
 import { toLogger } from '@smalti/platform-node';
@@ -111,7 +111,7 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
  *
  * The instance keeps the handlers with which it was opened. A call with a new copy of its `machine` logs a
  * warning that an edit needs a restart, except if `NODE_ENV` is `production`. A call with a machine of
- * another name always logs a warning.
+ * another name is refused with `BAD_OPTION`.
  * @example
  * ```ts
  * import { sharedSmalti } from 'smalti';
@@ -128,6 +128,8 @@ async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDi
   const global = globalThis as { [SHARED_INSTANCES]?: Map<string | null, Promise<OpenedMember>> };
   global[SHARED_INSTANCES] ??= new Map();
   const data: unknown = Reflect.get(Object(options), 'data');
+  // An unset variable must be refused, and not select the instance in memory.
+  if ('data' in Object(options) && typeof data !== 'string') return (await open(options)).api;
   const name = typeof data === 'string' ? resolve(data) : null;
   const again = () => open(options);
   const earlier = global[SHARED_INSTANCES].get(name);
@@ -135,33 +137,33 @@ async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDi
     earlier?.then((opened) => opened.member.closing?.then(again, again) ?? opened, again) ?? again();
   global[SHARED_INSTANCES].set(name, current);
   const opened = await current;
-  warnOfIgnoredMachine(opened, Object(options));
+  checkIgnoredMachine(opened, Object(options));
   return opened.api;
 }
 
-function warnOfIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial<MemberOptions>): void {
+function checkIgnoredMachine(opened: OpenedMember, { machine, logger }: Partial<MemberOptions>): void {
   if (!machine || machine === opened.machine) return;
-  const warning = ignoredMachineWarning(opened.machine, machine);
-  if (warning === null) return;
+  if (nameOf(opened.machine) !== nameOf(machine)) {
+    const text = `sharedSmalti was called with ${nameOf(machine)}, but the open instance runs ${nameOf(opened.machine)}: pass the same machine in every call, give each machine its own data directory, or restart the process after a rename`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+  }
+  // A production server reloads no code, but each of its bundles evaluates its own copy of a module. The
+  // handlers' source cannot tell a copy from an edit: bundles are minified differently, and an edit may be in
+  // a function that a handler calls.
+  if (process.env.NODE_ENV === 'production') return;
   // The factory of a hand-written machine is often a new closure in each call, so all of them share one
   // warning.
   const subject = isMachineDefinition(machine) ? machine : opened;
   opened.ignored ??= new WeakSet();
   if (opened.ignored.has(subject)) return;
   opened.ignored.add(subject);
+  const warning =
+    'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process';
   toLogger(logger).warn(warning, {});
 }
 
-function ignoredMachineWarning(running: MemberOptions['machine'], ignored: unknown): string | null {
-  // A definition and an opener have a signature. The factory of a hand-written machine has none.
-  const [runningName, ignoredName] = [running, ignored].map(
-    (machine) => Reflect.get(Object(machine), 'signature') ?? Boolean(machine),
-  );
-  if (runningName !== ignoredName)
-    return 'sharedSmalti was called with another machine than the open instance runs, and ignores it: pass the same machine in every call, or give each machine its own data directory';
-  // A production server reloads no code, but each of its bundles evaluates its own copy of a module. The
-  // handlers' source cannot tell a copy from an edit: bundles are minified differently, and an edit may be in
-  // a function that a handler calls.
-  if (process.env.NODE_ENV === 'production') return null;
-  return 'sharedSmalti was called with another machine, but the open instance keeps its old handlers: if you have edited them, restart the process';
+/** A definition and an opener have a signature. The factory of a hand-written machine has none. */
+function nameOf(machine: MemberOptions['machine']): string {
+  if (!machine) return 'the built-in keyspace';
+  return Reflect.get(machine, 'signature') ?? 'a hand-written machine';
 }

@@ -35,7 +35,7 @@ it.each([defineMachine, defineService as unknown as typeof defineMachine])(
       queries: { read: current },
     });
     await using member = await request.run('opener', () =>
-      openSmalti({ machine, logger, http: '127.0.0.1:0' }),
+      openSmalti({ inMemory: true, machine, logger, http: '127.0.0.1:0' }),
     );
     await using client = await connectSmalti(`ws://${member.servers.http}`, { machine });
     await using cluster = await testCluster({ machine, nodes: 1, logger });
@@ -51,7 +51,9 @@ describe.each(['member', 'client'])('on a %s that a request has opened', (kind) 
   async function use(
     test: (smalti: Collections & { close(): Promise<void> }) => Promise<void>,
   ): Promise<void> {
-    await using member = await request.run('opener', () => openSmalti({ logger, http: '127.0.0.1:0' }));
+    await using member = await request.run('opener', () =>
+      openSmalti({ inMemory: true, logger, http: '127.0.0.1:0' }),
+    );
     await using client = await request.run('opener', () => connectSmalti(`ws://${member.servers.http}`));
     await test(kind === 'member' ? member : client);
   }

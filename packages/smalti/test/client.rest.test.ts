@@ -160,6 +160,7 @@ describe('the HTTP port', LONG_TIMEOUT, () => {
 
   it('limits clients and other connections separately, so that probes get through', async () => {
     const node = await openSmalti({
+      inMemory: true,
       http: '127.0.0.1:0',
       limits: { maxHttpConnections: 1 },
       logger: silentLogger,

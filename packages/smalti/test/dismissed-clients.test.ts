@@ -16,7 +16,7 @@ const machine = () =>
 const FAILED_MACHINE = expect.stringMatching(/^(?!.*a secret).*the state machine has failed on the node/);
 
 it('a node whose state machine has failed tells that to old and new connections, without the error', async () => {
-  await using member = await openSmalti({ http: '127.0.0.1:0', machine, logger });
+  await using member = await openSmalti({ inMemory: true, http: '127.0.0.1:0', machine, logger });
   const address = `${member.servers.http}`;
   await using client = await connectSmalti(address, { machine, logger });
   const giveUp = new AbortController();

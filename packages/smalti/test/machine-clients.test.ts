@@ -31,7 +31,7 @@ async function serve<Commands, Queries>(
 ) {
   const warnings: string[] = [];
   const logger = { warn: (text: string) => void warnings.push(text) };
-  const node = await openSmalti({ ...options, machine, http: '127.0.0.1:0', logger });
+  const node = await openSmalti({ inMemory: true, ...options, machine, http: '127.0.0.1:0', logger });
   onTestFinished(() => node.close());
   async function connect<C, Q>(machine: MachineDefinition<C, Q>, ticket?: string) {
     const client = await connectSmalti(`ws://${node.servers.http}`, { machine, ...(ticket && { ticket }) });

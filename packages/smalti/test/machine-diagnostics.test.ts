@@ -217,7 +217,12 @@ describe('a handler that fails', () => {
   });
 
   it('has its entry in the answer of /status', async () => {
-    await using node = await openSmalti({ machine, http: '127.0.0.1:0', logger: { error() {} } });
+    await using node = await openSmalti({
+      inMemory: true,
+      machine,
+      http: '127.0.0.1:0',
+      logger: { error() {} },
+    });
     await expect(node.commands.parse()).rejects.toThrow();
     const index = node.group.status().machineFailure?.at.index;
     for (const path of ['/status', `/status?digest=${index}`])

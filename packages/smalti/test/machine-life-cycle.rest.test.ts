@@ -176,7 +176,7 @@ describe('an opener as the machine', () => {
       for (const path of ['metrics', 'status']) statuses.push((await fetch(`http://${http}/${path}`)).status);
       return names();
     };
-    await using member = await openSmalti({ http, machine: { signature, open }, logger });
+    await using member = await openSmalti({ inMemory: true, http, machine: { signature, open }, logger });
     expect(statuses).toEqual([200, 503]);
     const { commands, queries, results } = names();
     await using client = await connectSmalti(`${member.servers.http}`, {

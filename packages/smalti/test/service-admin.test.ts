@@ -207,7 +207,12 @@ it('names the next occurrence when asked to run a whole repetition', async () =>
     commands: { tick() {}, 'tick-tock'() {} },
     repeat: { tick: '@every 1h', 'tick-tock': '@every 1h' },
   });
-  await using clock = await openSmalti({ machine: repeating, adminToken, http: '127.0.0.1:0' });
+  await using clock = await openSmalti({
+    inMemory: true,
+    machine: repeating,
+    adminToken,
+    http: '127.0.0.1:0',
+  });
   await expect.poll(() => clock.scheduled.list(), { timeout: 10_000 }).toHaveLength(2);
   const run = (key: string) => send(`POST /admin/tasks/run?key=${key}`, null, {}, clock as never);
   const { message } = await run('@repeat/tick');
@@ -216,7 +221,7 @@ it('names the next occurrence when asked to run a whole repetition', async () =>
 });
 
 it('serves rows, calls and task controls only for the admin token', async () => {
-  await using unprotected = await openSmalti({ machine, adminToken, http: '127.0.0.1:0' });
+  await using unprotected = await openSmalti({ inMemory: true, machine, adminToken, http: '127.0.0.1:0' });
   const ticket = await issueTicket({
     key: ticketKey,
     subject: 'ada',

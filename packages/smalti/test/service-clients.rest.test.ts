@@ -89,7 +89,9 @@ async function serve(definition: () => unknown = shop) {
   const warnings: string[] = [];
   const logger = { warn: (text: string) => void warnings.push(text) };
   const machine = definition as MachineDefinition;
-  const node = await closedLater(openSmalti({ machine, password, ticketKey, http: '127.0.0.1:0', logger }));
+  const node = await closedLater(
+    openSmalti({ inMemory: true, machine, password, ticketKey, http: '127.0.0.1:0', logger }),
+  );
   const url = `ws://${node.servers.http}`;
   const connect = async (grants?: IssuedGrants, subject?: string) =>
     closedLater(connectService<typeof shop>(url, { ticket: await ticketOf(grants, subject) }));

@@ -44,6 +44,7 @@ const shop = defineService({
 
 const open = (limits = {}) =>
   openSmalti({
+    inMemory: true,
     machine: shop,
     password,
     ticketKey,

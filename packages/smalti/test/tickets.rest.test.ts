@@ -37,6 +37,7 @@ const nodeOptions = (at: number) => ({
   key: 'the key of the ticket tests',
 });
 const member = await openSmalti({
+  inMemory: true,
   ...nodeOptions(0),
   ...served,
   redis: '127.0.0.1:0',

@@ -26,7 +26,7 @@ it('a member that is cut off waits for a position that it lacks, and then resume
 });
 
 it('a member and a client get the whole content from a node in memory that was restarted', async () => {
-  const open = () => openSmalti({ http: '127.0.0.1:0', logger: silentLogger });
+  const open = () => openSmalti({ inMemory: true, http: '127.0.0.1:0', logger: silentLogger });
   const first = await open();
   const stale = await write(first, 'ab').finally(() => first.close());
   await using member = await open();

@@ -20,7 +20,7 @@ import { createAdapter } from 'smalti/adapters/socket.io';
 import { Server } from 'socket.io';
 
 const secret = 'a secret of at least thirty-two characters';
-const member = await openSmalti({ http: '127.0.0.1:0', logger: { error: console.error } });
+const member = await openSmalti({ inMemory: true, http: '127.0.0.1:0', logger: { error: console.error } });
 const client = await connectSmalti(member.servers.http as string);
 
 await new Keyv(new SmaltiKeyvStore(client)).set('name', 'Ada');

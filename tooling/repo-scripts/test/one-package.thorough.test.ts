@@ -367,7 +367,9 @@ function loadedBy(program: string): string[] {
 
 it('loads no HTTP, RESP, CLI or metrics code unless a port is opened', () => {
   expect(loadedBy("await (await openSmalti({ data: 'data' })).close()")).toEqual([]);
-  expect(loadedBy("await (await openSmalti({ http: '127.0.0.1:0', redis: '127.0.0.1:0' })).close()")).toEqual(
-    ['Hono', 'HttpServer', 'NodeMetrics', 'RespServer', 'allMetrics'],
-  );
+  expect(
+    loadedBy(
+      "await (await openSmalti({ inMemory: true, http: '127.0.0.1:0', redis: '127.0.0.1:0' })).close()",
+    ),
+  ).toEqual(['Hono', 'HttpServer', 'NodeMetrics', 'RespServer', 'allMetrics']);
 });

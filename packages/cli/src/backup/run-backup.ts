@@ -19,7 +19,7 @@ import { openDestination, type Stdout } from './destination.ts';
 import { type BackupRequest, fetchBackup, fetchCheckpointStatus } from './fetch-backup.ts';
 
 /**
- * How long each node waits for a majority before an older checkpoint is considered. That is enough for an
+ * How long each node waits for a majority before the next one is asked. That is enough for an
  * election.
  */
 const QUORUM_WAIT_MS = 5_000;
@@ -36,8 +36,8 @@ const TRANSFER_FAILURES: ReadonlySet<string> = new Set(['UNREACHABLE', 'NO_ANSWE
 
 /**
  * Downloads a backup, verifies it and delivers it. The backup holds everything that was acknowledged before
- * the call. If no node can take such a checkpoint and `fresh` is not set, the newest existing checkpoint is
- * used, with a warning. Returns the exit code.
+ * the call. If no node can take such a checkpoint, the command fails, unless `allowStale` asks for the
+ * newest existing one. Returns the exit code.
  *
  * @throws SmaltiError if the destination cannot be written, or the download is corrupt; no backup file is
  * left in that case.
@@ -53,7 +53,14 @@ export async function runBackup(
   try {
     const staged = await destination.stage();
     const { failure, stale } = await download(settings, staged, messages);
-    if (failure !== null && !stale) return printFailure(failure, json, messages);
+    if (failure !== null && !stale) {
+      const mayHaveOlder =
+        !settings.allowStale && !USAGE_FAILURES.has(failure.code) && !TRANSFER_FAILURES.has(failure.code);
+      const advice = mayHaveOlder
+        ? '. --allow-stale accepts an older checkpoint, which can lack acknowledged writes'
+        : '';
+      return printFailure({ ...failure, message: failure.message + advice }, json, messages);
+    }
     const summary = summarizeBackup(file, await verify(staged, json, messages));
     await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
     if (failure === null) printSummary(summary, 'backed up and verified', json, messages);
@@ -124,7 +131,7 @@ export async function download(
   into: BackupFile,
   output: Output,
 ): Promise<DownloadResult> {
-  const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
+  const { http, fresh, allowStale, token, password = null, tls = null, timeoutMs, json } = settings;
   const credentials = { token, password, tls };
   const quorumTimeoutMs = fresh ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
   const fetchFrom = async (address: string, take: BackupRequest['take']): Promise<Failure | null> => {
@@ -142,7 +149,7 @@ export async function download(
     if (!TRANSFER_FAILURES.has(failure.code)) refusals.set(address, failure);
   }
   const candidates = await Promise.all(
-    [...(fresh ? [] : refusals)].map(async ([address, refusal]) => {
+    [...(allowStale ? refusals : [])].map(async ([address, refusal]) => {
       const newest = (await fetchCheckpointStatus(address, credentials, timeoutMs))?.newest;
       return { address, refusal, index: newest?.marker ?? 0 };
     }),

@@ -97,7 +97,7 @@ export async function runRestore(
       checkKey(settings, old, warn);
     },
     async createNode() {
-      const directory = await beginRestore(data);
+      const directory = await beginRestore(data, settings.usual?.allowUnlockedDirectory);
       held.push(directory);
       const node = await NewNode.make(directory.log, settings, keys, warn);
       begun.push(node);

@@ -23,6 +23,7 @@ import { nodeHasher } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import { appendOrigin, type LogAdditions } from '@smalti/raft/internal';
 import type { NodeConfig } from '../settings/config-module.ts';
+import type { ConfiguredSettings } from '../settings/new-node-flags.ts';
 import { awaitStore } from './await-store.ts';
 import { storePlatform } from './store-platform.ts';
 
@@ -33,6 +34,7 @@ export interface NewNodeSettings extends NodeConfig {
   /** The address at which other nodes will reach the new node. */
   readonly address: string;
   readonly network: string;
+  readonly usual?: ConfiguredSettings;
 }
 
 /**
@@ -58,7 +60,7 @@ export class NewNode {
    */
   static async make(
     folder: string,
-    { data, id, address, network, plugins, machine }: NewNodeSettings,
+    { data, id, address, network, plugins, machine, usual }: NewNodeSettings,
     keys: readonly Uint8Array[],
     warn: (message: string) => void,
   ): Promise<NewNode> {
@@ -73,7 +75,11 @@ export class NewNode {
     // A program that opens the directory would otherwise derive another id from its address.
     await storeId(data, id);
     const stores = new DirectoryStores(data, new NodePlugins(plugins));
-    const log = await stores.openLog(platform, { node }, folder);
+    const log = await stores.openLog(
+      platform,
+      { node, allowUnlockedDirectory: usual?.allowUnlockedDirectory },
+      folder,
+    );
     const { incarnation } = log.identity;
     let store: SnapshotStore;
     try {

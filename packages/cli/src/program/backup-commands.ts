@@ -27,7 +27,12 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
       'backup',
       'Back up everything that a running cluster has acknowledged, to a file or to - (stdout).',
     ),
-  ).option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning');
+  )
+    .option(
+      '--allow-stale',
+      'if no new checkpoint can be taken, use the newest existing one, which can lack acknowledged writes',
+    )
+    .option('--fresh', 'let each node wait for a majority for the whole --timeout, instead of 5 seconds');
   const dump = define(
     'dump',
     'Write the rows of a service as JSON lines, to a file or to - (stdout). smalti restore loads them.',
@@ -139,6 +144,10 @@ function addNewNodeFlags(command: Command): Command {
   return command
     .option(...CONFIG_FLAG)
     .option('--data <dir>', 'the data directory of the new node; must be empty or not exist')
+    .option(
+      '--allow-unlocked-directory',
+      'write to that directory although it cannot be locked, as in smalti node',
+    )
     .option('--listen <host:port>', 'the address for peer connections, as in smalti node')
     .option('--advertise <host:port>', 'the address that peers connect to (default: the --listen address)')
     .option('--key-file <file>', "file with the new group's key: a line of 16 bytes or more")

@@ -1,5 +1,4 @@
-import { realpath } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { isAbsolute, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import {
   auditCreation,
@@ -9,6 +8,7 @@ import {
   type GroupKeys,
   markAbandoned,
   readSuccessor,
+  realPath,
   refuseUsed,
   UsageError,
 } from '@smalti/node/internal';
@@ -91,15 +91,6 @@ function isWithin(inner: string, outer: string): boolean {
   return path !== '..' && !path.startsWith(`..${sep}`) && !isAbsolute(path);
 }
 
-/** Resolves symbolic links in the part of the path that exists. */
-async function realPath(path: string): Promise<string> {
-  const full = resolve(path);
-  const above = dirname(full);
-  return await realpath(full).catch(async () =>
-    above === full ? full : join(await realPath(above), basename(full)),
-  );
-}
-
 async function requireConfirmation(
   { yes, json }: RecoverSettings,
   { words }: Findings,
@@ -129,7 +120,7 @@ async function makeNode(
   warn: (message: string) => void,
 ): Promise<NewNode> {
   const { data: from, id } = settings;
-  const { log: folder, release } = await beginRestore(data);
+  const { log: folder, release } = await beginRestore(data, settings.usual?.allowUnlockedDirectory);
   try {
     const node = await NewNode.make(folder, { ...settings, data, address }, keys, warn);
     try {

@@ -29,8 +29,10 @@ export interface BackupSettings {
   readonly password?: string | null;
   /** The TLS settings for the nodes; null to connect without TLS. */
   readonly tls?: ClientTls | null;
-  /** Fail if no new checkpoint can be taken, instead of using an older checkpoint. */
+  /** Each node waits for a majority for the whole timeout. */
   readonly fresh: boolean;
+  /** Use an older checkpoint if no new one can be taken. */
+  readonly allowStale?: boolean;
   /** Replace an existing file. */
   readonly force: boolean;
   /** The backup fails if the checkpoint makes no progress for this long. */
@@ -159,10 +161,15 @@ const DEFAULT_BACKUP_TIMEOUT_MS = 60_000;
 
 /** @throws UsageError. */
 export function backupSettings(file: string, flags: Flags): BackupSettings {
+  const fresh = readFlag(flags, 'fresh', checks.flag, false);
+  const allowStale = readFlag(flags, 'allow-stale', checks.flag, false);
+  if (fresh && allowStale)
+    throw new UsageError('--allow-stale', undefined, 'cannot be combined with --fresh; give one of them');
   return {
     file: checked('FILE', file, checks.path),
     ...accessSettings(flags),
-    fresh: readFlag(flags, 'fresh', checks.flag, false),
+    fresh,
+    ...(allowStale && { allowStale }),
     force: readFlag(flags, 'force', checks.flag, false),
     timeoutMs: readFlag(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_BACKUP_TIMEOUT_MS),
     json: readFlag(flags, 'json', checks.flag, false),

@@ -20,6 +20,8 @@ export interface ConfiguredSettings {
   readonly hasResp?: true;
   /** True if the nodes dial each other without encryption. `smalti recover` then tries that first. */
   readonly plaintextPeers?: true;
+  /** True if the new node may be built in a directory that cannot be locked. */
+  readonly allowUnlockedDirectory?: true;
   /** True if other nodes cannot be started with the same config file. */
   readonly isForOneNode?: true;
 }
@@ -62,6 +64,7 @@ function configuredSettings(flags: Flags, environment: Environment): ConfiguredS
     ...(has('http') ? { hasHttp: true } : {}),
     ...(has('resp') ? { hasResp: true } : {}),
     ...(source.get('plaintextPeers') ? { plaintextPeers: true } : {}),
+    ...(source.get('allowUnlockedDirectory') ? { allowUnlockedDirectory: true } : {}),
     ...(flags.config !== undefined && (has('advertise') || has('bootstrap')) ? { isForOneNode: true } : {}),
   };
 }

@@ -142,9 +142,7 @@ export class ChildNode {
     }
   }
 
-  #receive(
-    message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'imported' }>,
-  ): void {
+  #receive(message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'imported' }>): void {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;

@@ -4,11 +4,13 @@ import { createServer } from 'node:net';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   checkDirectory,
+  ignoreInGit,
   listDirectory,
   listenOn,
   lockDirectory,
   makeDirectory,
   RestoreMarker,
+  refuseBuildOutput,
   UsageError,
 } from '@smalti/node/internal';
 import { createLayout, isNonEmptyFile, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
@@ -50,6 +52,7 @@ export async function prepare(settings: ClusterSettings): Promise<PreparedDirect
   const marker = await readMarker(data);
   const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
   const layout = createLayout(data, nodes, basePort);
+  if (fresh || marker === null) await refuseBuildOutput(data, '--data');
   if (!fresh) await checkMarker(marker, layout, nodes);
   await checkPorts(layout, basePort, settings.machineName === undefined);
 
@@ -64,6 +67,7 @@ export async function prepare(settings: ClusterSettings): Promise<PreparedDirect
     // Other commands read the marker file to find the nodes.
     if (made || marker.basePort !== basePort || marker.cluster !== cluster)
       await writeMarker(data, { nodes, cluster, basePort });
+    await ignoreInGit(data);
     for (const file of [layout.keyFile, layout.tokenFile])
       if (!(await isNonEmptyFile(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };

@@ -20,7 +20,8 @@ it('calls a machine function once, and closes its machine before a node starts',
     const close = () => new Promise(setImmediate).then(() => calls.push('closed'));
     return { descriptor, signature: 'names/1', close } as never;
   };
-  const script = "process.send({ type: 'online', online: true, leader: null, cluster: null }); setTimeout(() => {}, 30_000)";
+  const script =
+    "process.send({ type: 'online', online: true, leader: null, cluster: null }); setTimeout(() => {}, 30_000)";
   const output = {
     out(text: string) {
       if (text.startsWith('starting')) calls.push('starting');

@@ -122,6 +122,11 @@ export interface DiskFile {
 
 /** A lock that is held until it is released or the process ends, however it ends. */
 export interface DiskLock {
+  /**
+   * The reason why the lock does not exclude every process that can open the directory, such as a file system
+   * without locks. A node refuses such a lock. It is absent for a full lock.
+   */
+  readonly weakness?: string | undefined;
   /** Releases the lock, so that another process can take it. */
   release(done: DiskCallback): void;
 }

@@ -12,6 +12,7 @@ import {
 import type { AncestryPort } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
 import { ancestryOf } from '@smalti/raft/internal';
+import { refuseBuildOutput } from '../data-directory/build-output.ts';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
@@ -22,7 +23,7 @@ import { UsageError } from '../settings/usage-error.ts';
 import { ArchiveMemory } from './archive-memory.ts';
 import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
 import { refuseEarlierBackups } from './earlier-backups.ts';
-import { locationForCommand, openArchive, withLoggedWarnings } from './open-archive.ts';
+import { isS3Url, locationForCommand, openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
 /**
@@ -170,9 +171,13 @@ export class NodeArchive {
     return this.#archiver;
   }
 
-  /** See {@link refuseEarlierBackups}. */
-  checkBootstrap(settings: AllSettings, hasKey: boolean, signal: AbortSignal): Promise<void> {
-    return refuseEarlierBackups({ settings, archive: this.#store, ports: this.#platform, hasKey }, signal);
+  /** Refuses a new cluster beside earlier backups, and one whose backups the next build would delete. */
+  async checkBootstrap(settings: AllSettings, hasKey: boolean, signal: AbortSignal): Promise<void> {
+    await refuseEarlierBackups({ settings, archive: this.#store, ports: this.#platform, hasKey }, signal);
+    // The listing has shown that the volume responds, so this cannot hang on a lost mount.
+    const { archive: location } = settings;
+    if (location !== undefined && !isS3Url(location))
+      await refuseBuildOutput(location, settingName(settings, 'archive'));
   }
 
   /** See {@link Archiver.awaitLayout}. */

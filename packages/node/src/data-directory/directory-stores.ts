@@ -121,16 +121,19 @@ export class DirectoryStores {
   async openLog(
     platform: Platform,
     given: Pick<LogStoreContext, 'node'> &
-      Partial<Pick<LogStoreContext, 'accept' | 'progress'>> & { readonly wal?: WalOptions },
+      Partial<Pick<LogStoreContext, 'accept' | 'progress'>> & {
+        readonly wal?: WalOptions;
+        readonly allowUnlockedDirectory?: boolean | undefined;
+      },
     directory = this.#dataDir,
   ): Promise<LogStore> {
-    const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
+    const { node, accept = () => {}, progress = () => {}, wal = {}, allowUnlockedDirectory } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
     const isPlugin = !isBuiltInPlugin(factory);
     if (isPlugin && this.#access?.readOnly !== 'shared') await refuseLocked(directory);
     const isCopied =
       isPlugin && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
-    const logDirectory = await this.#openDirectory(directory, platform);
+    const logDirectory = await this.#openDirectory(directory, platform, allowUnlockedDirectory);
     this.#logDirectory = logDirectory;
     // No node may start while a plugin reads its copy.
     if (isCopied) await logDirectory.lock.take();
@@ -198,8 +201,13 @@ export class DirectoryStores {
     await watchPluginFiles(this.#watch, resolvePath(directory), name, await listStoreFiles(kind, directory));
   }
 
-  async #openDirectory(directory: string, platform: Platform): Promise<StoreDirectory> {
-    return new StoreDirectory(platform, await openDisk(directory, this.#access), this.#access !== undefined);
+  async #openDirectory(
+    directory: string,
+    platform: Platform,
+    mayRunUnlocked = false,
+  ): Promise<StoreDirectory> {
+    const disk = await openDisk(directory, this.#access);
+    return new StoreDirectory(platform, disk, this.#access !== undefined, mayRunUnlocked);
   }
 
   /** Returns the fields of a `StoreOpening` that are the same for both kinds of store. */

@@ -4,6 +4,7 @@
  */
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
+import { GIT_IGNORE_FILE } from '@smalti/platform-node/internal';
 import { STORE_PATHS } from '@smalti/raft/internal';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
@@ -36,6 +37,8 @@ export const NODE_FILES = {
   restored: 'restored',
   /** Marks the directory of a removed member, and holds the cluster id. */
   removed: 'removed',
+  /** Keeps git from staging the directory. A disk does not list this file. */
+  gitIgnore: GIT_IGNORE_FILE,
   /** No node starts in a directory that has this file. */
   abandoned: STORE_PATHS.abandoned,
 } as const;
@@ -97,6 +100,11 @@ export const NODE_CONTENTS: OwnContents = {
   isOwnFile: (name) => isLogFile(name) || isNodeFile(name),
   ownFolder: (name) => Object.entries(FOLDER_CONTENTS).find(([folder]) => folder === name)?.[1],
 };
+
+/** Returns true for a name in the data directory that belongs to the node or its stores. */
+export function isOwnName(name: string): boolean {
+  return isLogFile(name) || isNodeFile(name) || Object.hasOwn(FOLDER_CONTENTS, name);
+}
 
 /** The type demands a row for each of `NODE_FOLDERS`. */
 const FOLDER_CONTENTS: Record<(typeof NODE_FOLDERS)[keyof typeof NODE_FOLDERS], OwnContents | undefined> = {

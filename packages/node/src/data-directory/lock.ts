@@ -1,6 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { type DiskLock, SmaltiError } from '@smalti/core';
 import { openDisk } from '@smalti/platform-node';
+import { unlockedError } from '@smalti/raft/internal';
 
 /** Releases the lock on a directory. */
 export type Release = () => Promise<void>;
@@ -9,9 +10,15 @@ export type Release = () => Promise<void>;
  * Takes the named lock in a directory, creating the directory if necessary. The lock is held until it is
  * released or this process exits.
  * @param user describes the other possible holders, for the error message.
+ * @param mayBeWeak false to refuse a lock that processes in other containers do not see.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`.
  */
-export async function lockDirectory(directory: string, name: string, user: string): Promise<Release> {
+export async function lockDirectory(
+  directory: string,
+  name: string,
+  user: string,
+  mayBeWeak = true,
+): Promise<Release> {
   const disk = await openDisk(directory);
   const lock = await new Promise<DiskLock>((resolve, reject) => {
     disk.lock(name, (error, taken) => {
@@ -22,7 +29,10 @@ export async function lockDirectory(directory: string, name: string, user: strin
       reject(new SmaltiError(code, `--data ${directory}: ${why}`, { cause: error }));
     });
   });
-  return () => new Promise<void>((resolve) => lock.release(() => resolve()));
+  const release = () => new Promise<void>((resolve) => lock.release(() => resolve()));
+  if (mayBeWeak || lock.weakness === undefined) return release;
+  await release();
+  throw unlockedError(disk.location, lock.weakness);
 }
 
 /**

@@ -3,6 +3,8 @@ import { dirname, join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { ignoreInGit } from '@smalti/platform-node/internal';
+import { refuseBuildOutput } from './build-output.ts';
 import { exists } from './create.ts';
 import { HELD_LOCK_FILE, NODE_FOLDERS, NODE_LOCK } from './layout.ts';
 import { listDirectory, lockDirectory, type Release } from './lock.ts';
@@ -35,8 +37,9 @@ export async function refuseRunningRestore(data: string): Promise<void> {
 }
 
 /**
- * Refuses a directory that is in use, or that contains anything but the leftovers of a restore.
- * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`.
+ * Refuses a directory that is in use, lies in a build output, or contains anything but the leftovers of a
+ * restore.
+ * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `BAD_OPTION`.
  */
 export async function refuseUsed(data: string): Promise<void> {
   const found = await listDirectory(data);
@@ -44,6 +47,7 @@ export async function refuseUsed(data: string): Promise<void> {
   // none.
   if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT))();
   await refuseNonEmpty(data);
+  await refuseBuildOutput(data, '--data');
 }
 
 async function refuseNonEmpty(data: string): Promise<void> {
@@ -71,12 +75,12 @@ export interface UnfinishedRestore {
  * starts in it until {@link finishRestore}.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
  */
-export async function beginRestore(data: string): Promise<UnfinishedRestore> {
+export async function beginRestore(data: string, allowUnlockedDirectory = false): Promise<UnfinishedRestore> {
   const created: string[] = [];
   for (let at = resolve(data); at !== dirname(at) && !(await exists(at).catch(() => true)); at = dirname(at))
     created.push(at);
   const existing = new Set(await readdir(data).catch(() => []));
-  const release = await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT);
+  const release = await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT, allowUnlockedDirectory);
   try {
     // Check again under the lock: another process may have used the directory in the meantime.
     await refuseNonEmpty(data);
@@ -128,6 +132,7 @@ export async function finishRestore(data: string): Promise<void> {
   await syncFolder(data);
   await rm(log, { recursive: true });
   await syncFolder(data);
+  await ignoreInGit(data);
 }
 
 /** Returns true if a restore has begun in the directory, and has not finished. */

@@ -79,7 +79,13 @@ function checkMemory(source: SettingsSource, hasData: boolean): void {
     throw source.error('inMemory', undefined, rule);
   }
   if (inMemory || hasData) return;
-  const needs = { http, redis: resp, archive, 'plugins.archive': plugins.archive, 'inMemory: false': inMemory };
+  const needs = {
+    http,
+    redis: resp,
+    archive,
+    'plugins.archive': plugins.archive,
+    'inMemory: false': inMemory,
+  };
   const [name] = Object.entries(needs).find(([, value]) => value != null) ?? [];
   if (name === undefined) return;
   const rule = `is missing, so this process with ${name} would lose all acknowledged writes when it stops: set data to a directory, or set inMemory: true to accept that`;

@@ -1,10 +1,13 @@
 import type { Logger } from '@smalti/core';
+import { ignoreInGit } from '@smalti/platform-node/internal';
 import type { JoinOptions, Platform } from '@smalti/raft';
 import { refuseAbandoned } from '../data-directory/abandoned-marker.ts';
-import { buildOutputWarning } from '../data-directory/build-output.ts';
+import { buildOutputWarning, refuseBuildOutput } from '../data-directory/build-output.ts';
 import { checkDirectory } from '../data-directory/create.ts';
 import { DiskMeter } from '../data-directory/disk-meter.ts';
 import { LastStartRecord } from '../data-directory/last-start.ts';
+import { isOwnName, showsNodeDirectory } from '../data-directory/layout.ts';
+import { listDirectory } from '../data-directory/lock.ts';
 import { storeId } from '../data-directory/owner.ts';
 import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
 import { RestoreMarker } from '../data-directory/restore-marker.ts';
@@ -34,6 +37,7 @@ export class NodeDirectory {
   readonly #node: OwningNode;
   readonly #settings: AllSettings;
   readonly #closers: Shutdown['closers'];
+  #wasEmpty = false;
 
   constructor(node: OwningNode, settings: AllSettings, closers: Shutdown['closers']) {
     this.#node = node;
@@ -49,6 +53,10 @@ export class NodeDirectory {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
     await watch.during(checkDirectory(settings.data, dataName));
+    const names = await watch.during(listDirectory(settings.data, dataName));
+    this.#wasEmpty = names.length === 0;
+    if (!settings.ephemeral && !names.some(showsNodeDirectory))
+      await watch.during(refuseBuildOutput(settings.data, dataName));
     await watch.during(refuseRunningRestore(settings.data));
     await watch.during(refuseUnfinished(settings.data, dataName));
     await watch.during(refuseAbandoned(settings.data, dataName));
@@ -80,6 +88,8 @@ export class NodeDirectory {
     );
     const restored = await RestoreMarker.open(data, logger);
     if (restored !== null) this.#closers.push(() => restored.close());
+    // A store plugin may share its directory with the user's own files, which git must still see.
+    if (this.#wasEmpty || (await listDirectory(data, dataName)).every(isOwnName)) await ignoreInGit(data);
     const warning = ephemeral ? null : await buildOutputWarning(data, dataName);
     if (warning !== null) logger.warn(warning);
     return {

@@ -123,7 +123,7 @@ export async function openNode(
   progress: (done: number, all: number) => void,
   stores: DirectoryStores,
 ): Promise<OpenNode> {
-  const { data } = settings;
+  const { data, allowUnlockedDirectory } = settings;
   const { named, fromComments, portless, accept } = groupCandidates(
     settings,
     `${settingName(settings, 'data')} ${data}`,
@@ -132,7 +132,7 @@ export async function openNode(
   );
   const wal = settings.listen === '' ? SOLO_WAL_OPTIONS : CLUSTER_WAL_OPTIONS;
   const store = await withSpace(() =>
-    stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal }),
+    stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal, allowUnlockedDirectory }),
   );
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
   const group = named.find((id) => store.groups.includes(id)) ?? (named[0] as GroupId);

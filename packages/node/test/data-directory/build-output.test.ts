@@ -1,10 +1,24 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { buildOutputWarning } from '../../src/data-directory/build-output.ts';
+import { buildOutputWarning, refuseBuildOutput } from '../../src/data-directory/build-output.ts';
+import { refuseUsed } from '../../src/data-directory/restore-target.ts';
 import { openMember } from '../../src/embedded/open-member.ts';
 
+const REFUSAL = {
+  code: 'BAD_OPTION',
+  message: expect.stringMatching(/\.next, the build output of Next\.js/),
+};
 let project: string;
 beforeEach(() => {
   project = realpathSync(mkdtempSync(join(tmpdir(), 'smalti-build-output-')));
@@ -23,8 +37,8 @@ it.each([
   ['.nuxt', '.nuxt', 'Nuxt'],
 ])('warns of %s', async (path, output, framework) => {
   expect(await buildOutputWarning(makeFolder(path), '--data')).toBe(
-    `the data directory ${join(project, path)} is inside ${join(project, output)}, the build output of ${framework}, so the next build ` +
-      'can delete all data: stop this process, move the directory out of the project, and set --data to its absolute path',
+    `--data ${join(project, path)} is inside ${join(project, output)}, the build output of ${framework}, so the next build ` +
+      'can delete all its data: stop this process, move the directory out of the project, and set --data to its absolute path',
   );
 });
 
@@ -54,9 +68,45 @@ it('judges a symbolic link by its target', async () => {
   expect(await buildOutputWarning(join(project, '.next/outward'), 'data')).toBeNull();
 });
 
-it('a member logs the warning once, at the start that creates the directory', async () => {
+it('follows a link above a directory that does not exist yet', async () => {
+  symlinkSync(makeFolder('.next/standalone'), join(project, 'current'), 'junction');
+  await expect(refuseBuildOutput(join(project, 'current/var/data'), 'data')).rejects.toMatchObject(REFUSAL);
+});
+
+it.skipIf(process.platform === 'win32').each([
+  ['.next/my volume/data', true],
+  ['.next/my volume', true],
+  ['.next', true],
+  ['.next/other', false],
+  ['', false],
+])('with a bind mount at "%s", accepts the directory: %s', async (mount, isAccepted) => {
+  const table = join(project, 'mountinfo');
+  writeFileSync(table, `36 35 98:0 /volume ${join(project, mount).replaceAll(' ', '\\040')} rw - ext4 /dev/sda1 rw\n`);
+  const warning = await buildOutputWarning(makeFolder('.next/my volume/data'), 'data', table);
+  expect(warning === null).toBe(isAccepted);
+});
+
+it('a member refuses a new directory without creating it, and an empty one too', async () => {
+  const data = join(project, '.next/standalone/data');
+  await expect(openMember({ data })).rejects.toMatchObject(REFUSAL);
+  expect(existsSync(join(project, '.next'))).toBe(false);
+  await expect(openMember({ data: makeFolder('.next/standalone/data') })).rejects.toMatchObject(REFUSAL);
+});
+
+it('a new cluster refuses an archive there', async () => {
+  const options = { data: join(project, 'data'), archive: join(project, '.next/backups') };
+  await expect(openMember({ ...options, logger: { error() {} } })).rejects.toMatchObject(REFUSAL);
+});
+
+it('a restore refuses such a directory', async () => {
+  await expect(refuseUsed(join(project, '.next/data'))).rejects.toMatchObject(REFUSAL);
+});
+
+it('a member opens a directory that has data, and warns', async () => {
+  await (await openMember({ data: join(project, 'data') })).close();
+  const data = join(makeFolder('.next'), 'data');
+  renameSync(join(project, 'data'), data);
   const warn = vi.fn();
-  const member = await openMember({ data: join(project, '.next/standalone/data'), logger: { warn } });
-  await member.close();
+  await (await openMember({ data, logger: { warn } })).close();
   expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/Next\.js.*set data to/)]);
 });

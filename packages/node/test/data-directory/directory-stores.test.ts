@@ -210,11 +210,13 @@ describe('a log store plugin that takes the lock', () => {
 });
 
 it.each([
-  ['EIO', 'STORAGE_FAILED', 'io'],
-  ['EMFILE', 'STORAGE_FULL', 'full'],
-  ['ENOSPC', 'a warning', 'full'],
-  ['EACCES', 'a warning', 'denied'],
-] as const)('%s from the lock of a log store plugin results in %s', async (code, result, meaning) => {
+  ['EIO', true, 'STORAGE_FAILED', 'io'],
+  ['EMFILE', true, 'STORAGE_FULL', 'full'],
+  ['ENOSPC', false, 'STORAGE_FULL', 'full'],
+  ['EACCES', false, 'STORAGE_ACCESS', 'denied'],
+  ['ENOSPC', true, 'a warning', 'full'],
+  ['EACCES', true, 'a warning', 'denied'],
+] as const)("%s from a plugin's lock, with allowUnlockedDirectory %s, results in %s", async (code, allowUnlockedDirectory, result, meaning) => {
   const plugins = new NodePlugins({
     logStore: (context) => {
       // An assignment to the store's disk would replace only the store's own calls.
@@ -229,7 +231,7 @@ it.each([
   });
   const warn = vi.fn();
   const platform = { ...nodePlatform({ logger: silentLogger }), logger: { ...silentLogger, warn } };
-  const opening = new DirectoryStores(data, plugins).openLog(platform, { node: toPeerId('n1') });
+  const opening = new DirectoryStores(data, plugins).openLog(platform, { node: toPeerId('n1'), allowUnlockedDirectory });
   const message = expect.stringContaining(`cannot be locked (${code})`);
   if (result !== 'a warning') return await expect(opening).rejects.toMatchObject({ code: result, message });
   await opening;

@@ -124,7 +124,8 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
       await writeHolder(note, socket, name);
       if (file.state === 'unsupported') warnOfWeakLock(folder, file.why);
     }
-    return createDiskLock(keyOf(found, name), note, socket, releaseFile);
+    const lock = createDiskLock(keyOf(found, name), note, socket, releaseFile);
+    return file.state === 'unsupported' ? { ...lock, weakness: file.why } : lock;
   } catch (error) {
     releaseFile();
     throw error;

@@ -11,13 +11,14 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { explainDenial } from '../permission-model.ts';
-import { setImmediate } from '../real-timers.ts';
+import { nextTick, setImmediate } from '../real-timers.ts';
 import { ThreadClaim } from '../threads/thread-claim.ts';
 import { measureVolume } from '../volume-space.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
 import { isCompanionLock, isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
 import { warnIfExposed } from './exposed-files.ts';
+import { GIT_IGNORE_FILE, ignoreInGit } from './git-ignore.ts';
 import { NodeFile, type SyncMode } from './node-file.ts';
 import { OverlayDisk } from './overlay-disk.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './private-modes.ts';
@@ -50,7 +51,7 @@ export interface NodeDiskOptions {
 
 /**
  * Opens a directory as a disk, and creates it if needed. Nothing in the directory is read or changed. Call it
- * once for each store's directory.
+ * once for each store's directory. A new directory gets a `.gitignore` when it is first locked.
  *
  * @throws SmaltiError `STORAGE_ACCESS` if the directory does not exist and cannot be created; `STORAGE_FULL`;
  * `STORAGE_FAILED`.
@@ -58,13 +59,14 @@ export interface NodeDiskOptions {
 export async function openDisk(directory: string, options: NodeDiskOptions = {}): Promise<Disk> {
   const location = resolve(directory);
   const { sync, readOnly = false, create = readOnly === false, wasRead = () => {} } = options;
+  let isNew = false;
   try {
-    if (create) await makeFolder(location);
+    if (create) isNew = await makeFolder(location);
     else await access(location);
   } catch (error) {
     throw unusableError(location, toDiskError(error as Error, location));
   }
-  if (readOnly === false) return new NodeDisk(location, sync, 'r+');
+  if (readOnly === false) return new NodeDisk(location, sync, 'r+', isNew);
   const disk = new NodeDisk(location, sync ?? 'pool', 'r');
   if (readOnly === 'shared') disk.lock = lockNothing;
   return new OverlayDisk(disk, wasRead);
@@ -75,10 +77,10 @@ function lockNothing(_path: string, done: DiskCallback<DiskLock>): void {
 }
 
 /**
- * File systems such as ext4 have this directory in their root. It is ignored, so a fresh volume counts as
- * empty.
+ * A directory counts as empty although it has these names. File systems such as ext4 have `lost+found` in their
+ * root.
  */
-const LOST_AND_FOUND = 'lost+found';
+const UNLISTED_NAMES = ['lost+found', GIT_IGNORE_FILE];
 
 class NodeDisk implements Disk {
   readonly location: string;
@@ -87,8 +89,11 @@ class NodeDisk implements Disk {
   /** The flag with which existing files are opened. */
   readonly #openFlag: 'r' | 'r+';
   readonly #pool = new DescriptorPool();
+  /** True if `openDisk` has created the directory. */
+  readonly #isNew: boolean;
 
-  constructor(location: string, mode: SyncMode | undefined, existing: 'r' | 'r+') {
+  constructor(location: string, mode: SyncMode | undefined, existing: 'r' | 'r+', isNew = false) {
+    this.#isNew = isNew;
     this.location = location;
     this.#syncMode = mode;
     this.#claim = new ThreadClaim(location, mode === undefined);
@@ -119,7 +124,7 @@ class NodeDisk implements Disk {
       (read) => this.#claim.call('readdir', [at], read),
       (error, names) => {
         if (error === null)
-          done(null, names.filter((name) => !isLockFile(name) && name !== LOST_AND_FOUND).sort());
+          done(null, names.filter((name) => !isLockFile(name) && !UNLISTED_NAMES.includes(name)).sort());
         else done(toDiskError(error, path), []);
       },
     );
@@ -158,9 +163,12 @@ class NodeDisk implements Disk {
     const slash = path.lastIndexOf('/');
     const [folder, name] = [this.#resolvePath(path.slice(0, Math.max(0, slash))), path.slice(slash + 1)];
     lockDirectory(folder, name, (error, lock) => {
+      if (error !== null || isCompanionLock(name)) return done(error, lock);
       // The file `name` only identifies the holder, which is no secret.
-      if (error === null && !isCompanionLock(name)) void warnIfExposed(folder, name);
-      done(error, lock);
+      void warnIfExposed(folder, name);
+      if (!this.#isNew) return done(null, lock);
+      // A store may demand an empty directory, so the file is written only beside those of the lock.
+      void ignoreInGit(this.location).then(() => nextTick(() => done(null, lock)));
     });
   }
 
@@ -187,10 +195,10 @@ function runWithRetry(path: string, call: SystemCall<void>, done: DiskCallback):
   retryTemporaryErrors(call, (error) => done(error === null ? null : toDiskError(error, path)));
 }
 
-/** Creates a directory durably, by syncing the parent of each new directory. */
-async function makeFolder(location: string): Promise<void> {
+/** Creates a directory durably, by syncing the parent of each new directory. Returns false if it existed. */
+async function makeFolder(location: string): Promise<boolean> {
   const first = await mkdir(location, { recursive: true, mode: PRIVATE_FOLDER });
-  if (first === undefined || process.platform === 'win32') return;
+  if (first === undefined || process.platform === 'win32') return first !== undefined;
   for (let folder = location; folder.length >= first.length; folder = dirname(folder)) {
     const handle = await open(dirname(folder), 'r');
     try {
@@ -199,6 +207,7 @@ async function makeFolder(location: string): Promise<void> {
       await handle.close();
     }
   }
+  return true;
 }
 
 function unusableError(location: string, cause: DiskError): SmaltiError {

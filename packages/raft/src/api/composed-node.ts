@@ -24,6 +24,11 @@ export interface ComposeOptions extends Pick<NodeOptions, 'markEveryMs'> {
    * file keeps it there as `log.db`. Stores in memory need a directory too.
    */
   readonly data: string;
+  /**
+   * Starts the node although its directory cannot be locked, as on a file system without locks. You must then
+   * ensure that no second process opens it, which would corrupt the data. Default false.
+   */
+  readonly allowUnlockedDirectory?: boolean;
   /** The address at which the transport listens, such as `127.0.0.1:9001`. */
   readonly listen: string;
   /** The address at which peers reach this node. Default: the one at which it listens. */

@@ -12,6 +12,7 @@ const NODE_OPTIONS: OptionNames<ComposeOptions> = {
   id: true,
   network: true,
   data: true,
+  allowUnlockedDirectory: true,
   listen: true,
   advertise: true,
   platform: true,

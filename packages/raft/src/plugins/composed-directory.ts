@@ -26,11 +26,11 @@ export class ComposedDirectory {
   readonly #directory: StoreDirectory;
   #store: LogStore | SnapshotStore | null = null;
 
-  constructor(platform: Platform, path: string, disk: Disk) {
+  constructor(platform: Platform, path: string, disk: Disk, mayRunUnlocked = false) {
     this.#platform = platform;
     this.#path = path;
     this.#location = disk.location;
-    this.#directory = new StoreDirectory(platform, disk);
+    this.#directory = new StoreDirectory(platform, disk, false, mayRunUnlocked);
   }
 
   /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */

@@ -1,6 +1,6 @@
 import {
   type Disk,
-  type DiskError,
+  DiskError,
   type DiskLock,
   type Logger,
   SmaltiError,
@@ -27,23 +27,30 @@ export class DirectoryLock {
   readonly #disk: Disk;
   readonly #logger: Logger | null;
   readonly #locksByName = new Map<string, DiskLock>();
+  readonly #mayRunUnlocked: boolean;
   #isHeldByStore = false;
+  /** The error to report in place of the store's own, after the store was denied a weak lock. */
+  #refusal: SmaltiError | null = null;
 
   /**
    * @param logger is null for a tool that only reads. Such a tool creates no second lock file, and also reads
    * a directory that cannot be locked.
+   * @param mayRunUnlocked is the option `allowUnlockedDirectory`.
    */
-  constructor(disk: Disk, logger: Logger | null) {
+  constructor(disk: Disk, logger: Logger | null, mayRunUnlocked = false) {
+    this.#mayRunUnlocked = mayRunUnlocked || logger === null;
     this.#disk = disk;
     this.#logger = logger;
   }
 
   /**
    * Takes the lock at once, for a store that opens a copy of the directory.
-   * @throws SmaltiError `STORAGE_LOCKED`.
+   * @throws SmaltiError `STORAGE_*`.
    */
   async take(): Promise<void> {
-    this.#throwIfLocked(await this.#take(STORE_PATHS.lock));
+    const error = await this.#take(STORE_PATHS.lock);
+    this.#throwIfLocked(error);
+    this.#refuseUnlocked(error);
   }
 
   /**
@@ -53,7 +60,7 @@ export class DirectoryLock {
    * because a plugin may demand an empty directory.
    * @param open opens the store on the given disk. It is called a second time if the holder of the lock
    * cannot be identified otherwise.
-   * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FAILED`, `STORAGE_FULL`, or the error of `open`.
+   * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`, `STORAGE_FAILED`, `STORAGE_FULL`, or the error of `open`.
    */
   async openStore<Store extends Closable>(
     isUsed: boolean,
@@ -61,7 +68,7 @@ export class DirectoryLock {
   ): Promise<Store> {
     if (isUsed && !this.#locksByName.has(STORE_PATHS.lock)) await this.#refuseIfHeld();
     const disk = this.#observedDisk();
-    const store = await open(disk);
+    const store = await open(disk).catch((error: unknown) => Promise.reject(this.#refusal ?? error));
     if (await closeOnError(store, () => this.#lockBesideStore())) return store;
     // The holder is a node that has no private lock, or the store through a disk of its own. Only the store's
     // lock is free after the store has closed.
@@ -91,11 +98,15 @@ export class DirectoryLock {
   async #lockBesideStore(): Promise<boolean> {
     await this.#takePrivate();
     const error = this.#isHeldByStore ? null : await this.#take(STORE_PATHS.lock);
-    if (error === null) return true;
     // `@smalti/platform-node` reports whether this thread holds the lock. The private lock excludes the other
     // nodes of this thread, so such a holder is the store.
-    if (error.code === 'locked') return Object(error.cause).isHeldHere === true;
-    this.#reportFailure(error);
+    if (error?.code === 'locked') return Object(error.cause).isHeldHere === true;
+    this.#refuseUnlocked(error);
+    if (error !== null) {
+      const directory = this.#disk.location;
+      const text = `${directory} cannot be locked (${error.message}), so this node runs without the lock: make sure that no other process opens the directory`;
+      this.#logger?.warn(text, { directory });
+    }
     return true;
   }
 
@@ -112,6 +123,12 @@ export class DirectoryLock {
     let lock: Disk['lock'] = (path, done) =>
       disk.lock(path, (error, held) => {
         if (error !== null || path !== STORE_PATHS.lock) return done(error, held);
+        // The store must not get as far as repairing a log that another process may be writing.
+        if (held.weakness !== undefined && !this.#mayRunUnlocked) {
+          this.#refusal = unlockedError(disk.location, held.weakness);
+          const denial = new DiskError('denied', path, held.weakness);
+          return held.release(() => done(denial, undefined as never));
+        }
         this.#isHeldByStore = true;
         done(null, {
           release: (released) => {
@@ -159,25 +176,37 @@ export class DirectoryLock {
     throw new SmaltiError('STORAGE_LOCKED', message, { cause, details: { directory } });
   }
 
-  /** Logs a warning if the node can run without the lock, and otherwise throws. */
-  #reportFailure(error: DiskError): void {
+  /**
+   * Throws unless the node has a full lock, or may run without one.
+   * @param error is the result of taking the main lock, which no other process holds.
+   */
+  #refuseUnlocked(error: DiskError | null): void {
     if (this.#logger === null) return;
     const directory = this.#disk.location;
+    if (error === null) {
+      const weakness = this.#locksByName.get(STORE_PATHS.lock)?.weakness;
+      if (weakness !== undefined && !this.#mayRunUnlocked) throw unlockedError(directory, weakness);
+      return;
+    }
     const problem = `${directory} cannot be locked (${error.message})`;
     const facts = { cause: error, details: { directory } };
     if (error.code === 'io') throw new SmaltiError('STORAGE_FAILED', `${problem}; check the disk`, facts);
-    if (error.code === 'full' && !NO_SPACE_ERROR_CODES.has(Object(error.cause).code))
-      throw new SmaltiError('STORAGE_FULL', `${problem}; check the limits on open files and memory`, {
-        ...facts,
-        retryable: true,
-      });
-    // The plugin may keep its log elsewhere, so the node can work although it cannot write the lock's files.
-    this.#logger.warn(
-      `${problem}, so this node runs without the lock: make sure that no other process opens the directory. ` +
-        'Check its permissions and free space, then restart the node',
-      { directory },
-    );
+    const lacksSpace = error.code === 'full' && NO_SPACE_ERROR_CODES.has(Object(error.cause).code);
+    if (error.code === 'full' && !(lacksSpace && this.#mayRunUnlocked)) {
+      const advice = lacksSpace ? 'free some space' : 'check the limits on open files and memory';
+      throw new SmaltiError('STORAGE_FULL', `${problem}; ${advice}`, { ...facts, retryable: true });
+    }
+    if (!this.#mayRunUnlocked) throw unlockedError(directory, error.message);
   }
+}
+
+/** Returns the refusal to write to a directory that a second process could open too. */
+export function unlockedError(directory: string, why: string): SmaltiError {
+  const message =
+    `${directory} cannot be locked (${why}), so a second process could open it and corrupt its data. Remove that ` +
+    'cause. If nothing else can ever open the directory, you may instead set allowUnlockedDirectory ' +
+    '(--allow-unlocked-directory, or SMALTI_ALLOW_UNLOCKED_DIRECTORY=true)';
+  return new SmaltiError('STORAGE_ACCESS', message, { details: { directory } });
 }
 
 /** Closes a store whose error no longer matters. */

@@ -57,13 +57,17 @@ export class StoreDirectory {
   readonly #scheduler: Scheduler;
   readonly #isReadOnly: boolean;
 
-  /** @param isReadOnly is true for a tool that must not change the directory. */
+  /**
+   * @param isReadOnly is true for a tool that must not change the directory.
+   * @param mayRunUnlocked is the option `allowUnlockedDirectory`.
+   */
   constructor(
     ports: { readonly scheduler: Scheduler; readonly logger: Logger },
     disk: Disk,
     isReadOnly = false,
+    mayRunUnlocked = false,
   ) {
-    this.lock = new DirectoryLock(disk, isReadOnly ? null : ports.logger);
+    this.lock = new DirectoryLock(disk, isReadOnly ? null : ports.logger, mayRunUnlocked);
     this.#disk = disk;
     this.#scheduler = ports.scheduler;
     this.#isReadOnly = isReadOnly;

@@ -1,6 +1,6 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ClusterOverview, MEMBER_PROGRESS } from '@smalti/node/internal';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { ADMIN_ROUTES } from '../../src/http-routes/admin/route-table.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';

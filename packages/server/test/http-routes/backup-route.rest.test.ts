@@ -82,12 +82,13 @@ describe('GET /admin/backup', () => {
     }
   });
 
-  it('sends an older checkpoint with its age if none can be taken, unless fresh is true', async () => {
+  it('fails if no checkpoint can be taken, and sends an older one with its age only if fresh is false', async () => {
     checkpoints.taking = () => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
     expect((await ask()).status).toBe(504);
     await checkpoints.keep(filledMachine(3), 10);
+    expect((await ask()).status).toBe(504);
     const earliest = Date.now();
-    const response = await ask();
+    const response = await ask('?fresh=false');
     const { root } = await verified(response);
     expect(response.headers.get('smalti-stale')).toBe('true');
     const sentAt = root.time + Number(response.headers.get('smalti-age-ms'));

@@ -13,7 +13,7 @@ let redis: Redis;
 beforeAll(async () => {
   vi.spyOn(Date, 'now').mockImplementation(() => now() - behindMs);
   member = await openMember(
-    { redis: '127.0.0.1:0', logger: silentLogger, timing: { electionMinMs: 8_000 } },
+    { inMemory: true, redis: '127.0.0.1:0', logger: silentLogger, timing: { electionMinMs: 8_000 } },
     SERVER_NODE_DEPS,
   );
   redis = new Redis(member.node.resp);

@@ -11,7 +11,7 @@ type Write = (key: unknown, valueOrTtl: unknown, options?: { ttlMs?: number }) =
 
 /** Opens an in-memory member and a client that is connected to it, for the tests of one file. */
 export async function openMemberAndClient() {
-  const member = await openSmalti({ http: '127.0.0.1:0', logger });
+  const member = await openSmalti({ inMemory: true, http: '127.0.0.1:0', logger });
   const client = await connectSmalti(member.servers.http as string, { logger });
   const maps: ReplicatedMap<unknown> = Object.getPrototypeOf(member.map('any'));
   const spies = (['set', 'update', 'expire'] as const).map(

@@ -91,19 +91,22 @@ function confirmationIn(refusal: string): Settings {
 }
 
 export const SCENARIOS = {
-  'nodes that have lost all disks need a new confirmation for each empty cluster': withBackups(3, async (cluster) => {
-    await cluster.loseAllDisks();
-    cluster.checkRefused(/^ALREADY_BORN: .*smalti restore/);
-    const confirmation = confirmationIn(cluster.refusals);
-    await cluster.loseAllDisks(confirmation);
-    await cluster.writeAndBackUp();
-    // The confirmation stays in the manifest.
-    for (const id of cluster.ids) cluster.kill(id);
-    for (const id of cluster.ids) await cluster.boot(id, confirmation);
-    await cluster.untilLeader();
-    await cluster.loseAllDisks(confirmation);
-    cluster.checkRefused(/does not confirm these backups/);
-  }),
+  'nodes that have lost all disks need a new confirmation for each empty cluster': withBackups(
+    3,
+    async (cluster) => {
+      await cluster.loseAllDisks();
+      cluster.checkRefused(/^ALREADY_BORN: .*smalti restore/);
+      const confirmation = confirmationIn(cluster.refusals);
+      await cluster.loseAllDisks(confirmation);
+      await cluster.writeAndBackUp();
+      // The confirmation stays in the manifest.
+      for (const id of cluster.ids) cluster.kill(id);
+      for (const id of cluster.ids) await cluster.boot(id, confirmation);
+      await cluster.untilLeader();
+      await cluster.loseAllDisks(confirmation);
+      cluster.checkRefused(/does not confirm these backups/);
+    },
+  ),
 
   'a node does not bootstrap while its archive is down': withBackups(1, async (cluster) => {
     cluster.archive.isDown = true;
@@ -125,15 +128,20 @@ export const SCENARIOS = {
     const [original] = cluster.clusterIds;
     for (const id of cluster.ids) cluster.kill(id);
     cluster.wipe('n1');
-    const { promise, resolve: resume } = Promise.withResolvers<void>();
-    cluster.archive.pause = promise;
+    let resume = (): void => {};
+    cluster.archive.pause = new Promise((resolve) => {
+      resume = resolve;
+    });
     const { group } = await cluster.boot('n1', { bootstrap: true, peers: {} });
     await cluster.until('n1 lists the archive', () => cluster.archive.pausedListings > 0);
     for (const id of ['n2', 'n3']) await cluster.boot(id);
     await cluster.until('n1 is connected', () => group.status().bonds.length > 0);
     resume();
     await cluster.sleep(10_000);
-    check(cluster.refusals === '' && group.status().cluster === original, `n1 has not joined: ${cluster.refusals}`);
+    check(
+      cluster.refusals === '' && group.status().cluster === original,
+      `n1 has not joined: ${cluster.refusals}`,
+    );
   }),
 
   'init is refused beside backups, and the nodes keep waiting': withBackups(3, async (cluster) => {

@@ -27,7 +27,13 @@ it('nodes that have all lost their directories outlast a backup, and are rescued
   }
   const paths = cluster.nodes.map(({ location }) => realpathSync(location.data));
   for (const path of paths) rmSync(path, { recursive: true, maxRetries: 3 });
-  const late = await operator.run(['backup', join(cluster.directory, 'late.backup'), '--timeout', '2s']);
+  const late = await operator.run([
+    'backup',
+    join(cluster.directory, 'late.backup'),
+    '--allow-stale',
+    '--timeout',
+    '2s',
+  ]);
   expect(late.out).toContain('stale backup');
   for (const node of cluster.nodes) {
     await until('the node is not ready', async () => (await http(node.http, '/readyz')).status === 503);

@@ -210,7 +210,7 @@ it(
 it('a serverless function puts a job', async () => {
   const [HTTP, SMALTI_PASSWORD] = [`127.0.0.1:${await freePort()}`, 'a password for this test'];
   const worker = `import { openSmalti } from 'smalti';
-    const smalti = await openSmalti({ http: process.env.HTTP, password: process.env.SMALTI_PASSWORD });
+    const smalti = await openSmalti({ inMemory: true, http: process.env.HTTP, password: process.env.SMALTI_PASSWORD });
     console.log('ready');
     console.log((await smalti.queue('mails').take()).value.to);`;
   const node = run(worker, { HTTP, SMALTI_PASSWORD });

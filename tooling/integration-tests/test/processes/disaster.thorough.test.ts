@@ -48,30 +48,28 @@ it('an operator who follows the printed commands gets the data back, on three vo
   await writeAndBackUp(cluster, 'order');
   const { cluster: lost } = await first.status();
 
-  // A supervisor restarts the nodes on new disks, and the empty cluster adds its own backups to the archive.
+  // A supervisor restarts the nodes on new disks, and the one that would bootstrap refuses.
   await loseAllDisks(cluster);
   for (const node of cluster.nodes) node.launch();
-  const [, restore = ''] = await until('a node warns', () =>
-    /has started empty.*: smalti (restore [^"\n]*)/.exec(second.output),
+  const [, restore = ''] = await until('the founder refuses', () =>
+    /ALREADY_BORN .*: smalti (restore [^"\n]*)/.exec(first.output),
   );
   expect(restore).toContain(`--cluster ${lost}`);
-  await writeAndBackUp(cluster, 'mistake');
   await loseAllDisks(cluster);
 
   const restored = await operator.run(restore.split(' '), []);
   expect(restored.code, restored.error).toBe(0);
   const [, flags = ''] = /\n {2}smalti node (--id .*)\n/.exec(restored.out) ?? [];
   const [, made = ''] = /--cluster (\w+)/.exec(flags) ?? [];
-  for (const node of [first, third]) node.launch();
-  second.launch([...flags.split(' '), '--resp', second.resp, '--http', second.http]);
+  for (const node of [second, third]) node.launch();
+  first.launch([...flags.split(' '), '--resp', first.resp, '--http', first.http]);
   await until('all three vote', async () => {
     const statuses = await Promise.all(cluster.nodes.map((node) => node.status()));
     return statuses.every((status) => status.voter && status.cluster === made);
   });
   await cluster.ready();
   expect(await http(third.http, '/kv/order')).toMatchObject({ status: 200, body: 'paid' });
-  expect(await http(third.http, '/kv/mistake')).toMatchObject({ status: 404 });
-  expect(existsSync(join(second.location.data, 'restored'))).toBe(false);
+  expect(existsSync(join(first.location.data, 'restored'))).toBe(false);
 
   await second.kill();
   await writeAndBackUp(cluster, 'next');

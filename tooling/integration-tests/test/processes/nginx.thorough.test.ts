@@ -138,6 +138,7 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
       queries: { count: ({ counts }) => counts.get('all') },
     });
     await using member = await openSmalti({
+      inMemory: true,
       machine,
       password: PASSWORD,
       http: '127.0.0.1:0',

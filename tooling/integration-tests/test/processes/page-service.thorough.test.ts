@@ -25,7 +25,12 @@ it('the dashboard follows the calls, maps and tasks of a service', {
   ...needs('chromium'),
   timeout: 90_000,
 }, async () => {
-  await using node = await openSmalti({ machine: faultyService, http: '127.0.0.1:0', logger: silentLogger });
+  await using node = await openSmalti({
+    inMemory: true,
+    machine: faultyService,
+    http: '127.0.0.1:0',
+    logger: silentLogger,
+  });
   await using browser = await TestBrowser.open();
   const page = await browser.page(`http://${node.servers.http}/`);
   const cells = (table: string, name: string) => {
@@ -57,6 +62,7 @@ it('an operator reads rows, calls handlers and controls tasks', {
 }, async () => {
   const adminToken = 't'.repeat(32);
   await using node = await openSmalti({
+    inMemory: true,
     machine: board,
     adminToken,
     http: '127.0.0.1:0',

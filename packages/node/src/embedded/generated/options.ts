@@ -10,8 +10,12 @@ import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/op
 export interface MemberOptions extends ServerOptions {
   /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default. With `join` or `discover`, a process reuses the name that is stored in its data directory, so its address may change. */
   readonly id?: string;
-  /** The data directory. It is created if it is missing, and no other process may use it. Omit both `data` and `listen` to keep everything in memory. */
+  /** The data directory. It is created if it is missing, and no other process may use it. A process without it keeps everything in memory, and then needs `inMemory` to open a port or an archive. */
   readonly data: string;
+  /** Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. It cannot be combined with `data` or `listen`. */
+  readonly inMemory?: boolean;
+  /** Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data. */
+  readonly allowUnlockedDirectory?: boolean;
   /** The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port. */
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
@@ -58,6 +62,8 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveDays?: number;
   /** With the value 2, the group switches to layout 2 of the archive's objects even if the location has backups in layout 1. Releases up to 0.6.0 then refuse to restore from that location, so prefer a new one. Default: auto. */
   readonly archiveLayout?: 'auto' | '2';
+  /** Create an empty cluster although the archive has backups of an earlier one. The refusal prints the code, which is valid until the new cluster has made its first backup. */
+  readonly confirmEmptyStart?: string;
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
   /** Changes nothing, because a node always refuses a client's input that it cannot check against the call's schema. The value false is refused. */

@@ -1,5 +1,5 @@
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
-import { isSnapshotStateMachine, type Manifest, SmaltiError } from '@smalti/core';
+import { isSnapshotStateMachine, type Manifest } from '@smalti/core';
 import { decodeRoot } from '@smalti/core/checkpoint';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
@@ -10,9 +10,7 @@ import type { AdminDeps, AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */
 const MAX_CHECKPOINT_MS = 3_600_000;
-/**
- * How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election.
- */
+/** How long a backup waits for a majority by default. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
 /** How long a backup may make no progress, while its checkpoint is taken or while the checkpoint is read. */
 const STALL_MS = 60_000;
@@ -27,14 +25,13 @@ export const BACKUP_ROUTE: AdminRoute = {
   path: '/admin/backup',
   parameters: ['fresh', 'quorumTimeout'],
   answer:
-    'A [backup](backups.md#over-http) with everything that was acknowledged before the request. If no checkpoint can be taken, for example without a majority, the node sends an older checkpoint, with the headers `smalti-stale: true` and `smalti-age-ms`. With `?fresh=true` the request fails instead, and with `?fresh=false` the node sends its newest existing checkpoint at once. `timeout=MS` limits the time without progress (default 60000), and `quorumTimeout=MS` the wait for a majority (default 5000, or `timeout` with `fresh=true`). The headers `smalti-index`, `smalti-term` and `smalti-bytes` describe the checkpoint.',
+    'A [backup](backups.md#over-http) with everything that was acknowledged before the request. If no checkpoint can be taken, for example without a majority, the request fails. With `?fresh=false` the node sends its newest existing checkpoint at once, which can lack acknowledged writes, with the headers `smalti-stale: true` and `smalti-age-ms`. `timeout=MS` limits the time without progress (default 60000), and `quorumTimeout=MS` the wait for a majority (default 5000, or `timeout` with `fresh=true`). The headers `smalti-index`, `smalti-term` and `smalti-bytes` describe the checkpoint.',
   handle: sendBackup,
 };
 
 /**
- * Sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends
- * the newest existing one, with the headers `smalti-stale` and `smalti-age-ms`. `fresh=true` fails instead,
- * and `fresh=false` takes no checkpoint.
+ * Sends a checkpoint with everything that was acknowledged before the request, or fails. With `fresh=false`, it
+ * sends the newest existing one instead, with the headers `smalti-stale` and `smalti-age-ms`.
  */
 async function sendBackup(
   context: Context<HttpEnv>,
@@ -49,17 +46,9 @@ async function sendBackup(
   const quorumTimeoutMs = parseTimeout(context, MAX_CHECKPOINT_MS, quorumWaitMs, 'quorumTimeout');
   if (checkpoints === null) throw noCheckpointsError(service);
   const { signal } = context.req.raw;
-  const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
-  let stale = fresh === false;
-  try {
-    if (!stale) await checkpoints.take({ timeoutMs, quorumTimeoutMs, signal });
-  } catch (error) {
-    if (fresh === true || signal.aborted || !(error instanceof SmaltiError) || newest() === undefined)
-      throw error;
-    logger.warn('cannot take a checkpoint for a backup; sending an older one', { error });
-    stale = true;
-  }
-  const manifest = newest();
+  const stale = fresh === false;
+  if (!stale) await checkpoints.take({ timeoutMs, quorumTimeoutMs, signal });
+  const manifest = checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   if (manifest === undefined) {
     const text = 'this node has no agreed checkpoint yet: omit fresh=false, or try another node';
     throw new HttpError(404, 'NO_CHECKPOINT', text);
