@@ -167,17 +167,16 @@ describe('sharedSmalti', () => {
   it.each([
     ['another service', { machine: defineService({ name: 'test/other', state: {}, commands: { a() {} } }) }],
     ['the keyspace', {}],
-  ])('warns in production, without advising a restart, if the instance runs %s', async (_, first) => {
-    vi.stubEnv('NODE_ENV', 'production');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const warn = vi.fn();
+  ])('refuses a machine if the instance runs %s', async (_, first) => {
     const machine = defineService({ name: 'test/shared', state: {}, commands: { a() {} } });
     await using _instance = await sharedSmalti({ ...first, logger });
-    await sharedSmalti({ machine, logger: { warn } });
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/its own data directory$/)]);
+    await expect(sharedSmalti({ machine })).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      message: expect.stringMatching(/called with test\/shared.*its own data directory/),
+    });
   });
 
-  it('warns in production of an opener with another signature', async () => {
+  it('refuses an opener with another signature', async () => {
     vi.stubEnv('NODE_ENV', 'production');
     onTestFinished(() => void vi.unstubAllEnvs());
     const warn = vi.fn();
@@ -186,8 +185,12 @@ describe('sharedSmalti', () => {
     await using _instance = await sharedSmalti({ machine: opener(signature), logger });
     await sharedSmalti({ machine: opener(signature), logger: { warn } });
     expect(warn).not.toHaveBeenCalled();
-    await sharedSmalti({ machine: opener('test/other'), logger: { warn } });
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/its own data directory$/)]);
+    await expect(sharedSmalti({ machine: opener('test/other') })).rejects.toThrow(/its own data directory/);
+  });
+
+  it('does not take an unset data for the instance in memory', async () => {
+    await using _instance = await sharedSmalti();
+    await expect(sharedSmalti({ data: undefined as never })).rejects.toMatchObject({ code: 'BAD_OPTION' });
   });
 
   it('opens again after a failure', async () => {

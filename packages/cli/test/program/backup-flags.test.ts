@@ -178,6 +178,7 @@ describe('backup commands', () => {
   it.each([
     [['backup'], /missing required argument/],
     [['backup', ''], /FILE "": must be a non-empty string/],
+    [['backup', 'a', '--fresh', '--allow-stale'], /--allow-stale: cannot be combined with --fresh/],
     [['backup', 'a', 'b'], /too many arguments/],
     [['backup', 'a', '--http', 'nowhere'], /--http "nowhere": must be HOST:PORT/],
     [['backup', 'a', '--timeout', '0'], /--timeout "0": must be a duration/],

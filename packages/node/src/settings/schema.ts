@@ -178,12 +178,6 @@ export const SETTINGS = {
     type: booleanType,
     help: 'Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. It cannot be combined with `data` or `listen`.',
   },
-  allowUnlockedDirectory: {
-    flag: 'allow-unlocked-directory',
-    option: 'allowUnlockedDirectory',
-    type: booleanType,
-    help: 'Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data.',
-  },
   listen: {
     flag: 'listen',
     option: 'listen',
@@ -613,6 +607,12 @@ export const SETTINGS = {
     type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
     defaultText: '0',
     help: 'How long the start waits for another process to release the data directory, such as 1m. Set it if a process manager starts the new process before it stops the old one.',
+  },
+  allowUnlockedDirectory: {
+    flag: 'allow-unlocked-directory',
+    option: 'allowUnlockedDirectory',
+    type: booleanType,
+    help: 'Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data.',
   },
   timing: {
     fileKey: 'timing',

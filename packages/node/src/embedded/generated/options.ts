@@ -14,8 +14,6 @@ export interface MemberOptions extends ServerOptions {
   readonly data: string;
   /** Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. It cannot be combined with `data` or `listen`. */
   readonly inMemory?: boolean;
-  /** Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data. */
-  readonly allowUnlockedDirectory?: boolean;
   /** The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port. */
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
@@ -74,6 +72,8 @@ export interface MemberOptions extends ServerOptions {
   readonly actionDrainTimeoutMs?: number | string;
   /** How long the start waits for another process to release the data directory, such as 1m. Set it if a process manager starts the new process before it stops the old one. Default: 0. */
   readonly directoryTimeoutMs?: number | string;
+  /** Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data. */
+  readonly allowUnlockedDirectory?: boolean;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */
