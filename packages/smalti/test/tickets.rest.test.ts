@@ -37,7 +37,6 @@ const nodeOptions = (at: number) => ({
   key: 'the key of the ticket tests',
 });
 const member = await openSmalti({
-  inMemory: true,
   ...nodeOptions(0),
   ...served,
   redis: '127.0.0.1:0',
@@ -439,7 +438,7 @@ describe('a node', LONG_TIMEOUT, () => {
       commands: { supply: ({ items }) => void items.set('tea', true) },
       queries: { stock: ({ items }) => items.size },
     });
-    await using node = await openSmalti({ ...served, machine, plugins: { ticketValidator } });
+    await using node = await openSmalti({ ...served, inMemory: true, machine, plugins: { ticketValidator } });
     const open = (ticket: string) => connectSmalti(node.servers.http as string, { machine, ticket });
     await expect(open('other')).rejects.toThrow('unknown badge');
     await using reader = await open('queries');
@@ -451,7 +450,7 @@ describe('a node', LONG_TIMEOUT, () => {
   });
 
   it.each([
-    [{ http: '127.0.0.1:0', ticketKey: key }, /accepts tickets needs a password/],
+    [{ inMemory: true, http: '127.0.0.1:0', ticketKey: key }, /accepts tickets needs a password/],
     [{ ticketKey: 'short' }, /^ticketKey: must contain secrets/],
     [{ ticketAudience: 'a' }, /needs ticketKeyFile/],
     [{ ticketJwksUrl: 'https://127.0.0.1/', ticketAudience: 'a' }, /needs ticketIssuer/],
@@ -483,7 +482,12 @@ it(
   'a subject gets a share of the HTTP connections, which leaves room for the password',
   LONG_TIMEOUT,
   async () => {
-    await using node = await openSmalti({ ...served, ticketKeyFile, limits: { maxHttpConnections: 10 } });
+    await using node = await openSmalti({
+      ...served,
+      inMemory: true,
+      ticketKeyFile,
+      limits: { maxHttpConnections: 10 },
+    });
     const agent = new Agent({ keepAlive: true });
     onTestFinished(() => agent.destroy());
     const put = async (credential: string) => {

@@ -238,7 +238,14 @@ describe('--fresh', () => {
     }
     const { made, kept, layout } = await prepare(await createSettings({ fresh: true, nodes: 1 }));
     expect({ made, kept }).toEqual({ made: true, kept: [] });
-    const names = ['.gitignore', '.smalti-start.lock', 'admin.token', 'cluster.json', 'group.key', 'start.lock'];
+    const names = [
+      '.gitignore',
+      '.smalti-start.lock',
+      'admin.token',
+      'cluster.json',
+      'group.key',
+      'start.lock',
+    ];
     expect(readdirSync(data).sort()).toEqual(names);
     expect(readFileSync(layout.keyFile, 'utf8')).not.toBe('a key');
     expect(readFileSync(layout.tokenFile, 'utf8')).not.toBe('a token');

@@ -41,7 +41,11 @@ export async function refuseBuildOutput(directory: string, setting: string): Pro
 }
 
 /** Returns a warning if a directory that has data lies in a framework's build output, and otherwise null. */
-export async function buildOutputWarning(directory: string, setting: string, mountTable = MOUNT_TABLE): Promise<string | null> {
+export async function buildOutputWarning(
+  directory: string,
+  setting: string,
+  mountTable = MOUNT_TABLE,
+): Promise<string | null> {
   const risk = await describeRisk(directory, mountTable);
   if (risk === null) return null;
   return `${setting} ${directory} ${risk}: stop this process, move the directory out of the project, and set ${setting} to its absolute path`;

@@ -81,7 +81,10 @@ it.skipIf(process.platform === 'win32').each([
   ['', false],
 ])('with a bind mount at "%s", accepts the directory: %s', async (mount, isAccepted) => {
   const table = join(project, 'mountinfo');
-  writeFileSync(table, `36 35 98:0 /volume ${join(project, mount).replaceAll(' ', '\\040')} rw - ext4 /dev/sda1 rw\n`);
+  writeFileSync(
+    table,
+    `36 35 98:0 /volume ${join(project, mount).replaceAll(' ', '\\040')} rw - ext4 /dev/sda1 rw\n`,
+  );
   const warning = await buildOutputWarning(makeFolder('.next/my volume/data'), 'data', table);
   expect(warning === null).toBe(isAccepted);
 });

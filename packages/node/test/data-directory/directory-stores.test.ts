@@ -216,24 +216,30 @@ it.each([
   ['EACCES', false, 'STORAGE_ACCESS', 'denied'],
   ['ENOSPC', true, 'a warning', 'full'],
   ['EACCES', true, 'a warning', 'denied'],
-] as const)("%s from a plugin's lock, with allowUnlockedDirectory %s, results in %s", async (code, allowUnlockedDirectory, result, meaning) => {
-  const plugins = new NodePlugins({
-    logStore: (context) => {
-      // An assignment to the store's disk would replace only the store's own calls.
-      const lock = vi
-        .spyOn(Object.getPrototypeOf(context.disk) as typeof context.disk, 'lock')
-        .mockImplementation((path, done) =>
-          process.nextTick(done, new DiskError(meaning, path, code, { code })),
-        );
-      onTestFinished(() => lock.mockRestore());
-      return memoryStore(context);
-    },
-  });
-  const warn = vi.fn();
-  const platform = { ...nodePlatform({ logger: silentLogger }), logger: { ...silentLogger, warn } };
-  const opening = new DirectoryStores(data, plugins).openLog(platform, { node: toPeerId('n1'), allowUnlockedDirectory });
-  const message = expect.stringContaining(`cannot be locked (${code})`);
-  if (result !== 'a warning') return await expect(opening).rejects.toMatchObject({ code: result, message });
-  await opening;
-  expect(warn).toHaveBeenCalledWith(message, { directory: data });
-});
+] as const)(
+  "%s from a plugin's lock, with allowUnlockedDirectory %s, results in %s",
+  async (code, allowUnlockedDirectory, result, meaning) => {
+    const plugins = new NodePlugins({
+      logStore: (context) => {
+        // An assignment to the store's disk would replace only the store's own calls.
+        const lock = vi
+          .spyOn(Object.getPrototypeOf(context.disk) as typeof context.disk, 'lock')
+          .mockImplementation((path, done) =>
+            process.nextTick(done, new DiskError(meaning, path, code, { code })),
+          );
+        onTestFinished(() => lock.mockRestore());
+        return memoryStore(context);
+      },
+    });
+    const warn = vi.fn();
+    const platform = { ...nodePlatform({ logger: silentLogger }), logger: { ...silentLogger, warn } };
+    const opening = new DirectoryStores(data, plugins).openLog(platform, {
+      node: toPeerId('n1'),
+      allowUnlockedDirectory,
+    });
+    const message = expect.stringContaining(`cannot be locked (${code})`);
+    if (result !== 'a warning') return await expect(opening).rejects.toMatchObject({ code: result, message });
+    await opening;
+    expect(warn).toHaveBeenCalledWith(message, { directory: data });
+  },
+);

@@ -149,7 +149,7 @@ describe('smalti backup', () => {
     expect((await run({ force: true })).out).toContain('  index   8, term 3\n');
   });
 
-  it('prefers a node with a majority, and otherwise takes the newest checkpoint and states its age', async () => {
+  it('prefers a node with a majority, and otherwise fails, unless the newest checkpoint is asked for', async () => {
     const noMajority = (): Promise<void> => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
     const [behind, group] = [new TestCheckpoints(), new FakeGroup()];
     await behind.keep(filledMachine(3), 5);
@@ -165,10 +165,11 @@ describe('smalti backup', () => {
     expect([current.index, current.stale]).toEqual([42, undefined]);
 
     checkpoints.taking = noMajority;
-    const { code, out, error } = await run({ http, json: true, force: true });
+    const { code, out, error } = await run({ http, allowStale: true, json: true, force: true });
     expect([code, JSON.parse(out)]).toMatchObject([0, { index: 42, stale: true, ageMs: expect.any(Number) }]);
     expect(error).toMatch(/warning: this backup is \d+ h \d+ min old: .* after index 42 .*no majority/);
-    expect(await run({ http, fresh: true, force: true })).toMatchObject({ code: 1, out: '' });
+    const refusal = { code: 1, out: '', error: expect.stringMatching(/no majority\. --allow-stale accepts/) };
+    for (const fresh of [false, true]) expect(await run({ http, fresh, force: true })).toMatchObject(refusal);
     await cutOff.close(10);
   });
 

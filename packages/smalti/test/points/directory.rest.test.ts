@@ -192,8 +192,8 @@ it('a start or a close that fails at any point reports the cause, and releases e
     const run = new Run({ [point]: fail });
     const error = await run.openAndClose();
     // The record of the last start only shortens the next one, and the second lock only decides between
-    // simultaneous starts.
-    if (/(last-open|lock-smalti-node)$/.test(point)) expect(error, point).toBeNull();
+    // simultaneous starts. The node does not need its .gitignore.
+    if (/(last-open|lock-smalti-node|gitignore)$/.test(point)) expect(error, point).toBeNull();
     else
       expect(error, point).toMatchObject({
         code: expect.stringMatching(/^(STORAGE|MACHINE)_/),
