@@ -41,9 +41,9 @@ export interface SocketIoAdapterOptions {
    * on a client, and no limit on a member.
    *
    * The messages of the namespaces that share topics are published twice, and reach every server that has any
-   * such namespace. The shared topics need a ticket for all namespaces, such as one with the prefix `socket.io#/`. If a client's
-   * ticket grants only some namespaces, raise this option so that none has to share. A value of 512 can use
-   * all of the client's 1,024 subscriptions.
+   * such namespace. The shared topics need a ticket for all namespaces, such as one with the prefix
+   * `socket.io#/`. If a client's ticket grants only some namespaces, raise this option so that none has to
+   * share. A value of 512 can use all of the client's 1,024 subscriptions.
    */
   readonly maxOwnTopics?: number;
   /**

@@ -55,7 +55,8 @@ const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 /**
  * Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. Pass
  * the same `machine` as on the nodes. The nodes check the input of clients, and limit the time of their
- * queries. Input that they cannot check fails with `BAD_OPTION`: see [state machines](docs/reference/machines.md).
+ * queries. Input that they cannot check fails with `BAD_OPTION`: see
+ * [state machines](docs/reference/machines.md).
  */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],

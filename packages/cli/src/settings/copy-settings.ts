@@ -103,8 +103,9 @@ function parseDatabase({ pathname, searchParams }: URL): number | null {
 }
 
 /**
- * Describes a part that the copy cannot honour, such as `?ssl=true`; null if there is none. The result repeats
- * no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or `?`.
+ * Describes a part that the copy cannot honour, such as `?ssl=true`; null if there is none. The result
+ * repeats no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or
+ * `?`.
  */
 function describeUnusedPart({ searchParams, hash, username, password }: URL): string | null {
   if ([...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name)))

@@ -3,8 +3,9 @@ import type { PluginDescriptor } from './descriptor.ts';
 /**
  * The rights of a ticket's holder. Everything that is not granted is denied.
  *
- * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. `issueTicket` takes a prefix as `{ prefix }` instead. Locks, job queues and
- * rate limiters each have their own namespace, whereas collections and topics share one.
+ * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. `issueTicket` takes a
+ * prefix as `{ prefix }` instead. Locks, job queues and rate limiters each have their own namespace, whereas
+ * collections and topics share one.
  *
  * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not
  * granted fails with `DENIED`. A read also fails with `DENIED` if its result is not split into pages, and the
@@ -71,8 +72,8 @@ export interface TicketGrants {
    * The names of the commands that the holder may send to a service, or to a machine from `defineMachine`. No
    * client can call an internal command or an action, even with `all` or a password.
    *
-   * A command or query without a schema takes no input from a ticket holder. The calls of a hand-written machine have no names, so they need the grant
-   * `commands` or `queries`.
+   * A command or query without a schema takes no input from a ticket holder. The calls of a hand-written
+   * machine have no names, so they need the grant `commands` or `queries`.
    *
    * If a service's handler throws, the holder gets `REJECTED` with the reason `exception`, but not the
    * exception's text, which the node logs. The messages of `reject` and of a schema's issues do reach the

@@ -13,8 +13,8 @@ export const CallFlag = {
   outside: 2,
   limited: 4,
   /**
-   * The input of an HTTP request or a ticket holder stands for no input if the handler has no schema. Release 0.6.0 sets this flag for every
-   * body, and its leader then replaces any input with `undefined`.
+   * The input of an HTTP request or a ticket holder stands for no input if the handler has no schema. Release
+   * 0.6.0 sets this flag for every body, and its leader then replaces any input with `undefined`.
    */
   emptyInput: 8,
   resent: 16,

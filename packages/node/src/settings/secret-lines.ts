@@ -75,7 +75,9 @@ export function describeWeakLine(text: string, kind: SecretKind): string | null 
   return describeWrapping(lines.map(({ line }) => line.replace(/^["']|["']$/g, '')));
 }
 
-/** Describes the lines that are probably not read as their author intended. The result never shows a secret. */
+/**
+ * Describes the lines that are probably not read as their author intended. The result never shows a secret.
+ */
 export function secretWarnings(text: string, kind: SecretKind): string[] {
   return parseLines(text, kind).flatMap(({ name, line, bare, isComment }) => {
     if (isComment)

@@ -17,7 +17,8 @@ export class InputChecker {
    * Returns the call to run. The call of a hand-written machine is returned as it is.
    *
    * @param given the input before the client's schema, if the client has sent it.
-   * @throws SmaltiError `BAD_OPTION` or `ENCODING`, and `DENIED` for a ticket holder's input without a schema.
+   * @throws SmaltiError `BAD_OPTION` or `ENCODING`, and `DENIED` for a ticket holder's input without a
+   * schema.
    */
   checked(
     kind: 'command' | 'query',

@@ -29,8 +29,8 @@ export class UpgradableRequest extends IncomingMessage {
 }
 
 /**
- * Checks the host and the origin of WebSocket requests, and passes them to the client endpoint, whose code is loaded on
- * the first such request.
+ * Checks the host and the origin of WebSocket requests, and passes them to the client endpoint, whose code is
+ * loaded on the first such request.
  */
 export class ClientUpgrades {
   readonly #service: NodeService;
