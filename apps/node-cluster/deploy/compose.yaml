@@ -37,6 +37,7 @@ x-node: &node
   environment:
     - SMALTI_PASSWORD
     - SMALTI_ARCHIVE
+    - SMALTI_CONFIRM_EMPTY_START
     - AWS_ACCESS_KEY_ID
     - AWS_SECRET_ACCESS_KEY
     - AWS_SESSION_TOKEN

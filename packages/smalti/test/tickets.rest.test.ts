@@ -404,6 +404,7 @@ describe('a node', LONG_TIMEOUT, () => {
       const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}/`;
       await using node = await openSmalti({
         ...served,
+        inMemory: true,
         ticketJwksUrl: `${issuer}keys`,
         ticketIssuer: issuer,
         ticketAudience: 'shop',
