@@ -278,8 +278,11 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   BAD_PROOF: {
     about: 'connections',
-    meaning: 'The two nodes are in the same group, but have no key in common.',
-    advice: 'Give both the same key file. It can hold several keys.',
+    meaning:
+      'The two nodes are in the same group, but have no key in common, or a proxy between them terminates TLS.',
+    advice:
+      'Give both the same key file. It can hold several keys. Let a proxy forward TCP, or give all nodes ' +
+      '`--plaintext-peers`.',
   },
   WRONG_CLUSTER: {
     about: 'connections',
@@ -302,8 +305,11 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   VERSION_MISMATCH: {
     about: 'connections',
-    meaning: 'The two nodes have no protocol version in common.',
-    advice: 'Upgrade the older node, through a release that supports both versions.',
+    meaning:
+      'The two nodes have no protocol version in common, or something between them blocks their encryption.',
+    advice:
+      'Upgrade the older node, through a release that supports both versions. If the message says ' +
+      '`is not encrypted`, let the proxy forward TCP, or give all nodes `--plaintext-peers`.',
   },
   BAD_HANDSHAKE: {
     about: 'connections',
