@@ -28,10 +28,10 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * `http`, `redis` or an archive, a missing `data` is refused too, unless `inMemory` is true.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a
- *   `STORAGE_*` code if the data directory cannot be used, `ALREADY_BORN` or `ARCHIVE_FAILED` if a new cluster would
- *   start beside backups or an unreadable archive, or `ABORTED` if `signal` aborts. After an error,
- *   nothing is left open. As an exception, an aborted start keeps its directory and ports until a pending
- *   `open` of the state machine has settled.
+ *   `STORAGE_*` code if the data directory cannot be used, `ALREADY_BORN` or `ARCHIVE_FAILED` if a new
+ *   cluster would start beside backups or an unreadable archive, or `ABORTED` if `signal` aborts. After an
+ *   error, nothing is left open. As an exception, an aborted start keeps its directory and ports until a
+ *   pending `open` of the state machine has settled.
  * @example
  * ```ts
  * import { openSmalti } from 'smalti';

@@ -15,7 +15,9 @@ import { locationForCommand } from './open-archive.ts';
 
 /** How long a node tries to list its archive before it gives up bootstrapping. */
 const LISTING_TIMEOUT_MS = 30_000;
-/** How long a refusal waits for the times and hosts of the backups, which are slower to read than their ids. */
+/**
+ * How long a refusal waits for the times and hosts of the backups, which are slower to read than their ids.
+ */
 const DETAILS_TIMEOUT_MS = 3_000;
 /**
  * The peer address that a restored node with a key and without a peer port is recorded with. Nothing listens
@@ -33,8 +35,8 @@ export interface Founding {
 }
 
 /**
- * Resolves if the archive has no backups, or if the setting `confirmEmptyStart` confirms exactly those that it
- * has.
+ * Resolves if the archive has no backups, or if the setting `confirmEmptyStart` confirms exactly those that
+ * it has.
  * @throws SmaltiError `ALREADY_BORN`; `ARCHIVE_FAILED` if the archive cannot be listed.
  */
 export async function refuseEarlierBackups(founding: Founding, signal: AbortSignal): Promise<void> {

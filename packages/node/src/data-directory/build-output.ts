@@ -1,7 +1,7 @@
 /** Detects a directory with data inside a folder that a framework's build replaces. */
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { UsageError } from '../settings/usage-error.ts';
+import { SmaltiError } from '@smalti/core';
 import { exists } from './create.ts';
 
 interface BuildOutput {
@@ -31,13 +31,13 @@ const BUILD_OUTPUTS: readonly BuildOutput[] = [
  * Refuses a directory in a framework's build output. Call it before the directory is created, because an
  * existing one is only warned of.
  * @param setting the name of the option or flag that gave the directory.
- * @throws UsageError.
+ * @throws SmaltiError `BAD_OPTION`.
  */
 export async function refuseBuildOutput(directory: string, setting: string): Promise<void> {
   const risk = await describeRisk(directory, MOUNT_TABLE);
   if (risk === null) return;
-  const rule = `${risk}: give an absolute path outside the project, or mount a volume there`;
-  throw new UsageError(setting, directory, rule);
+  const message = `${setting} ${directory} ${risk}: give an absolute path outside the project, or mount a volume there`;
+  throw new SmaltiError('BAD_OPTION', message, { outcome: 'not-applied', details: { directory } });
 }
 
 /** Returns a warning if a directory that has data lies in a framework's build output, and otherwise null. */

@@ -69,7 +69,8 @@ export function memberSettings(
 
 /**
  * Clients and backups expect that acknowledged writes outlast a restart, so a member that has either must ask
- * for memory by name. A member with peers never may: a voter that forgets its log can lose the group's writes.
+ * for memory by name. A member with peers never may: a voter that forgets its log can lose the group's
+ * writes.
  */
 function checkMemory(source: SettingsSource, hasData: boolean): void {
   const { inMemory, http, resp, archive, plugins } = source.values();

@@ -22,7 +22,9 @@ export interface NodeDeps {
    * does not watch the process's memory, and terminates an endless handler only if it gets a `watchdog` here.
    */
   readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'watchdog'>;
-  /** Lets the node create a cluster beside backups. `smalti restore` cannot fill the stores of a test cluster. */
+  /**
+   * Lets the node create a cluster beside backups. `smalti restore` cannot fill the stores of a test cluster.
+   */
   readonly ignoresEarlierBackups?: boolean;
   /** The heap that a node with `ports` watches in place of the process's memory. */
   readonly heap?: Heap;

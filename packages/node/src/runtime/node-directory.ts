@@ -3,7 +3,7 @@ import { ignoreInGit } from '@smalti/platform-node/internal';
 import type { JoinOptions, Platform } from '@smalti/raft';
 import { refuseAbandoned } from '../data-directory/abandoned-marker.ts';
 import { buildOutputWarning, refuseBuildOutput } from '../data-directory/build-output.ts';
-import { checkDirectory } from '../data-directory/create.ts';
+import { checkDirectory, exists } from '../data-directory/create.ts';
 import { DiskMeter } from '../data-directory/disk-meter.ts';
 import { LastStartRecord } from '../data-directory/last-start.ts';
 import { isOwnName, showsNodeDirectory } from '../data-directory/layout.ts';
@@ -53,7 +53,9 @@ export class NodeDirectory {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
     await watch.during(checkDirectory(settings.data, dataName));
-    const names = await watch.during(listDirectory(settings.data, dataName));
+    const names = (await watch.during(exists(settings.data)))
+      ? await watch.during(listDirectory(settings.data, dataName))
+      : [];
     this.#wasEmpty = names.length === 0;
     if (!settings.ephemeral && !names.some(showsNodeDirectory))
       await watch.during(refuseBuildOutput(settings.data, dataName));

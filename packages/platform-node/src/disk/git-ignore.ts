@@ -5,8 +5,8 @@ import { PRIVATE_FILE } from './private-modes.ts';
 export const GIT_IGNORE_FILE = '.gitignore';
 
 /**
- * Makes git ignore a whole folder, so that `git add -A` stages neither data nor keys. An existing file is kept.
- * It never rejects, because a full or read-only disk must still open.
+ * Makes git ignore a whole folder, so that `git add -A` stages neither data nor keys. An existing file is
+ * kept. It never rejects, because a full or read-only disk must still open.
  */
 export async function ignoreInGit(folder: string): Promise<void> {
   const content = '# Smalti keeps private data here.\n*\n';

@@ -77,8 +77,8 @@ function lockNothing(_path: string, done: DiskCallback<DiskLock>): void {
 }
 
 /**
- * A directory counts as empty although it has these names. File systems such as ext4 have `lost+found` in their
- * root.
+ * A directory counts as empty although it has these names. File systems such as ext4 have `lost+found` in
+ * their root.
  */
 const UNLISTED_NAMES = ['lost+found', GIT_IGNORE_FILE];
 

@@ -211,13 +211,14 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly bootstrap?: boolean;
   /**
-   * Decides whether this node may create an empty cluster. Reject if an earlier cluster has left data, such as
-   * backups. The node calls it just before it would bootstrap, and waits for it. A node that joins or restarts
-   * never calls it. Default: none.
+   * Decides whether this node may create an empty cluster. Reject if an earlier cluster has left data, such
+   * as backups. The node calls it just before it would bootstrap, and waits for it. A node that joins or
+   * restarts never calls it. Default: none.
    *
    * After a rejection, the group fails with that error if it is a `SmaltiError`, and otherwise with
-   * `ALREADY_BORN`. If the node that receives `members.init` is refused, only that call fails. `signal` aborts
-   * when the answer is no longer needed, for example because a member of an existing cluster has made contact.
+   * `ALREADY_BORN`. If the node that receives `members.init` is refused, only that call fails. `signal`
+   * aborts when the answer is no longer needed, for example because a member of an existing cluster has made
+   * contact.
    */
   readonly checkBootstrap?: (signal: AbortSignal) => Promise<void>;
   /**

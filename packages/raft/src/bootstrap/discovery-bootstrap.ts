@@ -300,8 +300,8 @@ export class DiscoveryBootstrap {
   }
 
   /**
-   * The node that bootstraps runs `checkBootstrap` too, and stops if it is refused. This earlier check returns
-   * the refusal to the caller of `init` instead, and leaves all nodes running.
+   * The node that bootstraps runs `checkBootstrap` too, and stops if it is refused. This earlier check
+   * returns the refusal to the caller of `init` instead, and leaves all nodes running.
    */
   #checkPermission(permission: InitPermission): void {
     const { checkBootstrap } = this.#options;

@@ -60,7 +60,8 @@ export class DirectoryLock {
    * because a plugin may demand an empty directory.
    * @param open opens the store on the given disk. It is called a second time if the holder of the lock
    * cannot be identified otherwise.
-   * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`, `STORAGE_FAILED`, `STORAGE_FULL`, or the error of `open`.
+   * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`, `STORAGE_FAILED`, `STORAGE_FULL`, or the error of
+   * `open`.
    */
   async openStore<Store extends Closable>(
     isUsed: boolean,

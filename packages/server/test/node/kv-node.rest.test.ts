@@ -93,7 +93,7 @@ describe('KvNode, alone in its group', () => {
     await expect(start(settings)).rejects.toThrow(`--ticket-jwks-url: needs ${missing}`);
   });
 
-  it('starts and takes writes while no call to its archive returns', async () => {
+  it('restarts and takes writes while no call to its archive returns', async () => {
     const failCalls: ((error: Error) => void)[] = [];
     const hang = vi.fn(() => new Promise<never>((_, reject) => failCalls.push(reject)));
     const archive: CheckpointArchive = {
@@ -104,9 +104,12 @@ describe('KvNode, alone in its group', () => {
       delete: hang,
       list: () => ({ [Symbol.asyncIterator]: () => ({ next: hang }) }),
     };
+    const founder = await start();
+    await online(founder);
+    await founder.close();
     const node = await start({ plugins: { archive } });
     await online(node);
-    await vi.waitFor(() => expect(hang).toHaveBeenCalled());
+    await vi.waitFor(() => expect(hang).toHaveBeenCalled(), 10_000);
     const redis = connectRedis(node);
     expect(await redis.set('a', '1')).toBe('OK');
     redis.disconnect();

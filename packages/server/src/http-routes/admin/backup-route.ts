@@ -30,8 +30,8 @@ export const BACKUP_ROUTE: AdminRoute = {
 };
 
 /**
- * Sends a checkpoint with everything that was acknowledged before the request, or fails. With `fresh=false`, it
- * sends the newest existing one instead, with the headers `smalti-stale` and `smalti-age-ms`.
+ * Sends a checkpoint with everything that was acknowledged before the request, or fails. With `fresh=false`,
+ * it sends the newest existing one instead, with the headers `smalti-stale` and `smalti-age-ms`.
  */
 async function sendBackup(
   context: Context<HttpEnv>,
