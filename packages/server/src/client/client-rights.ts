@@ -97,16 +97,22 @@ export class ClientRights {
     return call;
   }
 
+  /** True if the client has a ticket, but this node has not applied the activation that scopes its keys. */
+  get keepsPlainKeys(): boolean {
+    const { service, group } = this.#context;
+    return this.#ticket !== null && usesKeyspace(service) && readBriefStatus(group).activation.inForce === 0;
+  }
+
   /**
    * Returns a decoded call with deduplication keys that are private to the ticket's holder. Until the
    * activation, the keys stay as they are, because nodes of release 0.8.0 leave them so too.
    * @throws SmaltiError `COMMAND_TOO_LARGE`
    */
   scoped<Call>(call: Call): Call {
-    const { service, group, maxCommandBytes } = this.#context;
+    const { service, maxCommandBytes } = this.#context;
     if (this.#ticket === null || !usesKeyspace(service)) return call;
     const operation = call as KvCommand | KvQuery;
-    if (dedupKeysOf(operation).length === 0 || readBriefStatus(group).activation.inForce === 0) return call;
+    if (dedupKeysOf(operation).length === 0 || this.keepsPlainKeys) return call;
     return withScopedDedupKeys(operation, this.#ticket.principal, maxCommandBytes) as Call;
   }
 

@@ -2,7 +2,7 @@ import type { KvCommand, KvQuery } from '@smalti/keyspace';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClientRights } from '../../src/client/client-rights.ts';
 import { dedupKeysOf, withScopedDedupKeys } from '../../src/shares/scoped-dedup-keys.ts';
-import { member, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';
+import { member, outcomeOf, RawClient, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';
 
 useMember();
 
@@ -41,3 +41,25 @@ it.each([
   vi.spyOn(endpoint, 'group', 'get').mockReturnValueOnce({ status: () => status } as never);
   expect(dedupKeysOf(rights.scoped(find))).toEqual(isScoped ? keysFor(find) : ['export']);
 });
+
+it.each([
+  ['a ticket', 0, false, 'closing OFFLINE'],
+  ['a ticket', 0, true, 'ok'],
+  ['a ticket', 6, false, 'ok'],
+  ['the password', 0, false, 'ok'],
+])(
+  'a client with %s, at the activation %i, of a node that is online (%s): %s',
+  async (given, inForce, isOnline, outcome) => {
+    const group = {
+      handle: member.group.handle.bind(member.group),
+      status: () => ({ ...member.group.status(), activation: { inForce, newest: 6 } }),
+      when: {
+        reaches: async () => {},
+        online: () => (isOnline ? Promise.resolve() : Promise.reject(new Error('timed out'))),
+      },
+    };
+    const endpoint = Object.assign(testEndpoint(), { group });
+    const ticket = given === 'a ticket' ? ticketFor({ put: ['exports'] }) : undefined;
+    expect((await RawClient.connect(ticket, endpoint)).replies.map(outcomeOf)).toEqual([outcome]);
+  },
+);
