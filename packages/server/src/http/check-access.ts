@@ -24,9 +24,10 @@ export function checkAccess(
   adminToken: string | null,
 ): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
-    const { remoteAddress } = context.env.incoming.socket;
-    const host = context.req.header('host') ?? '';
-    const isKeptOut = access.keepsOut(remoteAddress);
+    const { socket, headers } = context.env.incoming;
+    // Only these headers have the host that the server supplies for HTTP/1.0.
+    const { host = '' } = headers;
+    const isKeptOut = access.keepsOut(socket.remoteAddress);
     const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(host);
     const { method, path } = context.req;
     if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return await next();

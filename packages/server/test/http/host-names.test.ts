@@ -1,5 +1,7 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { silentLogger } from '@smalti/core';
 import { Access } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -68,6 +70,15 @@ describe('a node without a password', () => {
       ask('PUT', '/kv/a', { host, authorization: 'Bearer another-token' }),
     ]);
     expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 200, 204, 403]);
+  });
+
+  it.each([
+    ['GET /kv/a HTTP/1.0', 404],
+    ['GET /kv/a HTTP/1.0\r\nhost: page.example', 403],
+  ])('answers %j with %i', async (head, status) => {
+    const socket = connect((await serve()).port, '127.0.0.1');
+    socket.write(`${head}\r\n\r\n`);
+    expect((await text(socket)).split(' ')[1]).toBe(String(status));
   });
 
   it('refuses a client under a foreign host name, and gives it the remedy', async () => {
