@@ -137,7 +137,8 @@ abstract class KeyvStore extends EventEmitter {
     else
       await this.#mapFor(key).set(key, value, {
         ...this.#calls.options,
-        ...(ttlMs <= MAX_TTL_MS && { ttlMs }),
+        // The map refuses a TTL that is not a number.
+        ...(ttlMs > MAX_TTL_MS ? {} : { ttlMs }),
       });
     return true;
   }

@@ -216,3 +216,11 @@ describe('SmaltiKeyvStore', () => {
     );
   });
 });
+
+it.each([Number.NaN, '1h'])('refuses the TTL %s, which would otherwise never expire', async (ttl) => {
+  for (const [, smalti] of sides) {
+    const [store, key] = [new SmaltiKeyv5Store(smalti), randomUUID()];
+    await expect(store.set(key, 'a', ttl as number)).rejects.toMatchObject({ code: 'BAD_OPTION' });
+    expect(await store.has(key)).toBe(false);
+  }
+});
