@@ -55,3 +55,10 @@ it("a user's text can neither start a line on the console nor control a terminal
   expect(output).toMatch(/^x%1B\[2J%0Aforged/);
   expect(output).not.toMatch(/^forged|[^\n -~]/m);
 });
+
+it("a program's own logger gets the escaped message, and the fields as they are", async () => {
+  const [warn, error] = [vi.fn(), new Error('a\nb')];
+  const { logger } = await hostPlatform({ warn }, undefined);
+  logger.warn('a\nb', { error });
+  expect(warn.mock.calls).toEqual([['a%0Ab', { error }]]);
+});

@@ -1,3 +1,4 @@
+import { Console } from 'node:console';
 import { inspect } from 'node:util';
 import { type LogFields, type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import { printable } from './printable.ts';
@@ -33,13 +34,18 @@ export function adaptLogger(logger: FieldsFirstLogger): Logger {
 /** Prints fields on one line, except for multi-line values such as stack traces. */
 const INSPECT_OPTIONS = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 
+/**
+ * Returns the text that follows a message. A user's text can be in the stack of an error, whose lines are
+ * therefore indented.
+ */
+function formatFields(fields: LogFields): string {
+  if (Object.keys(fields).length === 0) return '';
+  return ` ${inspect(fields, INSPECT_OPTIONS).split('\n').map(printable).join('\n  ')}`;
+}
+
 function createStderrLogger(common: LogFields): Logger {
   const write = (level: string, message: string, fields?: LogFields): void => {
-    const all = { ...common, ...fields };
-    const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECT_OPTIONS)}`;
-    // A user's text can be in the message, and in the stack of an error, whose lines are therefore indented.
-    const details = more.split('\n').map(printable).join('\n  ');
-    process.stderr.write(`smalti ${level}: ${printable(message)}${details}\n`);
+    process.stderr.write(`smalti ${level}: ${printable(message)}${formatFields({ ...common, ...fields })}\n`);
   };
   return {
     debug: () => {},
@@ -171,6 +177,9 @@ function wrapLogger(target: Methods, bound: LogFields): Logger {
  * too, but also `log`.
  */
 function chooseCallConvention(target: Methods): (message: string, fields: LogFields) => unknown[] {
+  // A console would print the text of an error as it is, and take a % in the message for a placeholder.
+  if (Object.is(target, console) || target instanceof Console)
+    return (message, fields) => [message + formatFields(fields)];
   if (hasMethod(target, 'with') || !hasMethod(target, 'child')) {
     return (message, fields) => (Object.keys(fields).length === 0 ? [message] : [message, fields]);
   }

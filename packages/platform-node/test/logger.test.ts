@@ -117,3 +117,11 @@ it("escapes a user's text, so that it can neither start a line nor control a ter
   toLogger({ warn }).warn('a\nb');
   expect(warn.mock.calls).toEqual([['a\\nb']]);
 });
+
+it("escapes a user's text on the console too, also in an error", () => {
+  const text = 'x%c\x1b[2J\r\nforged';
+  const { lines, stream } = capture();
+  toLogger(new Console(stream)).warn(text, { error: new Error(text), index: 7 });
+  expect(lines.join()).toMatch(/^x%c\\u001b.*index: 7/s);
+  expect(lines.join()).not.toMatch(/^forged|[^\n -~]/m);
+});

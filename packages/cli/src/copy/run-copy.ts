@@ -3,6 +3,7 @@ import { findNodes } from '../requests/find-nodes.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import { redisFailure } from '../requests/redis-socket.ts';
 import type { CopySettings } from '../settings/copy-settings.ts';
+import { jsonText, printable } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { type CopySide, copyDatabases, fetchServerInfo } from './copy-databases.ts';
@@ -181,12 +182,12 @@ function report(
     key: each.key && Buffer.from(each.key, 'latin1').toString(),
   }));
   if (json) {
-    output.out(`${JSON.stringify({ copied, problems, notes }, null, 2)}\n`);
+    output.out(jsonText({ copied, problems, notes }));
   } else {
     output.out(`copied ${copied} keys to ${target}${problems.length > 0 ? ', with these problems:' : ''}\n`);
     for (const { db, key, reason } of problems) {
       const place = (db === null ? '' : `db ${db}`) + (key === null ? '' : `, key ${JSON.stringify(key)}`);
-      output.out(`  ${place === '' ? '' : `${place}: `}${reason}\n`);
+      output.out(`  ${printable(place === '' ? reason : `${place}: ${reason}`)}\n`);
     }
     for (const note of notes) output.error(`note: ${note}\n`);
   }

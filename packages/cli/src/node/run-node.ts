@@ -1,9 +1,8 @@
-import { type AnyStateMachine, type LogFields, type Logger, SmaltiError } from '@smalti/core';
+import { type AnyStateMachine, type Logger, SmaltiError } from '@smalti/core';
 import {
   checkEnvironment,
   type GroupKeys,
   KvNode,
-  type LogLevel,
   type NodeDeps,
   type NodeEvents,
   openTelemetryOfProcess,
@@ -13,15 +12,15 @@ import {
   refuseWeakKey,
   startWhenDirectoryIsFree,
 } from '@smalti/node/internal';
-import { adaptLogger, nodeClock } from '@smalti/platform-node';
+import { nodeClock } from '@smalti/platform-node';
 import { DEFAULT_ACTION_DRAIN_MS } from '@smalti/raft/internal';
-import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
 import { fatalErrorLine } from '../settings/config-module.ts';
 import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
 import { ExitCode, errorLine, exitCodeOf } from '../terminal/output.ts';
 import { openStatusLine } from '../terminal/status-line.ts';
 import { DemoMode } from './demo-mode.ts';
+import { jsonLogger } from './json-logger.ts';
 import { NodeSignals } from './node-signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
@@ -58,7 +57,7 @@ export async function runNodeProcess(
   const lines = {
     write: statusLine === undefined ? write : (line: string) => statusLine.printAbove(() => write(line)),
   };
-  const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
+  const logger: Logger = jsonLogger(settings.logLevel, { node: settings.id }, lines);
   const reporter = new StartupReporter(logger, statusLine);
   const signals = new NodeSignals();
   for (const warning of warnings) logger.warn(warning);
@@ -199,9 +198,4 @@ function reportFailure(error: unknown, output: LineWriter): number {
   output.write(line);
   sendToParent({ type: 'failed', line: line.trim() });
   return exitCodeOf(error);
-}
-
-/** Returns a logger that writes one line of JSON per event. */
-function pinoLogger(level: LogLevel, fields: LogFields, output: Pick<LogOutput, 'write'>): Logger {
-  return adaptLogger(pino({ level, base: { ...fields } }, output));
 }

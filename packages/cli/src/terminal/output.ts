@@ -1,4 +1,5 @@
 import { SmaltiError } from '@smalti/core';
+import { printable } from './format.ts';
 import type { StatusLine } from './status-line.ts';
 
 /** The exit codes of the process. */
@@ -35,5 +36,5 @@ export function exitCodeOf(error: unknown): number {
 /** Formats an error as one line: `smalti: CODE …`. */
 export function errorLine(error: unknown): string {
   const message = (error instanceof Error ? error.message : String(error)).replace(/\s*\n\s*/g, ' ');
-  return `smalti: ${error instanceof SmaltiError ? error.code : 'INTERNAL'} ${message}\n`;
+  return `smalti: ${error instanceof SmaltiError ? error.code : 'INTERNAL'} ${printable(message)}\n`;
 }

@@ -100,9 +100,9 @@ export async function hostPlatform(
   const sink = logger ?? host.console;
   const warn: Logger['warn'] = async (message, fields) => {
     try {
-      await (sink === host.console
-        ? sink.warn?.(...consoleArguments(message, fields))
-        : sink.warn?.(message, fields));
+      // A user's text must not forge a line, or control a terminal.
+      const text = message.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, encodeURIComponent);
+      await (sink === host.console ? sink.warn?.(text, ...consoleFields(fields)) : sink.warn?.(text, fields));
     } catch {
       // The line is lost. A broken logger must not stop the client.
     }
@@ -117,13 +117,9 @@ export async function hostPlatform(
   };
 }
 
-/**
- * A user's text must not forge a line, or control a terminal. The console prints a message and an error as
- * they are, but escapes the strings in an object. It also prints an empty object.
- */
-function consoleArguments(message: string, fields: LogFields = {}): [string, LogFields?] {
-  const text = message.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, encodeURIComponent);
-  return Object.keys(fields).length === 0 ? [text] : [text, withPlainErrors(fields)];
+/** The console prints an error unescaped, unlike the strings in an object. It also prints an empty object. */
+function consoleFields(fields: LogFields = {}): [LogFields?] {
+  return Object.keys(fields).length === 0 ? [] : [withPlainErrors(fields)];
 }
 
 function withPlainErrors(fields: object, depth = 0): LogFields {
