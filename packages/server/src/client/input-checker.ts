@@ -41,15 +41,8 @@ export class InputChecker {
     const outcome = kind === 'command' ? 'not-applied' : 'none';
     if ('input' in verdict) {
       if (caller !== null && !verdict.isChecked) {
-        const why =
-          verdict.isChecked === false ? 'has no schema' : 'was defined with an older release of Smalti';
-        const advice =
-          verdict.isChecked === false ? 'declare a schema, or send no input' : "upgrade the machine's module";
-        throw new SmaltiError(
-          'DENIED',
-          `${subject} ${why}, so it takes no input from a ticket holder: ${advice}`,
-          { outcome },
-        );
+        const text = `${subject} has no schema, so it takes no input from a ticket holder: declare a schema, or send no input`;
+        throw new SmaltiError('DENIED', text, { outcome });
       }
       return verdict.input === call.input ? call : { ...call, input: verdict.input };
     }

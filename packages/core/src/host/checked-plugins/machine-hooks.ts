@@ -36,10 +36,10 @@ export interface DefinedCall {
 
 /**
  * A schema either yields the input for the handler, or cannot vouch for a call. `rejection` is null if it
- * only changes the input. `isChecked` is false if there is an input but no schema; release 0.8.0 omits it.
+ * only changes the input. `isChecked` is false if there is an input but no schema.
  */
 export type InputVerdict =
-  | { readonly input: Uint8Array; readonly isChecked?: boolean }
+  | { readonly input: Uint8Array; readonly isChecked: boolean }
   | { readonly rejection: SmaltiError | null };
 
 /**
