@@ -126,7 +126,7 @@ describe('the deployment files', () => {
     ['smalti.service', /needs the file (\S+),[\s\S]*\nEnvironmentFile=\1\n/],
     [
       'compose.yaml',
-      /\n {2}environment:\n {4}- SMALTI_PASSWORD\n {4}- SMALTI_ARCHIVE\n {4}- AWS_ACCESS_KEY_ID\n/,
+      /\n {2}environment:\n {4}- SMALTI_PASSWORD\n {4}- SMALTI_ARCHIVE\n {4}- SMALTI_CONFIRM_EMPTY_START\n {4}- AWS_ACCESS_KEY_ID\n/,
     ],
   ])('pass the archive and the password that %s shows to the node', async (name, wiring) => {
     expect(read(name)).toMatch(wiring);
