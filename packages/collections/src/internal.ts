@@ -3,7 +3,7 @@
  * may change in any release.
  */
 export type { JobBackoff } from '@smalti/keyspace/wire';
-export { isTimestamp, MIN_TIMESTAMP_MS } from './calls/durations.ts';
+export { isTimestamp } from './calls/durations.ts';
 export { isUnrecoverableError } from './jobs/model/job-error.ts';
 export { parseBackoff } from './jobs/model/job-options.ts';
 export { jobBackoffMs } from './jobs/worker/retry-delay.ts';

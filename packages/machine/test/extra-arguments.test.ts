@@ -29,7 +29,7 @@ function run(script: Script, where: Place) {
     },
   };
   const service = defineService(declaration);
-  const replica = new ServiceReplica(service);
+  const replica = new ServiceReplica(service, { maxCommandBytes: 10_000 });
   if (where === 'before the activation') replica.activation = 0;
   const warnings: string[] = [];
   diagnosticsOf(replica.machine)?.warnTo({ warn: (text) => warnings.push(text) });
@@ -157,12 +157,13 @@ it.each<[string, Script]>([
     (_, { schedule }) => schedule('k', 1, 'run', undefined, { attempts: 3 }),
   ],
   ['cancel does not take the option', (_, { cancel }) => cancel('k', { prefix: true })],
-  ['if that is a timestamp', (_, { schedule }) => schedule('k', 1_800_000_000_000, 'run')],
+  ['the timestamp of 2027-01-15', (_, { schedule }) => schedule('k', 1_800_000_000_000, 'run')],
 ])('%s', (mistake, script) => {
   expect(run(script, 'on the leader').rejection).toContain(mistake);
 });
 
 it.each<[string, string, Script]>([
+  ['a delay of a century', 'ab', (_, { schedule }) => schedule('k', 100 * 365 * 86_400_000, 'run')],
   ['the callback of an array', '', (rows) => ['a', 'b'].filter(rows.has, rows).forEach(rows.delete, rows)],
   ['the callback of a Set', '', (rows) => new Set('ab').forEach(rows.delete, rows)],
   ['the callback of a Map', 'abc', (rows) => new Map([[1, 'c']]).forEach(rows.set, rows)],

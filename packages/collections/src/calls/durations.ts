@@ -2,7 +2,7 @@
  * A timestamp from 2001 to 2065 lies between these bounds, which as durations are 31 and 95 years. A longer
  * duration, such as a century or `Number.MAX_SAFE_INTEGER`, is a common way to write "forever".
  */
-export const MIN_TIMESTAMP_MS = 1e12;
+const MIN_TIMESTAMP_MS = 1e12;
 const MAX_TIMESTAMP_MS = 3e12;
 
 /** Returns true if a number that should be a duration is a timestamp. */

@@ -61,7 +61,7 @@ export interface ServiceContext extends QueryContext, CommandContext {
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
-   * @throws RangeError if the delay is 10^12 ms or more, as a timestamp is.
+   * @throws RangeError if the delay is a timestamp, which is any value from 1e12 up to 3e12 ms.
    * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or
    *   the command's schema refuses the input. The schema runs again when the task is due.
    * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.

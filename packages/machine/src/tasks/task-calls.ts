@@ -1,7 +1,7 @@
 // This file implements the operations on scheduled tasks: `schedule` and `cancel` for handlers, the
 // `scheduled` methods for members, and the built-in calls that those methods and the task runner send. Every
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
-import { MIN_TIMESTAMP_MS } from '@smalti/collections/internal';
+import { isTimestamp } from '@smalti/collections/internal';
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
 import { checkOptions, type TaskFilter } from '@smalti/core/internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
@@ -224,9 +224,9 @@ export function taskFunctions(
         throw new RangeError(
           `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
         );
-      if (delayMs >= MIN_TIMESTAMP_MS)
+      if (isTimestamp(delayMs))
         throw new RangeError(
-          `cannot schedule ${name} with the delay ${delayMs} ms, which is more than 30 years: if that is a timestamp, subtract the context's time`,
+          `cannot schedule ${name} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the context's time`,
         );
       const input = inputCodec.encode(value);
       const schema = commands.get(name)?.schema;
