@@ -13,6 +13,8 @@ const schemaOf = (validate: Validate): Schema<unknown> => ({
 const INVALID = { issues: [{ message: 'expected another type' }] };
 const anything: Validate = (value) => ({ value });
 const toCents: Validate = (value) => (typeof value === 'number' ? { value: value * 100 } : INVALID);
+const toSeconds: Validate = (value) => ({ value: Math.floor(Number(value) / 1_000) });
+const trim: Validate = (value) => ({ value: String(value).trim() });
 const coerce: Validate = (value) => ({ value: Number(value) });
 const parse: Validate = (value) => (typeof value === 'string' ? { value: Number(value) } : INVALID);
 
@@ -24,6 +26,7 @@ const PRODUCERS = {
     command.op === 'enqueue'
       ? { op: 'putjobs', name: command.name, delay: 0, terms: NO_TERMS, payloads: command.payloads }
       : command,
+  'old ticket': (command: KvCommand): KvCommand => withUntrustedJobs(PRODUCERS.old(command)),
 };
 
 /** Puts one value, and returns what a worker has received, and the dead jobs. */
@@ -59,6 +62,11 @@ describe("a worker's schema", () => {
     ['ticket', toCents, toCents, 5, [500], []],
     ['ticket', anything, coerce, '5', [5], []],
     ['ticket', anything, parse, '5', [], ['5']],
+    ['ticket', toSeconds, toSeconds, 5_000, [], [5]],
+    ['ticket', trim, trim, ' a', ['a'], []],
+    ['ticket', anything, trim, ' a', [], [' a']],
+    ['old ticket', null, trim, ' a', ['a'], []],
+    ['old ticket', toCents, toCents, 5, [500], []],
     ['old', null, toCents, '5', ['5'], []],
     ['old', toCents, toCents, 5, [500], []],
   ])(

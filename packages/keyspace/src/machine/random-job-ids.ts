@@ -48,14 +48,15 @@ export function withUntrustedJobs(command: KvCommand): KvCommand {
     const put: KvStep = step.op === 'put' ? { ...step, op: 'putjobs', terms: NO_TERMS } : step;
     if (!addsJobs(put)) return step;
     const trace = 'trace' in put ? put.trace : '';
-    if (valueOriginOf(trace) === 'raw') return step;
+    const origin = valueOriginOf(trace);
+    if (origin === 'raw') return step;
     const op = put.op === 'putjobs' || put.op === 'addjobs' ? 'enqueue' : put.op;
     return {
       ...ENQUEUE_DEFAULTS,
       random: '',
       ...put,
       op,
-      trace: withValueOrigin(trace, 'untrusted'),
+      trace: withValueOrigin(trace, origin === 'checked' ? 'claimed' : 'untrusted'),
     } as Step;
   };
   return command.op === 'transaction' ? { ...command, steps: command.steps.map(mark) } : mark(command);

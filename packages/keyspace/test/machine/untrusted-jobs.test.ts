@@ -31,17 +31,17 @@ it.each<[KvStep, string]>([
   [{ ...PUT, op: 'putjobs', terms: NO_TERMS }, '\n'],
   [{ ...ADD, op: 'addjobs' }, '\n'],
   [{ ...ENQUEUE, trace: '{"a":"b"}' }, '\n{"a":"b"}'],
-  [{ ...ENQUEUE, trace: '\t{"a":"b"}' }, '\n{"a":"b"}'],
+  [{ ...ENQUEUE, trace: '\t{"a":"b"}' }, '\r{"a":"b"}'],
   [{ ...ENQUEUE, trace: 'x'.repeat(1_024) }, '\n'],
   [{ ...ENQUEUE, trace: ' ' }, ' '],
-  [{ ...ENQUEUE, ...LINKS, op: 'putlinked', trace: '\t' }, '\n'],
-  [{ ...ENQUEUE, ...LINKS, op: 'putstrict', trace: '\t' }, '\n'],
+  [{ ...ENQUEUE, ...LINKS, op: 'putlinked', trace: '\t' }, '\r'],
+  [{ ...ENQUEUE, ...LINKS, op: 'putstrict', trace: '\t' }, '\r'],
 ])('a ticket holder cannot put a job that counts as checked or as old: %#', (step, trace) => {
   const commands = [step, { op: 'transaction', conditions: [], steps: [step] }] as KvCommand[];
   expect(commands.map((each) => storedTrace(withUntrustedJobs(each)))).toEqual([trace, trace]);
 });
 
 it('the stored marks keep their meaning', () => {
-  const traces = [' ', '\t{"a":"b"}', '\n', '{"a":"b"}', ''];
-  expect(traces.map(valueOriginOf)).toEqual(['raw', 'checked', 'untrusted', null, null]);
+  const traces = [' ', '\t{"a":"b"}', '\r', '\n', '{"a":"b"}', ''];
+  expect(traces.map(valueOriginOf)).toEqual(['raw', 'checked', 'claimed', 'untrusted', null, null]);
 });

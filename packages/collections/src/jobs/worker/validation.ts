@@ -46,7 +46,8 @@ export function createJobCheck<V>(
   return (job, lease) => {
     const origin = originOf(lease);
     if (origin === 'raw') return replaceValue(job, origin, () => values.validated(job.value));
-    if (origin === 'untrusted') return replaceValue(job, origin, () => checkUntrusted(at, values, job.value));
+    if (origin === 'claimed' || origin === 'untrusted')
+      return replaceValue(job, origin, () => checkUntrusted(at, values, job.value, origin === 'claimed'));
     // The output is dropped, because `put` has already applied the schema's transformations.
     if (validate === true) return values.validated(job.value, STORED_FORM_HINT);
     if (origin === null) void warnOfMismatch(at, values, job);
@@ -85,15 +86,19 @@ function replaceValue<V>(job: Job<V>, origin: ValueOrigin | null, parse: () => V
  * Checks a value that may be the schema's input or its output. The schema's output is used if a second
  * transformation would not change it, as with defaults, trimming and coercion. Otherwise the value counts as
  * transformed, provided that it has the types and the properties of an output.
+ *
+ * @param isClaimed true if the producer says that it has applied a schema. A value with the shape of an output
+ * is then never transformed: dividing 5,000 ms into whole seconds twice also gives a stable result, which is 0.
  */
-function checkUntrusted<V>(at: StoredKey, values: Values<V>, value: V): V | Promise<V> {
+function checkUntrusted<V>(at: StoredKey, values: Values<V>, value: V, isClaimed: boolean): V | Promise<V> {
   return whenResolved(values.validated(value, STORED_FORM_HINT), (output) => {
     if (dequal(output, value)) return value;
     return whenResolved(values.isFixedPoint(output), (isFixedPoint) => {
-      if (isFixedPoint) return output;
-      if (haveSameShape(output, value)) return value;
+      const mayBeOutput = haveSameShape(output, value);
+      if (isFixedPoint && !(isClaimed && mayBeOutput)) return output;
+      if (!isFixedPoint && mayBeOutput) return value;
       throw new UnrecoverableError(
-        `${at.where}: the value of a ticket holder's job is not an output of the schema. ${STORED_FORM_HINT}`,
+        `${at.where}: the value of a ticket holder's job cannot be confirmed as an output of the schema. ${STORED_FORM_HINT}`,
       );
     });
   });

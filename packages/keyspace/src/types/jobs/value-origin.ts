@@ -5,15 +5,21 @@ import { MAX_TRACE_BYTES } from './job-notes.ts';
  *
  * - `raw`: its producer had no schema.
  * - `checked`: it is the output of a trusted producer's schema.
- * - `untrusted`: its producer held a ticket, and may or may not have applied a schema.
+ * - `claimed`: its producer held a ticket, and says that it is the output of a schema.
+ * - `untrusted`: its producer held a ticket and set no mark, so it may or may not have applied a schema.
  */
-export type ValueOrigin = 'raw' | 'checked' | 'untrusted';
+export type ValueOrigin = 'raw' | 'checked' | 'claimed' | 'untrusted';
 
 /**
  * The mark is the first character of the job's trace context, which the state machine stores without reading
  * it. The context is JSON, and each mark is white space, so workers of release 0.8.0 ignore it.
  */
-const MARKS: Readonly<Record<ValueOrigin, string>> = { raw: ' ', checked: '\t', untrusted: '\n' };
+const MARKS: Readonly<Record<ValueOrigin, string>> = {
+  raw: ' ',
+  checked: '\t',
+  claimed: '\r',
+  untrusted: '\n',
+};
 const ORIGINS = Object.keys(MARKS) as readonly ValueOrigin[];
 
 /** The bytes of a trace context that fit beside the mark. */
