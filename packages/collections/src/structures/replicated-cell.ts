@@ -41,6 +41,8 @@ export interface CellOptions extends CallOptions {
   readonly ttlMs?: number;
 }
 
+const MAX_SHORT_VALUE_BYTES = 256;
+
 const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
 
 /** The cell has a new value. */
@@ -72,15 +74,21 @@ export class ReplicatedCell<V> {
     const expiry = this.#storedKey.ttlOf(read) ?? 'never';
     const encoded = this.#codec.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
+    // With `get`, the command itself refuses a key of another type. That is cheaper than a separate check, but
+    // returns the old value, which is probably as long as the new one.
+    const get = stored.length <= MAX_SHORT_VALUE_BYTES && !this.#storedKey.client.isTransaction;
     const command = {
       op: 'set',
       key: this.#storedKey.key,
       value: stored,
       when: 'always',
       expiry,
-      get: false,
+      get,
     } as const;
-    return { at: (await this.#storedKey.executeOn('string', command, call)).at.index, changed: true };
+    const { at } = await (get
+      ? this.#storedKey.execute(command, call)
+      : this.#storedKey.executeOn('string', command, call));
+    return { at: at.index, changed: true };
   }
 
   /** Empties the cell. */

@@ -268,6 +268,7 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     leadMs: () => client.leadMs?.() ?? 0,
     machineVersion: () => client.machineVersion?.() ?? 0,
     downgrades: client.downgrades === true,
+    isTransaction: true,
     execute: async (command, options) => {
       refuseCallOptions(what, options);
       if (command.op !== 'transaction') {

@@ -8,6 +8,7 @@ type Untyped = any;
 describe('a name that holds another type', () => {
   it.each<[string, (smalti: Collections) => Promise<unknown>]>([
     ['cell.set', (smalti) => smalti.cell('x').set(3)],
+    ['cell.set of a long value', (smalti) => smalti.cell('x').set('a'.repeat(1_000))],
     ['cell.expire', (smalti) => smalti.cell('x').expire(0)],
     ['cell.expire(null)', (smalti) => smalti.cell('x').expire(null)],
     ['cell.clear', (smalti) => smalti.cell('x').clear()],

@@ -213,6 +213,6 @@ it('calls take effect in order, even if they are not awaited', async () => {
   ];
   await Promise.all(calls);
   expect(log.map((each) => (each as { op: string }).op).join()).toBe(
-    'hset,hdel,push,pop,splice,transaction,sadd,srem,transaction,transaction,set,zadd,zpop,enqueue,transaction',
+    'hset,hdel,push,pop,splice,transaction,sadd,srem,set,transaction,set,zadd,zpop,enqueue,transaction',
   );
 });
