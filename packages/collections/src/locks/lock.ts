@@ -114,7 +114,9 @@ export class Lock {
     if (!(/* mark: run-lost-lock */ held.lostSignal.aborted)) return result;
     const cause = held.lostSignal.reason as SmaltiError;
     const text = `${cause.message}. Its work has finished, but another holder may have run at the same time; check the effects of the work, whose result is in details.result`;
-    throw new SmaltiError('LOCK_LOST', text, { cause, details: { result } });
+    // The result may be private, and loggers print only enumerable properties.
+    const details = Object.defineProperty({}, 'result', { value: result });
+    throw new SmaltiError('LOCK_LOST', text, { cause, details });
   }
 
   /**

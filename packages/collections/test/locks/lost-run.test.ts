@@ -14,7 +14,9 @@ it('run rejects with the result of its work if the lock was lost', async () => {
     a.isCut = false;
     return 'paid';
   });
-  await expect(sim.complete(run)).rejects.toMatchObject(LOST);
+  const error = await sim.complete(run).catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject(LOST);
+  expect(JSON.stringify(error)).not.toContain('paid');
 });
 
 it('run rejects if only the group knows that the lease has ended', async () => {
