@@ -225,6 +225,11 @@ export class Node implements SmaltiNode {
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
     checkSignal(join.signal);
+    // This node ignores unknown options, but a program must not lose its only guard against an empty cluster.
+    if (Reflect.get(join, 'bootstrapWarning') !== undefined) {
+      const text = 'bootstrapWarning is no option: rename it to checkBootstrap, and throw the reason';
+      throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+    }
     if (voters !== null) checkVoterCount(voters);
     if (bootstrap && !named.has(this.id)) {
       const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;
