@@ -74,6 +74,11 @@ export function logName(id: string): string {
   return `${id}.log`;
 }
 
+/** Returns true for a name that `start` creates in its directory. */
+export function isStartName(name: string): boolean {
+  return Object.values<string>(FileName).includes(name) || /^n\d+(\.log)?$/.test(name);
+}
+
 /**
  * Returns true if the file exists and is not empty. A process that is killed while creating a file leaves it
  * empty.

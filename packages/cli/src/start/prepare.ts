@@ -13,7 +13,13 @@ import {
   refuseBuildOutput,
   UsageError,
 } from '@smalti/node/internal';
-import { createLayout, isNonEmptyFile, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
+import {
+  createLayout,
+  isNonEmptyFile,
+  isStartName,
+  type Layout,
+  type NodeLayout,
+} from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
 import { removeCreatedFiles } from './fresh.ts';
 import type { ClusterSettings } from './supervisor.ts';
@@ -67,7 +73,8 @@ export async function prepare(settings: ClusterSettings): Promise<PreparedDirect
     // Other commands read the marker file to find the nodes.
     if (made || marker.basePort !== basePort || marker.cluster !== cluster)
       await writeMarker(data, { nodes, cluster, basePort });
-    await ignoreInGit(data);
+    // The user may keep other files here, which git must still see.
+    if ((await listDirectory(data)).every(isStartName)) await ignoreInGit(data);
     for (const file of [layout.keyFile, layout.tokenFile])
       if (!(await isNonEmptyFile(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };

@@ -226,6 +226,21 @@ describe('preparing smalti start', () => {
   });
 });
 
+describe('git', () => {
+  it('ignores the folder of an earlier release', async () => {
+    createGroup();
+    await prepare(await createSettings());
+    expect(readdirSync(data)).toContain('.gitignore');
+  });
+
+  it("still sees a folder that has the user's files too", async () => {
+    createGroup();
+    writeFileSync(join(data, 'machine.js'), '');
+    await prepare(await createSettings());
+    expect(readdirSync(data)).not.toContain('.gitignore');
+  });
+});
+
 describe('--fresh', () => {
   it('removes what smalti start created, and starts over', async () => {
     createGroup(3);
