@@ -1,6 +1,6 @@
 import { KvMachine } from '@smalti/keyspace';
 import { showSummary } from '../backup-file/summary.ts';
-import { showBytes } from '../terminal/format.ts';
+import { printable, showBytes } from '../terminal/format.ts';
 import type { Report } from './examine.ts';
 import type { NodeReport } from './examine-node.ts';
 import { type Finding, isReadFailure } from './finding.ts';
@@ -27,7 +27,7 @@ export function showReport(report: Report): string {
   const { path, nodes, backups } = report;
   const all = findingsIn(report);
   const listed = all.map(
-    ({ weight, code, message }) => `  ${weight === 'damage' ? '!' : '-'} ${code} ${message}\n`,
+    ({ weight, code, message }) => `  ${weight === 'damage' ? '!' : '-'} ${code} ${printable(message)}\n`,
   );
   return [
     ...nodes.map(showNode),
