@@ -2,7 +2,7 @@ import type { Random } from '@smalti/core';
 import { latin1Of } from '../storage/values/latin1-bytes.ts';
 import { NO_EXTRAS, NO_TERMS } from '../types/jobs/job-options.ts';
 import { RANDOM_ID_BYTES } from '../types/jobs/job-record.ts';
-import { valueOriginOf, withValueOrigin } from '../types/jobs/value-origin.ts';
+import { distrustOrigin, valueOriginOf, withValueOrigin } from '../types/jobs/value-origin.ts';
 import type { KvCommand, KvStep } from './types.ts';
 
 /** The machine version that introduced `enqueue`. */
@@ -40,10 +40,11 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
 }
 
 /**
- * Marks the jobs of a ticket holder's command, so that workers check their values whatever the holder claims.
- * The mark `raw` stays, because it asks for the whole schema.
+ * Marks the jobs and the stored schedules of a ticket holder's command, so that workers check their values
+ * whatever the holder claims.
  */
 export function withUntrustedJobs(command: KvCommand): KvCommand {
+  if (command.op === 'setschedules') return { ...command, origin: distrustOrigin(command.origin ?? null) };
   const mark = <Step extends KvStep>(step: Step): Step => {
     const put: KvStep = step.op === 'put' ? { ...step, op: 'putjobs', terms: NO_TERMS } : step;
     if (!addsJobs(put)) return step;
@@ -56,7 +57,7 @@ export function withUntrustedJobs(command: KvCommand): KvCommand {
       random: '',
       ...put,
       op,
-      trace: withValueOrigin(trace, origin === 'checked' ? 'claimed' : 'untrusted'),
+      trace: withValueOrigin(trace, distrustOrigin(origin)),
     } as Step;
   };
   return command.op === 'transaction' ? { ...command, steps: command.steps.map(mark) } : mark(command);

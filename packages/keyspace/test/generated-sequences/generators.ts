@@ -425,6 +425,7 @@ const STORED_SCHEDULE_GENERATORS = {
         payload: text,
       }),
     ),
+    origin: oneOf(undefined, 'raw', 'checked', 'claimed', 'untrusted'),
   },
   deleteschedules: { name, ids: list(scheduleId) },
   pauseschedule: { name, id: scheduleId, paused: boolean },

@@ -1,4 +1,5 @@
 import { PluginMismatch, RejectCommand, type SmaltiError } from '@smalti/core';
+import { isActivated } from '@smalti/core/internal';
 import {
   type Demands,
   downgrade,
@@ -15,7 +16,7 @@ import {
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
-import { mayHaveProtocol1Member } from '@smalti/raft/internal';
+import { mayHaveProtocol1Member, readBriefStatus } from '@smalti/raft/internal';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
@@ -80,11 +81,13 @@ export interface Admitted<Command = KvCommand> {
 /** The reason why a command must not be sent. */
 export type Refusal =
   | { readonly refused: 'version'; readonly op: string; readonly version: number }
+  | { readonly refused: 'activation' }
   | { readonly refused: 'machine'; readonly cause: PluginMismatch }
   | { readonly refused: 'memory' | 'work'; readonly isLimited?: boolean };
 
 const REFUSAL_CODES = {
   version: 'REJECTED',
+  activation: 'REJECTED',
   machine: 'PLUGIN_MISMATCH',
   memory: 'OUT_OF_MEMORY',
   work: 'COMMAND_TOO_LARGE',
@@ -152,6 +155,7 @@ export class Gateway<Command = KvCommand> {
     }
     if (version > this.#machineVersion && version > this.version)
       return { refused: 'version', op: this.rules.nameOf(command), version };
+    if (this.#hasEarlyOrigin(command)) return { refused: 'activation' };
     const { reserve, elements, dependsOnState, shortens, hasScript } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
@@ -190,13 +194,15 @@ export class Gateway<Command = KvCommand> {
   /**
    * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached
    * the required machine version, lighter ones if the group is out of memory, and ones with random ids for
-   * new jobs. It also marks the jobs of a ticket holder as untrusted.
+   * new jobs. It also marks the jobs of a ticket holder as untrusted, and drops the origin of stored
+   * schedules before the activation.
    */
   admitOrDowngrade(command: Command, isLimited = false): Admitted<Command> | Refusal {
     const { machine, ports } = this.#deps;
     if (!isKeyspace(machine)) return this.admit(command, isLimited);
     let sent = command as KvCommand;
     if (isLimited) sent = withUntrustedJobs(sent);
+    if (this.#hasEarlyOrigin(sent as Command)) sent = withoutScheduleOrigin(sent);
     if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports?.random ?? nodeRandom);
     let verdict = this.admit(sent as Command, isLimited);
     if (verdict.refused === 'version') {
@@ -210,6 +216,17 @@ export class Gateway<Command = KvCommand> {
       verdict = this.admit(sent as Command, isLimited);
     }
     return verdict;
+  }
+
+  /**
+   * Returns true for stored schedules with an origin, until this node has applied the activation. A member of
+   * release 0.8.0 could not decode that command, and would stop applying the log.
+   */
+  #hasEarlyOrigin(command: Command): boolean {
+    const { group, machine } = this.#deps;
+    const sent = command as KvCommand;
+    if (!isKeyspace(machine) || sent.op !== 'setschedules' || sent.origin === undefined) return false;
+    return group == null || !isActivated({ activation: readBriefStatus(group).activation.inForce });
   }
 
   /**
@@ -377,6 +394,11 @@ export class Gateway<Command = KvCommand> {
         outcome: 'not-applied',
         cause: refusal.cause,
       });
+    if (refusal.refused === 'activation') {
+      const text =
+        'setschedules with an origin needs the activation: omit origin, or upgrade all members first; see activation in the status';
+      return new GroupError(REFUSAL_CODES.activation, text, { outcome: 'not-applied' });
+    }
     if (refusal.refused !== 'version') {
       const text =
         refusal.refused === 'memory'
@@ -424,6 +446,12 @@ export class Gateway<Command = KvCommand> {
       `${memory?.tightest?.voter} has no memory left for a write of this size: ${memoryAdvice(memory)}`
     );
   }
+}
+
+function withoutScheduleOrigin(command: KvCommand): KvCommand {
+  if (command.op !== 'setschedules') return command;
+  const { origin, ...unmarked } = command;
+  return unmarked;
 }
 
 const gateways = new WeakMap<GatewayDeps, Gateway<unknown>>();

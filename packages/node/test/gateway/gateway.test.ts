@@ -20,14 +20,19 @@ function write(bytes: number): KvCommand {
 /** @param freeBytes the free memory of the tightest voter; null if no voter has reported its memory. */
 function gatewayWith(
   freeBytes: number | null,
-  more: { version?: number; electionMinMs?: number; machine?: object } = {},
+  more: { version?: number; electionMinMs?: number; machine?: object; activation?: number } = {},
 ) {
   const machine = new KvMachine();
   const memory = {
     full: [],
     tightest: freeBytes === null ? null : { voter: 'n2', bytes: freeBytes, limit: LIMIT },
   };
-  const group = { status: () => ({ machineVersion: { inForce: more.version ?? machine.version } }) };
+  const group = {
+    status: () => ({
+      machineVersion: { inForce: more.version ?? machine.version },
+      activation: { inForce: more.activation ?? 6 },
+    }),
+  };
   return new Gateway({ machine, memory, group, ...more } as unknown as GatewayDeps);
 }
 
@@ -100,6 +105,42 @@ describe('the free memory', () => {
       (count) => gateway.admit({ op: 'del', keys: Array(count).fill('') }).refused,
     );
     expect(refusals).toEqual([null, 'memory']);
+  });
+});
+
+describe('the origin of a stored schedule', () => {
+  const unmarked = { op: 'setschedules', name: 'q', schedules: [] } as const;
+  const marked = { ...unmarked, origin: 'checked' } as const;
+
+  /** Returns what is sent for a member, for a ticket holder, and for a ticket holder of release 0.8.0. */
+  const sentBy = (gateway: Gateway) =>
+    [
+      gateway.admitOrDowngrade(marked),
+      gateway.admitOrDowngrade(marked, true),
+      gateway.admitOrDowngrade(unmarked, true),
+    ].map((verdict) => (verdict as Admitted).command);
+
+  it('is dropped before the activation, also for a ticket holder', () => {
+    expect(sentBy(gatewayWith(null, { activation: 0 }))).toStrictEqual([unmarked, unmarked, unmarked]);
+  });
+
+  it('is refused before the activation in a command that must be sent as it is', () => {
+    const gateway = gatewayWith(null, { activation: 0 });
+    expect(gateway.errorOf(gateway.admit(marked) as Refusal)).toMatchObject({
+      code: 'REJECTED',
+      outcome: 'not-applied',
+      message: expect.stringContaining('needs the activation'),
+    });
+    expect(gateway.reserved.commands).toBe(0);
+    expect(gateway.admit(unmarked).refused).toBeNull();
+  });
+
+  it('is sent from the activation on', () => {
+    const gateway = gatewayWith(null);
+    expect(sentBy(gateway)).toEqual(
+      ['checked', 'claimed', 'untrusted'].map((origin) => ({ ...unmarked, origin })),
+    );
+    expect(gateway.admit(marked)).toMatchObject({ refused: null, command: marked });
   });
 });
 

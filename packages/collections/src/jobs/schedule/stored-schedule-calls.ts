@@ -54,7 +54,7 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 export interface FedQueue<V> {
   readonly at: StoredKey;
   readonly values: Values<V>;
-  readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
+  readonly defaults: Pick<PutDefaults, 'terms' | 'extras' | 'origin'>;
 }
 
 type Entry<V> = StoredScheduleEntry<V, string | Interval>;
@@ -98,10 +98,12 @@ export async function setSchedules<V>(
     }
     commands.at(-1)?.push(setting);
   }
+  // A node drops the origin before the activation.
+  const marked = at.client.downgrades ? { origin: queue.defaults.origin } : {};
   return await sendEach(
     at,
     feature,
-    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules })),
+    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules, ...marked })),
     options,
   );
 }

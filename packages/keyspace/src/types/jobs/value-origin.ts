@@ -25,7 +25,32 @@ const ORIGINS = Object.keys(MARKS) as readonly ValueOrigin[];
 /** The bytes of a trace context that fit beside the mark. */
 export const MAX_MARKED_TRACE_BYTES = MAX_TRACE_BYTES - 1;
 
-/** Returns null for a job that a schedule, or a producer of release 0.8.0 or older, has put. */
+/**
+ * A stored schedule records the origin of its value by its index in this list, in the log and in its template.
+ * So origins may only be appended.
+ */
+const NUMBERED_ORIGINS = [null, 'raw', 'checked', 'claimed', 'untrusted'] as const;
+
+/** Returns the stored number of an origin, which is 0 for none. */
+export function originToNumber(origin: ValueOrigin | null): number {
+  return NUMBERED_ORIGINS.indexOf(origin);
+}
+
+/** Returns null for 0, and for a number that no origin has. */
+export function originFromNumber(number: number): ValueOrigin | null {
+  return NUMBERED_ORIGINS[number] ?? null;
+}
+
+/** Returns the origin of a ticket holder's value. `raw` stays, because it asks for the whole schema. */
+export function distrustOrigin(origin: ValueOrigin | null): ValueOrigin {
+  if (origin === 'raw') return origin;
+  return origin === 'checked' ? 'claimed' : 'untrusted';
+}
+
+/**
+ * Returns null for a job of a producer of release 0.8.0 or older, of a declared schedule, or of a stored
+ * schedule without an origin.
+ */
 export function valueOriginOf(trace: string): ValueOrigin | null {
   return ORIGINS.find((origin) => MARKS[origin] === trace[0]) ?? null;
 }

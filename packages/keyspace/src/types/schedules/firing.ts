@@ -2,9 +2,11 @@ import type { Database } from '../../operation/database.ts';
 import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { addJobs } from '../jobs/add.ts';
 import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
-import { decodeJob, NO_HEADER } from '../jobs/job-record.ts';
+import { NO_HEADER } from '../jobs/job-record.ts';
 import type { StoredQueue } from '../jobs/stored-queue.ts';
+import { withValueOrigin } from '../jobs/value-origin.ts';
 import { DECLARED_ID, DECLARED_KEY, encodeRunNote } from './run-note.ts';
+import { decodeTemplate } from './template.ts';
 import {
   type Fired,
   judgeOccurrence,
@@ -82,10 +84,10 @@ export function addRun(
   random: string,
   isManual: boolean,
 ): string {
-  const { header, payload } =
+  const { header, payload, origin } =
     id === DECLARED_ID
-      ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}` }
-      : decodeJob('', queue.part('templates').text(id) ?? '');
+      ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}`, origin: null }
+      : decodeTemplate(queue.part('templates').text(id) ?? '');
   const isLogged = system.version >= 5;
   const result = addJobs(
     system,
@@ -101,7 +103,7 @@ export function addRun(
       payloads: [payload],
       at: null,
       replaces: false,
-      trace: '',
+      trace: origin === null ? '' : withValueOrigin('', origin),
       random,
     },
     isLogged ? encodeRunNote({ id, at }) : '',

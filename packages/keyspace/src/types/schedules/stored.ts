@@ -1,30 +1,24 @@
 import { BYTES_PER_WORK } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
-import {
-  boolean,
-  list,
-  natural,
-  oneOf,
-  optional,
-  position,
-  text,
-  type ValueOf,
-} from '../../operation/fields.ts';
+import { boolean, list, natural, oneOf, position, text, type ValueOf } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
 import { calendarTime, loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight, touchesAll } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
+import { milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
 import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
-import { decodeJob, encodeJob, NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
+import { NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
+import type { ValueOrigin } from '../jobs/value-origin.ts';
 import { readStoredRecord, setDue, sweep } from './due-index.ts';
 import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
 import { addRun, isOffsetOutdated, runOccurrence } from './firing.ts';
 import { DECLARED_ID } from './run-note.ts';
+import { type ScheduleSetting, setCodec, setFields } from './set-codec.ts';
+import { decodeTemplate, encodeTemplate } from './template.ts';
 import {
   corrected,
   correctionOf,
@@ -75,16 +69,7 @@ function firingTimeOf({ next, isPaused }: StoredScheduleRecord): number | null {
   return /* mark: schedule-is-paused */ isPaused ? null : (next?.[0] ?? null);
 }
 
-const scheduleField = record({
-  id: text,
-  spec: text,
-  skipAfterMs: optional(milliseconds),
-  terms: jobTerms,
-  extras: jobExtras,
-  payload: text,
-});
-
-function validateSchedule({ id, spec, extras, payload }: ValueOf<typeof scheduleField>): KvError | null {
+function validateSchedule({ id, spec, extras, payload }: ScheduleSetting): KvError | null {
   if (id === DECLARED_ID || id.length > MAX_JOB_KEY_BYTES) return INVALID_ID;
   if (!isValidSpec(spec)) return INVALID_SPEC;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
@@ -100,18 +85,34 @@ function startSpecAfter(before: StoredScheduleRecord | null, spec: string): stri
   return INTERVAL_WITHOUT_START.test(before.spec) ? before.startSpec : before.spec;
 }
 
-/** Returns false if the schedule is already stored like this. */
-function setSchedule(system: Database, queue: StoredQueue, given: ValueOf<typeof scheduleField>): boolean {
-  const { id, spec, skipAfterMs, terms, extras, payload } = given;
-  const template = encodeJob({
-    id: '',
-    token: 0,
-    attempt: 0,
-    header: { ...NO_HEADER, terms, extras },
-    payload,
-  });
-  const isNewTemplate = queue.part('templates').text(id) !== template;
-  if (isNewTemplate) queue.part('templates').set(id, template);
+/**
+ * Stores a schedule's template, and returns true if more than its origin has changed.
+ *
+ * The origin belongs to the payload, so an unchanged payload keeps its origin unless a trusted schema has now
+ * produced it. Otherwise a tool without a schema that reads a schedule and sets it again would have the
+ * output of a schema transformed twice.
+ */
+function setTemplate(queue: StoredQueue, given: ScheduleSetting, givenOrigin: ValueOrigin | null): boolean {
+  const { id, terms, extras, payload } = given;
+  const header = { ...NO_HEADER, terms, extras };
+  const stored = queue.part('templates').text(id);
+  const before = stored === undefined ? null : decodeTemplate(stored);
+  const origin = before?.payload === payload && givenOrigin !== 'checked' ? before.origin : givenOrigin;
+  const template = encodeTemplate({ header, payload, origin });
+  if (template === stored) return false;
+  queue.part('templates').set(id, template);
+  return before === null || encodeTemplate({ ...before, origin }) !== template;
+}
+
+/** Returns false if the schedule is already stored like this, apart from its origin. */
+function setSchedule(
+  system: Database,
+  queue: StoredQueue,
+  given: ScheduleSetting,
+  origin: ValueOrigin | null,
+): boolean {
+  const { id, spec, skipAfterMs } = given;
+  const isNewTemplate = setTemplate(queue, given, origin);
   const before = readStoredRecord(system, queue.name, id);
   if (/* mark: same-stored-spec */ before?.spec === spec && before.skipAfterMs === skipAfterMs)
     return isNewTemplate;
@@ -142,15 +143,19 @@ const setschedules = defineCommand({
     ),
   step: false,
   batches: false,
-  fields: { name: text, schedules: list(scheduleField) },
+  fields: setFields,
+  codec: setCodec,
   events: null,
-  run({ system }, { name, schedules }) {
+  run({ system }, { name, schedules, origin = null }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     const fault = schedules.map(validateSchedule).find((each) => each !== null);
     if (fault !== undefined) return fault;
     const queue = new StoredQueue(system, name);
-    return { kind: 'integer', value: schedules.filter((each) => setSchedule(system, queue, each)).length };
+    return {
+      kind: 'integer',
+      value: schedules.filter((each) => setSchedule(system, queue, each, origin)).length,
+    };
   },
 });
 
@@ -362,7 +367,7 @@ const storedschedules = defineQuery({
         next = id;
         break;
       }
-      const { header, payload } = decodeJob('', queue.part('templates').text(id) ?? '');
+      const { header, payload } = decodeTemplate(queue.part('templates').text(id) ?? '');
       const stored: StoredScheduleRecord = JSON.parse(textOf(item));
       // A client of release 0.4.0 knows no pauses, and would show the schedule as overdue.
       const shown = stored.isPaused ? { ...stored, next: null, changedAt: undefined } : stored;
