@@ -26,8 +26,8 @@ const ORIGINS = Object.keys(MARKS) as readonly ValueOrigin[];
 export const MAX_MARKED_TRACE_BYTES = MAX_TRACE_BYTES - 1;
 
 /**
- * A stored schedule records the origin of its value by its index in this list, in the log and in its template.
- * So origins may only be appended.
+ * A stored schedule records the origin of its value by its index in this list, in the log and in its
+ * template. So origins may only be appended.
  */
 const NUMBERED_ORIGINS = [null, 'raw', 'checked', 'claimed', 'untrusted'] as const;
 
