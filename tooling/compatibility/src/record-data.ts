@@ -55,7 +55,7 @@ const POINT_MARGIN_MS = 1_000;
  */
 const SLOW_SCRIPT = `
 local sum = 0
-for i = 1, 1e7 do sum = sum + 1 end
+for i = 1, 5e7 do sum = sum + 1 end
 redis.call('PUBLISH', KEYS[1], 'counted')
 return redis.call('SET', KEYS[1], sum)`;
 
