@@ -260,11 +260,11 @@ describe('scheduledAt', () => {
 });
 
 describe('a service', () => {
-  it('warns once of a delay that is a timestamp', async () => {
-    const { service, warnings } = setUp(fail);
+  it('refuses a delay that is a timestamp', async () => {
+    const { service } = setUp(fail);
     await service.commands.plan([['year', 3.2e10, 'mail']]);
-    for (const key of ['a', 'b']) await service.commands.plan([[key, Date.UTC(2027), 'mail']]);
-    expect(warnings).toEqual([expect.stringContaining('if that is a timestamp')]);
+    await expect(service.commands.plan([['a', Date.UTC(2027), 'mail']])).rejects.toThrow('is the timestamp of 2027');
+    expect(await service.scheduled.list()).toMatchObject([{ key: 'year' }]);
   });
 
   it('serves an internal query to members, and denies it to every kind of call of a client', async () => {

@@ -296,11 +296,11 @@ describe('a mistake in the use of a service', { timeout: 60_000 }, () => {
     expect(await service.queries.amounts({})).toEqual([21]);
   });
 
-  it('is logged by testService if a node would warn of it', async ({ onTestFinished }) => {
-    const warn = vi.spyOn(console, 'warn').mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    await testService(machine).queries.amounts({ limit: 1 });
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('limit')]);
+  it('is refused and logged by testService, as by a node', async ({ onTestFinished }) => {
+    const error = vi.spyOn(console, 'error').mockReturnValue();
+    onTestFinished(() => error.mockRestore());
+    await expect(testService(machine).queries.amounts({ limit: 1 })).rejects.toThrow('the option limit');
+    expect(error.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('limit')]);
   });
 
   it('points to actions if a command is async', () => {

@@ -163,8 +163,8 @@ export const BUGS: readonly Bug[] = [
     'init-survives-a-change': {
       what: 'A permission moves to other nodes',
       file: BOOTSTRAP_FILE,
-      find: 'if (agree) permission.nodes ??= nodes;',
-      replace: 'permission.nodes = agree ? nodes : null;',
+      find: 'if (agree && permission.nodes === null) {',
+      replace: 'if (!agree) permission.nodes = null;\n      else if (permission.nodes !== nodes) {',
     },
   }),
   ...bugsFor(

@@ -207,8 +207,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
       'founds-without-listening': {
         what: 'H5: A node without peers bootstraps immediately whenever its directory is empty',
         file: 'packages/raft/src/bootstrap/bootstrap.ts',
-        find: '    if (leftMs <= 0) {',
-        replace: '    if (leftMs <= bootstrapDelayMs) {',
+        find: 'if (leftMs <= 0) return',
+        replace: 'if (leftMs <= bootstrapDelayMs) return',
       },
     },
   ),
