@@ -263,7 +263,9 @@ describe('a service', () => {
   it('refuses a delay that is a timestamp', async () => {
     const { service } = setUp(fail);
     await service.commands.plan([['year', 3.2e10, 'mail']]);
-    await expect(service.commands.plan([['a', Date.UTC(2027), 'mail']])).rejects.toThrow('is the timestamp of 2027');
+    await expect(service.commands.plan([['a', Date.UTC(2027), 'mail']])).rejects.toThrow(
+      'is the timestamp of 2027',
+    );
     expect(await service.scheduled.list()).toMatchObject([{ key: 'year' }]);
   });
 

@@ -11,8 +11,8 @@ import { WORKLOADS } from '../src/workloads/catalogue.ts';
 
 /**
  * Together these seeds draw every fault, every workload and every kind of cluster. The first test prints the
- * seeds to use when the plans have changed. The seeds 3, 38, 58, 91, 94 and 149 concentrate on slow loads: keep
- * enough of that kind to reach each of their situations.
+ * seeds to use when the plans have changed. The seeds 3, 38, 58, 91, 94 and 149 concentrate on slow loads:
+ * keep enough of that kind to reach each of their situations.
  */
 const DEFAULT_SEEDS = [3, 4, 38, 58, 68, 91, 94, 123, 149, 179, 268, 621, 943];
 const SEEDS = seeds(DEFAULT_SEEDS, 100);

@@ -19,7 +19,9 @@ export interface KeyspaceClient {
    * carry no options.
    */
   readonly downgrades?: boolean;
-  /** Set if `execute` only adds the command to a transaction, whose steps share one limit on their results. */
+  /**
+   * Set if `execute` only adds the command to a transaction, whose steps share one limit on their results.
+   */
   readonly isTransaction?: boolean;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** Runs a query on the local replica. */

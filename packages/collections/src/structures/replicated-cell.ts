@@ -74,8 +74,8 @@ export class ReplicatedCell<V> {
     const expiry = this.#storedKey.ttlOf(read) ?? 'never';
     const encoded = this.#codec.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
-    // With `get`, the command itself refuses a key of another type. That is cheaper than a separate check, but
-    // returns the old value, which is probably as long as the new one.
+    // With `get`, the command itself refuses a key of another type. That is cheaper than a separate check,
+    // but returns the old value, which is probably as long as the new one.
     const get = stored.length <= MAX_SHORT_VALUE_BYTES && !this.#storedKey.client.isTransaction;
     const command = {
       op: 'set',

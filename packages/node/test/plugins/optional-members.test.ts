@@ -128,7 +128,16 @@ const WRAPPERS: Record<string, (members: object) => Any> = {
 /** A node passes the objects of these contracts on as they are, or creates them itself. */
 const UNWRAPPED = [
   ...['Clock', 'Hasher', 'Meter', 'Pacer', 'Scheduler'],
-  ...['ApplyContext', 'ArchiveObject', 'DiskLock', 'Link', 'LinkEvents', 'LogWrite', 'TicketClaims', 'TicketGrants'],
+  ...[
+    'ApplyContext',
+    'ArchiveObject',
+    'DiskLock',
+    'Link',
+    'LinkEvents',
+    'LogWrite',
+    'TicketClaims',
+    'TicketGrants',
+  ],
   ...['SyncProvider', 'SyncSession', 'SyncProgress', 'SnapshotView', 'SnapshotWriter'],
   ...['SyncContext', 'SyncProviderContext', 'SyncSessionContext'],
 ];

@@ -189,7 +189,9 @@ export class UpgradingCluster extends SimCluster<MachineCommand, MachineQuery, u
     return machine;
   }
 
-  /** Whichever replica is ahead applies each entry first, so the model sees each command once and in order. */
+  /**
+   * Whichever replica is ahead applies each entry first, so the model sees each command once and in order.
+   */
   #checkResult(id: string, { name, input }: MachineCommand, { at }: ApplyContext, result: unknown): void {
     let expected = this.#results.get(at.index);
     if (expected === undefined) {

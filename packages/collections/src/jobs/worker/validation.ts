@@ -87,8 +87,9 @@ function replaceValue<V>(job: Job<V>, origin: ValueOrigin | null, parse: () => V
  * transformation would not change it, as with defaults, trimming and coercion. Otherwise the value counts as
  * transformed, provided that it has the types and the properties of an output.
  *
- * @param isClaimed true if the producer says that it has applied a schema. A value with the shape of an output
- * is then never transformed: dividing 5,000 ms into whole seconds twice also gives a stable result, which is 0.
+ * @param isClaimed true if the producer says that it has applied a schema. A value with the shape of an
+ * output is then never transformed: dividing 5,000 ms into whole seconds twice also gives a stable result,
+ * which is 0.
  */
 function checkUntrusted<V>(at: StoredKey, values: Values<V>, value: V, isClaimed: boolean): V | Promise<V> {
   return whenResolved(values.validated(value, STORED_FORM_HINT), (output) => {

@@ -54,7 +54,8 @@ export interface Link {
   /**
    * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be
    * lifted. Only the two ends know `secret`, and both use the same `channel` number for the bond.
-   * `protocol` is the version of the group protocol on which they have agreed, which a switchboard always passes.
+   * `protocol` is the version of the group protocol on which they have agreed, which a switchboard always
+   * passes.
    */
   proven(channel: number, secret: Uint8Array, protocol?: number): void;
   /** Called when the bond on that channel has ended. Its secret must no longer be accepted. */
