@@ -26,12 +26,17 @@ describe.each(['TCP', 'TLS'])('a checkpoint of 20 MB over %s', { timeout: 180_00
     await using cluster = await Cluster.plan({ nodes: 2, joining: true, checkpoints: { keepBytes: 0 } });
     const [provider, joiner] = cluster.nodes as [ClusterNode, ClusterNode];
     const released = releasedProgram(LAST_RELEASE, cluster.directory);
-    [provider.program, joiner.program] = direction === 'from' ? [released, PROGRAM] : [PROGRAM, released];
     const restart = async (flags: readonly string[]) => {
       for (const node of [joiner, provider]) if (node.alive) await node.stop();
       provider.launch([...flags, '--bootstrap']);
-      joiner.launch([...flags, '--join', provider.listen]);
+      joiner.launch([...flags, '--join', provider.listen, '--preference', 'observer']);
     };
+    // A group whose only member is upgraded would be activated, and refuse the older node.
+    provider.program = joiner.program = released;
+    await restart([]);
+    await cluster.ready();
+    for (const node of [joiner, provider]) await node.stop();
+    (direction === 'from' ? joiner : provider).program = PROGRAM;
     provider.launch(['--bootstrap', ...tokenFlags(cluster.directory)]);
     await provider.ready();
     // Each backup takes a checkpoint, and the second one lets the log be compacted.

@@ -56,7 +56,13 @@ describe('garbage', () => {
   it.each([
     ['Redis', 'resp', { ...COMMON_GARBAGE, ...RESP_GARBAGE }, /^-(?:ERR|TRYAGAIN)/],
     ['HTTP', 'http', { ...COMMON_GARBAGE, ...HTTP_GARBAGE }, /^HTTP\/1.1 4\d\d /],
-    ['group', 'listen', { ...COMMON_GARBAGE, ...PEER_GARBAGE }, /^HTTP\/1.1 (?:101|4\d\d) /],
+    // A malformed TLS hello gets an alert, whose record has the type 21.
+    [
+      'group',
+      'listen',
+      { ...COMMON_GARBAGE, ...PEER_GARBAGE },
+      new RegExp(`^(?:HTTP/1.1 (?:101|4\\d\\d) |${String.fromCharCode(21)})`),
+    ],
   ] as const)(
     'on the %s port: gets an error, or is disconnected',
     { timeout: 40_000 },
