@@ -80,8 +80,9 @@ export type IssuedGrants = {
 export function encodeGrants(value: unknown): TicketGrants {
   if (!isOptionsObject(value)) return checkGrants(value, 'refuse');
   const grants = Object.entries(value).map(([name, given]) => {
-    const hasPatterns = GRANTS[name as keyof TicketGrants]?.kind === 'patterns' && Array.isArray(given);
-    return [name, hasPatterns ? Array.from(given, (entry) => toPattern(name, entry)) : given];
+    if (GRANTS[name as keyof TicketGrants]?.kind !== 'patterns' || given === undefined) return [name, given];
+    if (!Array.isArray(given)) throw notNamesAndPrefixes(name);
+    return [name, Array.from(given, (entry) => toPattern(name, entry))];
   });
   return checkGrants(Object.fromEntries(grants), 'refuse');
 }
@@ -89,10 +90,7 @@ export function encodeGrants(value: unknown): TicketGrants {
 function toPattern(grant: string, entry: unknown): string {
   const isPrefix = isOptionsObject(entry) && Object.keys(entry).join() === 'prefix';
   const text: unknown = isPrefix ? Reflect.get(entry, 'prefix') : entry;
-  if (typeof text !== 'string')
-    throw new RangeError(
-      `must set ${grant} to a list of names and prefixes, such as ['prices', { prefix: 'cart:' }]`,
-    );
+  if (typeof text !== 'string') throw notNamesAndPrefixes(grant);
   const shown = JSON.stringify(text.slice(0, 200));
   if (text.includes('*'))
     throw new RangeError(
@@ -104,6 +102,12 @@ function toPattern(grant: string, entry: unknown): string {
       `must not have a lone surrogate in a name, but ${grant} has ${shown}: use well-formed text`,
     );
   return isPrefix ? `${text}*` : text;
+}
+
+function notNamesAndPrefixes(grant: string): RangeError {
+  return new RangeError(
+    `must set ${grant} to a list of names and prefixes, such as ['prices', { prefix: 'cart:' }]`,
+  );
 }
 
 function isPattern(pattern: unknown): boolean {

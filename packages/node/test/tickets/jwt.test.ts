@@ -189,7 +189,7 @@ describe('issueTicket', () => {
     [{ ttl: 5 }, /ttl: is unknown/],
     [{ ttlMs: 60 }, /must be a duration from 1s/],
     [{ grants: { raed: ['a'] } }, /include raed/],
-    [{ grants: { read: 'a' } }, /set read to a list of names/],
+    [{ grants: { read: 'a' } }, /set read to a list of names and prefixes/],
     [{ grants: { read: ['a*b'] } }, /must not have \* in a name, but read has "a\*b"/],
     [{ grants: { put: ['inbox:*'] } }, /write a prefix as/],
     [{ grants: { join: [{ prefix: 'a*' }] } }, /must not have \* in a name/],
