@@ -8,29 +8,43 @@ export interface JsonLoss {
   readonly what: string;
 }
 
+type WithToJson = Record<'toJSON', (key: string) => unknown>;
+
 /**
  * Returns the first part of a value that does not come back from JSON, or null. `JSON.stringify` must have
- * accepted the value, which rules out cycles. An object with its own `toJSON` has chosen its stored form.
+ * accepted the value, which rules out cycles. An object with its own `toJSON` has chosen its stored form, so
+ * only lost content counts in that form.
  *
  * @param allowsConversions accepts the parts that only change their type: a `Date` becomes text, and
  * `undefined` in an array becomes null.
  */
 export function findJsonLoss(value: unknown, allowsConversions: boolean): JsonLoss | null {
+  return findInPart(value, allowsConversions, true);
+}
+
+/** @param usesToJson is false for the result of `toJSON`, whose own `toJSON` is not called. */
+function findInPart(value: unknown, allowsConversions: boolean, usesToJson: boolean): JsonLoss | null {
   if (typeof value === 'number') return Number.isFinite(value) ? null : lossOf(String(value));
   if (typeof value === 'function' || typeof value === 'symbol') return lossOf(`a ${typeof value}`);
   if (typeof value !== 'object' || value === null) return null;
-  const hasToJson = typeof (value as { readonly toJSON?: unknown }).toJSON === 'function';
-  if (Array.isArray(value)) return hasToJson ? null : findInArray(value, allowsConversions);
+  const hasToJson = usesToJson && typeof (value as Partial<WithToJson>).toJSON === 'function';
+  if (Array.isArray(value))
+    return hasToJson ? findInChosenForm(value) : findInArray(value, allowsConversions);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
     const what = describeInstance(value, hasToJson, allowsConversions);
     if (what !== null) return lossOf(what);
   }
-  return hasToJson ? null : findInProperties(value, allowsConversions);
+  return hasToJson ? findInChosenForm(value) : findInProperties(value, allowsConversions);
 }
 
 /** Returns a clause such as `result.tags is a Set, which JSON does not keep`. */
 export function describeJsonLoss(root: string, { path, what }: JsonLoss): string {
   return `${root}${path} is ${what}, which JSON does not keep`;
+}
+
+function findInChosenForm(value: object): JsonLoss | null {
+  const loss = findInPart((value as WithToJson).toJSON(''), true, false);
+  return loss && { path: `.toJSON()${loss.path}`, what: loss.what };
 }
 
 function findInArray(items: readonly unknown[], allowsConversions: boolean): JsonLoss | null {
@@ -49,6 +63,8 @@ function findInProperties(object: object, allowsConversions: boolean): JsonLoss 
     const loss = findJsonLoss(values[place], allowsConversions);
     if (loss === null) continue;
     const key = Object.keys(object)[place] ?? '';
+    // `toJSON() { return { ...this } }` copies the method itself, which is no content.
+    if (key === 'toJSON' && typeof values[place] === 'function') continue;
     const step = /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
     return { path: step + loss.path, what: loss.what };
   }

@@ -86,6 +86,22 @@ describe('the default codec', () => {
     expect(await collectAll(vec)).toEqual([{ name: 'Ada' }, {}, {}, {}, { a: [{}] }, 'http://a/', 42]);
   });
 
+  it('refuses lost content in the result of toJSON, but accepts its conversions', async () => {
+    const withToJson = (content: unknown) => ({
+      content,
+      toJSON() {
+        return { ...this };
+      },
+    });
+    const cell = setUp().collections.cell('c');
+    await cell.set(withToJson(new Date(0)));
+    await expect(cell.set({ cart: withToJson(new Map([['tea', 2]])) })).rejects.toMatchObject({
+      code: 'ENCODING',
+      message: expect.stringContaining('value.cart.toJSON().content is a Map'),
+    });
+    expect(await cell.get()).toEqual({ content: '1970-01-01T00:00:00.000Z' });
+  });
+
   it('checks the output of a schema', async () => {
     const validate = (value: unknown) => ({ value: new Date(value as string) });
     const cell = setUp().collections.cell('c', {
