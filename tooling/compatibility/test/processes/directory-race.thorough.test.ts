@@ -88,9 +88,11 @@ describe.each(PAIRS)('$first.entry of $first.release and $second.entry of $secon
         const data = mkdtempSync(join(scratch.path, 'data-'));
         const [first, second] = [racer(pair.first, 0, one, data), racer(pair.second, 1, other, data)];
         if (isUsed) {
-          await first.start();
-          expect(await first.proceed()).toBe('runs');
-          await first.stop();
+          // The last release cannot open a group that today's code has created, because that is activated.
+          const creator = pair.second.release === 'released' ? second : first;
+          await creator.start();
+          expect(await creator.proceed()).toBe('runs');
+          await creator.stop();
         }
         const outcomes = await race(first, second);
         await Promise.all([first.stop(), second.stop()]);
