@@ -13,7 +13,8 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
   KEY_NOT_FOUND: { meaning: 'The key does not exist.', advice: '' },
   WRONG_TYPE: {
     meaning: 'The key holds a collection, not a single value.',
-    advice: 'Read it over the Redis protocol, or with a collection of `smalti`.',
+    advice:
+      'Use it over the Redis protocol, or with a collection of `smalti`. To replace it, delete it first.',
   },
   PRECONDITION_FAILED: {
     meaning: 'The condition in `If-Match` or `If-None-Match` is false. Nothing was written.',

@@ -17,6 +17,7 @@ import {
   preconditionFailed,
   type Resource,
 } from '../http-requests/preconditions.ts';
+import { holdsCollection } from './checked-put.ts';
 
 /**
  * The maximum number of attempts at a conditional write. The write is evaluated again whenever its key
@@ -52,7 +53,8 @@ export interface ConditionalWriteDeps {
  * Runs a write if its preconditions hold, atomically, and returns its result. This node evaluates the headers
  * against the current value, and the state machine applies the write only if the key still holds that value.
  *
- * @throws HttpError 412 if a precondition is false, or 503 if the key keeps changing.
+ * @throws HttpError 412 if a precondition is false, or 503 if the key keeps changing. A `set` of a collection
+ * throws 409, or returns the state machine's error.
  */
 export async function writeIf(
   preconditions: Preconditions,
@@ -60,24 +62,35 @@ export async function writeIf(
   write: KeyWrite,
   deps: ConditionalWriteDeps,
 ): Promise<KvResult> {
-  const single = singleCommand(preconditions, write);
-  if (single !== null) {
-    const result = await deps.execute(single);
-    if (result.kind === 'value') throw preconditionFailed('not-applied');
-    return result;
+  const existence = existenceCondition(preconditions);
+  if (write.op === 'del' && existence === 'xx') return await deps.execute(write);
+  // A client session would store the old value that `get` returns.
+  if (write.op === 'set' && existence !== null && !deps.isNumbered) {
+    const old = await deps.execute({ ...write, when: existence, get: true });
+    if (old.kind === 'value' && (old.value === null) === (existence === 'xx'))
+      throw preconditionFailed('not-applied');
+    return old;
   }
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     await awaitBeforeWrite(deps.readBarrier());
     const current = deps.machine.conditionOn(key);
     const resource = await toResource(current);
-    // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 without them.
+    const isWrongType = write.op === 'set' && !('held' in current);
+    if (isWrongType && !deps.isNumbered) throw holdsCollection();
+    // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 or 409 without them.
     const passes =
-      (write.op === 'del' && !resource.exists) || failedPrecondition(preconditions, resource) === null;
+      isWrongType ||
+      (write.op === 'del' && !resource.exists) ||
+      failedPrecondition(preconditions, resource) === null;
     if (!passes && !deps.isNumbered) throw preconditionFailed('not-applied');
     const conditions = passes
       ? await awaitBeforeWrite(unchangedConditions(current, deps))
       : [falseCondition(key)];
-    const result = await deps.execute({ op: 'transaction', conditions, steps: passes ? [write] : [] });
+    // On a collection, `strlen` fails, so the client session records the refusal under the request's number.
+    const step = isWrongType ? ({ op: 'strlen', key } as const) : write;
+    const result = await deps.execute({ op: 'transaction', conditions, steps: passes ? [step] : [] });
+    // Release 0.8.0 logs a plain `set` for the condition `*`, and a resent request gets that result.
+    if (result.kind === 'ok') return result;
     if (result.kind === 'results' && result.results[0] !== undefined) return result.results[0];
     if (deps.isNumbered) throw preconditionFailed('not-applied');
   }
@@ -85,10 +98,10 @@ export async function writeIf(
   throw new HttpError(503, 'OVERLOADED', message, 'not-applied', 100);
 }
 
-/** Returns one command that does the whole job, if the preconditions only ask whether the key exists. */
-function singleCommand({ ifMatch, ifNoneMatch }: Preconditions, write: KeyWrite): KeyWrite | null {
-  if (ifMatch === '*' && ifNoneMatch === null) return write.op === 'set' ? { ...write, when: 'xx' } : write;
-  return ifMatch === null && ifNoneMatch === '*' && write.op === 'set' ? { ...write, when: 'nx' } : null;
+/** Returns the equivalent condition of `set`, if the preconditions only ask whether the key exists. */
+function existenceCondition({ ifMatch, ifNoneMatch }: Preconditions): 'nx' | 'xx' | null {
+  if (ifMatch === '*' && ifNoneMatch === null) return 'xx';
+  return ifMatch === null && ifNoneMatch === '*' ? 'nx' : null;
 }
 
 async function toResource(current: KvCondition): Promise<Resource> {

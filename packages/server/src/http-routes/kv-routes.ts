@@ -12,6 +12,7 @@ import { computeEtag, isNotModified, parsePreconditions } from '../http-requests
 import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
 import type { Shares } from '../shares/shares.ts';
+import { checkedSet, throwIfNotStored } from './checked-put.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
 
@@ -60,7 +61,7 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
     const key = parseKey(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
     const plain = { when: 'always', expiry: 'never', get: false } as const;
-    await writeInShare(context, key, { op: 'set', key, value, ...plain });
+    throwIfNotStored(await writeInShare(context, key, { op: 'set', key, value, ...plain }));
     context.header('etag', await computeEtag(value));
     return context.body(null, 204);
   });
@@ -104,7 +105,9 @@ async function write(
   command: KeyWrite,
 ): Promise<KvResult> {
   const [preconditions, number] = [parsePreconditions(context), parseSequence(context, service)];
-  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gatewayOf(service));
+  const isNumbered = number.as !== undefined;
+  const gateway = gatewayOf(service);
+  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gateway);
   const execute = async (sent: KvCommand): Promise<KvResult> => {
     const { result, at } = await withTracing(context, service, command.op, () =>
       handle.execute(sent, number),
@@ -112,11 +115,12 @@ async function write(
     setPositionHeaders(context, at);
     return result;
   };
-  if (preconditions === null) return await execute(command);
+  if (preconditions === null)
+    return await execute(command.op === 'set' ? checkedSet(command, isNumbered, gateway.version) : command);
   const { signal } = context.req.raw;
   return await writeIf(preconditions, key, command, {
     machine: service.machine,
-    isNumbered: number.as !== undefined,
+    isNumbered,
     readBarrier: () => handle.query({ op: 'exists', keys: [] }, 'strong', { signal }),
     guard: async () => (await handle.execute({ op: 'guard', keys: [key] })).result,
     execute,

@@ -34,13 +34,14 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'PUT',
     path: '/kv/{key}',
     needs: 'password',
-    answer: '204 with the new ETag once the body is stored as the value.',
+    answer:
+      '204 with the new ETag once the body is stored as the value, or 409 `WRONG_TYPE` for a collection.',
   },
   {
     method: 'DELETE',
     path: '/kv/{key}',
     needs: 'password',
-    answer: '204, or 404 `KEY_NOT_FOUND`.',
+    answer: '204, or 404 `KEY_NOT_FOUND`. Like `DEL` in Redis, it also deletes a collection.',
   },
   {
     method: 'POST',

@@ -1,5 +1,5 @@
-import { SmaltiError, silentLogger } from '@smalti/core';
-import type { KvCommand } from '@smalti/keyspace';
+import { cursor, SmaltiError, silentLogger } from '@smalti/core';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -101,7 +101,7 @@ describe.each([3, 4])('conditional requests at machine version %i', (version) =>
 
   it('treat a collection as existing, without an ETag', async () => {
     apply({ op: 'hincrby', key: 'a', field: 'f', delta: 1 });
-    expect((await send('PUT', { 'if-none-match': '*' })).status).toBe(412);
+    expect((await send('DELETE', { 'if-none-match': '*' })).status).toBe(412);
     expect((await send('DELETE', { 'if-match': OLD })).status).toBe(412);
     expect((await send('DELETE', { 'if-none-match': OLD })).status).toBe(204);
   });
@@ -132,4 +132,64 @@ it('a PUT of a part is refused', async () => {
   store('old');
   expect((await send('PUT', { 'content-range': 'bytes 0-2/5' })).status).toBe(400);
   expect(stored()).toMatchObject({ value: 'old' });
+});
+
+const NUMBERED = { 'smalti-session': '0'.repeat(32), 'smalti-number': '1' };
+const CONDITIONS: Record<string, string>[] = [
+  {},
+  { 'if-match': '*' },
+  { 'if-none-match': '*' },
+  { 'if-match': OLD },
+  { 'if-none-match': OLD },
+];
+const storeMap = () => apply({ op: 'hincrby', key: 'a', field: 'f', delta: 1 });
+
+describe.each([
+  ['without a session', {}],
+  ['with a session', NUMBERED],
+])('a PUT %s', (_, session) => {
+  it.each(CONDITIONS)('refuses a collection, and keeps its content and TTL: %o', async (condition) => {
+    storeMap();
+    apply({ op: 'expire', key: 'a', when: 'always', in: 60_000 });
+    const { status, text } = await send('PUT', { ...session, ...condition });
+    expect([status, JSON.parse(text)]).toMatchObject([409, { code: 'WRONG_TYPE', outcome: 'not-applied' }]);
+    expect(group.numbers).toHaveLength(session === NUMBERED ? 1 : 0);
+    expect(storeMap()).toMatchObject({ value: 2 });
+    group.time += 60_000;
+    expect((await send('PUT', session)).status).toBe(204);
+  });
+
+  it('does not replace a collection that is created after the check', async () => {
+    before('transaction', 1, storeMap);
+    const { status } = await send('PUT', { ...session, 'if-none-match': OLD });
+    expect(status).toBe(session === NUMBERED ? 412 : 409);
+    expect(storeMap()).toMatchObject({ value: 2 });
+  });
+
+  it('obeys the condition *, also for an empty value', async () => {
+    expect((await send('PUT', { ...session, 'if-match': '*' })).status).toBe(412);
+    expect((await send('PUT', { ...session, 'if-none-match': '*' }, '')).status).toBe(204);
+    expect((await send('PUT', { ...session, 'if-none-match': '*' })).status).toBe(412);
+    expect((await send('PUT', { ...session, 'if-match': '*' })).status).toBe(204);
+    expect(stored()).toMatchObject({ value: 'new' });
+  });
+
+  it('works at the first machine version', async () => {
+    group.machineVersion = { inForce: 1, newest: 3 };
+    expect((await send('PUT', session)).status).toBe(204);
+  });
+});
+
+it.each<[Record<string, string>, KvResult, number]>([
+  [{}, { kind: 'ok' }, 204],
+  [{ 'if-match': '*' }, { kind: 'ok' }, 204],
+  [{ 'if-none-match': '*' }, { kind: 'ok' }, 204],
+  [{ 'if-match': '*' }, { kind: 'value', value: null }, 412],
+  [{ 'if-none-match': '*' }, { kind: 'value', value: null }, 412],
+  [{ 'if-match': OLD }, { kind: 'results', results: [{ kind: 'ok' }] }, 204],
+])('a resent PUT with %o repeats the result %o that 0.8.0 has logged', async (condition, result, status) => {
+  group.execute = async () => ({ result, at: cursor(2, 1) });
+  expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
+  storeMap();
+  expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
 });

@@ -217,12 +217,13 @@ describe('/kv/{key}', () => {
     expect(await call('DELETE', '/kv/a')).toMatchObject({ status: 404, json: { code: 'KEY_NOT_FOUND' } });
   });
 
-  it('refuses to read a collection as a value, and replaces it on a write', async () => {
+  it('refuses to read a collection as a value, and to replace it', async () => {
     const items = [['f', 'v']] as const;
     group.machine.apply({ op: 'hset', key: 'a', when: 'always', expiry: 'never', items }, { time: 0 });
     expect(await call('GET', '/kv/a')).toMatchObject({ status: 409, json: { code: 'WRONG_TYPE' } });
+    expect(await call('PUT', '/kv/a', 'x')).toMatchObject({ status: 409, json: { code: 'WRONG_TYPE' } });
+    expect(await call('DELETE', '/kv/a')).toMatchObject({ status: 204 });
     expect(await call('PUT', '/kv/a', 'x')).toMatchObject({ status: 204 });
-    expect(await call('GET', '/kv/a')).toMatchObject({ status: 200, body: Buffer.from('x') });
   });
 
   it('answers a weak read from local state, without contacting peers', async () => {

@@ -448,4 +448,22 @@ describe('conditional HTTP writes in a real group', () => {
     expect((await numbered(2, 'c', etag)).status).toBe(412);
     expect((await put(node, 'd'.repeat(50_000), { 'if-match': etag })).status).toBe(204);
   });
+
+  it('repeat the refusal of a collection to a resent request, after the collection is gone', async () => {
+    const node = await start();
+    await online(node);
+    await vi.waitFor(() => expect(node.group?.status().machineVersion.inForce).toBeGreaterThan(3), 5_000);
+    await node.group?.execute({ op: 'hincrby', key: 'a', field: 'f', delta: 1 });
+    const opened = await fetch(`http://${node.node.http}/sessions`, { method: 'POST' });
+    const { session } = (await opened.json()) as { session: string };
+    const statusOf = async (number: number, condition = {}) => {
+      const headers = { ...condition, 'smalti-session': session, 'smalti-number': String(number) };
+      return (await put(node, 'x', headers)).status;
+    };
+    const sendBoth = async () => [await statusOf(1), await statusOf(2, { 'if-match': '*' })];
+    expect(await sendBoth()).toEqual([409, 409]);
+    await node.group?.execute({ op: 'del', keys: ['a'] });
+    expect(await sendBoth()).toEqual([409, 409]);
+    expect(await statusOf(3)).toBe(204);
+  });
 });
