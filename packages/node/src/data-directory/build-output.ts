@@ -1,4 +1,4 @@
-/** Detects a directory with data inside a folder that a framework's build replaces. */
+/** Detects a directory with data inside a folder that a framework's build or a package manager replaces. */
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
@@ -13,6 +13,7 @@ interface BuildOutput {
 }
 
 const MOUNT_TABLE = '/proc/self/mountinfo';
+const PACKAGES_FOLDER = 'node_modules';
 const BUILD_OUTPUTS: readonly BuildOutput[] = [
   { framework: 'Next.js', name: '.next' },
   // The option `distDir` gives `.next` another name.
@@ -28,8 +29,8 @@ const BUILD_OUTPUTS: readonly BuildOutput[] = [
 ];
 
 /**
- * Refuses a directory in a framework's build output. Call it before the directory is created, because an
- * existing one is only warned of.
+ * Refuses a directory in a framework's build output or in `node_modules`. Call it before the directory is
+ * created, because an existing one is only warned of.
  * @param setting the name of the option or flag that gave the directory.
  * @throws SmaltiError `BAD_OPTION`.
  */
@@ -40,7 +41,7 @@ export async function refuseBuildOutput(directory: string, setting: string): Pro
   throw new SmaltiError('BAD_OPTION', message, { outcome: 'not-applied', details: { directory } });
 }
 
-/** Returns a warning if a directory that has data lies in a framework's build output, and otherwise null. */
+/** Returns a warning if a directory that has data lies in such a folder, and otherwise null. */
 export async function buildOutputWarning(
   directory: string,
   setting: string,
@@ -56,12 +57,21 @@ async function describeRisk(directory: string, mountTable: string): Promise<stri
   const passed: string[] = [];
   for (let folder = await realPath(directory); folder !== dirname(folder); folder = dirname(folder)) {
     passed.push(folder);
-    for (const { framework, name, beside } of BUILD_OUTPUTS) {
-      if (name !== basename(folder)) continue;
-      if (beside !== undefined && !(await exists(join(dirname(folder), beside)))) continue;
-      if (await hasMountPoint(passed, mountTable)) return null;
-      return `is inside ${folder}, the build output of ${framework}, so the next build can delete all its data`;
-    }
+    const risk = await describeFolder(folder);
+    if (risk !== null)
+      return (await hasMountPoint(passed, mountTable)) ? null : `is inside ${folder}, ${risk}`;
+  }
+  return null;
+}
+
+/** Returns what replaces this folder, or null if nothing is known to do so. */
+async function describeFolder(folder: string): Promise<string | null> {
+  if (basename(folder) === PACKAGES_FOLDER)
+    return 'the folder of installed packages, so the next npm ci or other install can delete all its data';
+  for (const { framework, name, beside } of BUILD_OUTPUTS) {
+    if (name !== basename(folder)) continue;
+    if (beside !== undefined && !(await exists(join(dirname(folder), beside)))) continue;
+    return `the build output of ${framework}, so the next build can delete all its data`;
   }
   return null;
 }

@@ -61,6 +61,15 @@ it.each(['data', 'next/data', 'output/data', 'my.next/data', '.next-data', '.out
   },
 );
 
+it('refuses a new directory in node_modules, and warns of an existing one', async () => {
+  const data = join(project, 'node_modules/.cache/data');
+  const risk = `is inside ${join(project, 'node_modules')}, the folder of installed packages, so the next npm ci`;
+  const refusal = { code: 'BAD_OPTION', message: expect.stringContaining(risk) };
+  await expect(openMember({ data })).rejects.toMatchObject(refusal);
+  expect(existsSync(join(project, 'node_modules'))).toBe(false);
+  expect(await buildOutputWarning(makeFolder('node_modules/.cache/data'), 'data')).toContain(risk);
+});
+
 it('judges a symbolic link by its target', async () => {
   symlinkSync(makeFolder('.next/data'), join(project, 'inward'), 'junction');
   symlinkSync(makeFolder('data'), join(project, '.next/outward'), 'junction');
