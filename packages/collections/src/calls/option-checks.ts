@@ -185,3 +185,13 @@ export function toBoolean(where: string, option: string, value: unknown): boolea
   if (typeof value === 'boolean') return value;
   throw badOption(where, option, value, 'true or false');
 }
+
+/**
+ * Refuses a call of `compareExchange` that omits `next`, which would otherwise delete the value.
+ * @throws SmaltiError `BAD_OPTION`
+ */
+export function checkNextGiven(where: string, isGiven: boolean): void {
+  if (isGiven) return;
+  const text = `${where}: compareExchange lacks its argument next: pass the new value, or undefined to delete the old one`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'next' } });
+}

@@ -3,6 +3,7 @@ import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
+import { checkNextGiven } from '../calls/option-checks.ts';
 import {
   type Changed,
   type Condition,
@@ -100,12 +101,14 @@ export class ReplicatedCell<V> {
    * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The
    * cell keeps its TTL.
    */
-  compareExchange(
+  async compareExchange(
     expected: V | undefined,
     next: V | undefined,
     options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
-    return this.#singleValue.compareExchange(expected, next, options);
+    // biome-ignore lint/complexity/noArguments: Only the count distinguishes a missing value from undefined.
+    checkNextGiven(this.#storedKey.where, arguments.length >= 2);
+    return await this.#singleValue.compareExchange(expected, next, options);
   }
 
   /**
@@ -147,6 +150,8 @@ export class ReplicatedCell<V> {
    * ```
    *
    * @throws SmaltiError `REJECTED` if the cell holds a value that is not a number.
+   * @throws SmaltiError `ENCODING` if a number cannot hold the whole sum, which can happen beyond 2^53.
+   * `details.sum` has the exact sum as text. That sum is stored, unless the cell has a `schema`.
    */
   increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return this.#singleValue.increment(by, options);

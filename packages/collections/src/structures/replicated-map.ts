@@ -3,7 +3,7 @@ import { isOptionsObject } from '@smalti/core/internal';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
-import { badOption, checkIterable, isIterable } from '../calls/option-checks.ts';
+import { badOption, checkIterable, checkNextGiven, isIterable } from '../calls/option-checks.ts';
 import {
   type Changed,
   type Condition,
@@ -138,6 +138,8 @@ export class ReplicatedMap<V> {
     next: V | undefined,
     options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
+    // biome-ignore lint/complexity/noArguments: Only the count distinguishes a missing value from undefined.
+    checkNextGiven(this.#storedKey.where, arguments.length >= 3);
     return await this.#singleValueAt(key).compareExchange(expected, next, options);
   }
 
@@ -184,6 +186,8 @@ export class ReplicatedMap<V> {
    * ```
    *
    * @throws SmaltiError `REJECTED` if the entry holds a value that is not a number.
+   * @throws SmaltiError `ENCODING` if a number cannot hold the whole sum, which can happen beyond 2^53.
+   * `details.sum` has the exact sum as text. That sum is stored, unless the map has a `schema`.
    */
   async increment(key: Name, by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return await this.#singleValueAt(key).increment(by, options);

@@ -10,7 +10,7 @@ import {
 } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, READ_OPTIONS, type ReadOptions } from '../calls/call-options.ts';
-import { badOption, checkIterable } from '../calls/option-checks.ts';
+import { badOption, checkIterable, checkNextGiven } from '../calls/option-checks.ts';
 import {
   type Changed,
   type Condition,
@@ -157,6 +157,8 @@ export class ReplicatedPriorityQueue<V> {
     next: V | undefined,
     options: ExchangeOptions = {},
   ): Promise<Exchanged<V>> {
+    // biome-ignore lint/complexity/noArguments: Only the count distinguishes a missing value from undefined.
+    checkNextGiven(this.#storedKey.where, arguments.length >= 3);
     const member = this.#storedKey.member(key);
     const call = this.#storedKey.callOf(options, EXCHANGE_OPTIONS);
     const written = next === undefined ? null : await this.#codec.toStored(next);

@@ -185,7 +185,24 @@ export class SingleValue<V> {
         : error;
     });
     const last = done?.results.at(-1);
-    return { at: done?.at ?? 0, value: Number(last === undefined ? null : textIn(last)) };
+    const sum = (last === undefined ? null : textIn(last)) ?? '0';
+    return { at: done?.at ?? 0, value: this.#toExactNumber(sum, true) };
+  }
+
+  /**
+   * Converts a sum, and refuses to round a whole one. The keyspace has no operation that limits a sum, so
+   * without a schema the sum is already stored.
+   */
+  #toExactNumber(sum: string, isStored: boolean): number {
+    const value = Number(sum);
+    if (Number.isSafeInteger(value) || sum.includes('.')) return value;
+    if (Number.isFinite(value) && this.#add(null, value) === sum) return value;
+    const effect = isStored ? `is now ${sum}` : `would become ${sum}`;
+    const text = `${this.#storedKey.where}: ${this.#valueLabel} ${effect}, which a JavaScript number cannot hold exactly; keep counters below 2^53, or store the digits as a string and use update`;
+    throw new SmaltiError('ENCODING', text, {
+      outcome: isStored ? 'unknown' : 'not-applied',
+      details: { sum },
+    });
   }
 
   /** Adds as the keyspace does, and returns the stored form of the sum. */
@@ -198,8 +215,9 @@ export class SingleValue<V> {
 
   /** The schema's output is dropped, because the value that was added to is already an output. */
   async #buildSum(sum: string, expiry: number | 'keep' | 'never'): Promise<Write<number>> {
+    const value = this.#toExactNumber(sum, false);
     await this.#codec.validated(this.#codec.fromStored(sum));
-    return { step: this.#address.write(sum, 'always', expiry), value: Number(sum) };
+    return { step: this.#address.write(sum, 'always', expiry), value };
   }
 
   #notANumberError(cause?: SmaltiError): SmaltiError {
