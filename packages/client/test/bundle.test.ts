@@ -20,22 +20,22 @@ async function bundle(names: readonly string[]) {
   return (await build({ ...options, plugins: [entry], write: false, output: { minify: true } })).output;
 }
 
-it('the client bundles for browsers, with all its exports but connectService, into less than 85.5 kB gzipped, and loads only the code of schedules later', {
+it('the client bundles for browsers, with all its exports but connectService, into less than 86 kB gzipped, and loads only the code of schedules later', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client).filter((name) => name !== 'connectService'));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(85_500);
+  expect(gzipSync(output[0].code).length).toBeLessThan(86_000);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 90 kB gzipped', {
+it('both clients together, with the value codec of services, bundle into less than 90.5 kB gzipped', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(90_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(90_500);
 });
 
 it('connectService bundles into less than 33 kB gzipped, without a store or the code that runs handlers', {

@@ -2,6 +2,7 @@ import { type ClientSocket, Connection, remoteBackend, type SocketEvents } from 
 import type { KeyspaceClient, KvCommand, KvMachine, KvQuery } from '@smalti/collections';
 import type { RemoteBackend } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { Access, type NodeService } from '@smalti/node/internal';
 import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
@@ -128,6 +129,7 @@ function adaptToGroup({ client, machine, version }: HarnessMember): ClientContex
       cluster: client.cluster?.() ?? '0'.repeat(32),
       applied: applied(),
       machineVersion: { inForce: version?.() ?? client.machineVersion?.() ?? machine.version },
+      activation: { inForce: NEWEST_ACTIVATION },
     }),
     when: { reaches: (_: 'applied', index: number, options: object) => client.reaches(index, options) },
     get time() {
