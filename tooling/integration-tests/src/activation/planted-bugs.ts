@@ -43,6 +43,7 @@ export const BUGS: readonly Bug[] = [
       },
       'recovery-drops-activation': {
         what: 'The genesis entry of a recovered cluster lacks the activation of the old one',
+        seed: 2,
         marks: { 'recovered-genesis': '({ machineVersion: genesis.machineVersion })' },
       },
     },

@@ -95,6 +95,11 @@ export class UpgradingCluster extends SimCluster<MachineCommand, MachineQuery, u
     await this.until('the activation', () => this.running.every(({ id }) => this.activationOf(id) > 0));
   }
 
+  /** A broken rule is the likely cause of a wait that times out. */
+  override describe(): string {
+    return [...this.#problems.slice(0, 1), super.describe()].join('\n');
+  }
+
   /** @throws Error that names the first broken rule. */
   checkProblems(): void {
     check(this.#problems.length === 0, `${this.#problems[0]}`);
