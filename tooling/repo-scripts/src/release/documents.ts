@@ -11,10 +11,34 @@ export interface Links {
 }
 
 /**
- * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links
- * to, and the reference pages of those. The API pages with the package's exports ship too. The index brings
- * all pages. Links are rewritten to point into the package, to other packages' pages, or to the repository.
- * Any other link becomes plain text.
+ * The pages in `docs` whose subject is one separate package, by the name of its folder. `core` owns the
+ * contracts, and `create-smalti-plugin` sends authors to its guides. All other pages ship only with `smalti`.
+ */
+export const OWN_PAGES: Readonly<Record<string, readonly string[]>> = {
+  adapters: ['guides/adapters.md', 'reference/adapters.md', 'api/adapters.md'],
+  client: ['guides/client.md', 'reference/client.md', 'api/client.md'],
+  compliance: ['reference/compliance.md', 'api/compliance.md'],
+  core: [
+    'toolkit/plugins.md',
+    'toolkit/storage.md',
+    'toolkit/checkpoint-stores.md',
+    'toolkit/transports.md',
+    'toolkit/state-sync.md',
+    'toolkit/hand-written-machines.md',
+    'reference/plugins.md',
+    'reference/state-sync.md',
+  ],
+  raft: ['toolkit/embedding.md', 'api/group.md'],
+  simulator: ['api/simulator.md'],
+  'storage-s3': ['reference/s3.md', 'api/s3.md'],
+  'sync-kit': ['api/sync-kit.md'],
+};
+
+/**
+ * Returns the documents that ship with a package, by their paths in it: its README and its own pages.
+ * `smalti` ships the whole manual. Links are rewritten to point into the package, to other packages' pages,
+ * or to the repository. If the repository has no URL, a link to it becomes plain text, which in the README
+ * names the page.
  *
  * @param shipped returns whether a path in the package is published.
  */
@@ -24,21 +48,10 @@ export function collectDocuments(
   links: Links,
 ): ReadonlyMap<string, string> {
   const readme = `${folder}/README.md`;
-  const linkedFrom = (page: string, pattern: RegExp): string[] =>
-    linkTargets(links.read(page) ?? '', posix.dirname(page)).filter((path) => pattern.test(path));
-  const guides = linkedFrom(readme, PAGE_PATTERN).flatMap((guide) => [
-    guide,
-    ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE_PATTERN : REFERENCE_PAGE),
-  ]);
-  const name = links.packageIn(folder);
-  const exported = new RegExp(`^\`import .*['\`]${name}['\`/]`, 'm');
-  const apiPages = linkedFrom(API_INDEX, API_PAGE).filter(
-    (page) => guides.includes(API_INDEX) || exported.test(links.read(page) ?? ''),
-  );
-  const places = new Map([
-    [readme, 'README.md'],
-    ...[...guides, ...apiPages].map((path) => [path, path] as const),
-  ]);
+  const name = posix.basename(folder);
+  const pages =
+    name === 'smalti' ? wholeManual(links) : (OWN_PAGES[name] ?? []).map((page) => `docs/${page}`);
+  const places = new Map([[readme, 'README.md'], ...pages.map((path) => [path, path] as const)]);
 
   const attachments = new Set<string>();
   const packed = [...places].flatMap(([source, place]): [string, string][] => {
@@ -57,7 +70,10 @@ export function collectDocuments(
       }
       const other = links.packageIn(path.replace(/(^|\/)(README\.md)?$/, ''));
       if (other !== null) return `[${label}](https://www.npmjs.com/package/${other})`;
-      return links.web === null ? label : `[${label}](${links.web}${path}${anchor})`;
+      if (links.web !== null) return `[${label}](${links.web}${path}${anchor})`;
+      return source === readme && PAGE_PATTERN.test(path)
+        ? `${label} (\`${path}\` in the repository)`
+        : label;
     };
     // Remove the markers that say how an example is tested, and the screenshots, which do not ship.
     const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts').replace(/^!\[.*\]\(\S+\.png\)\n+/gm, '');
@@ -67,11 +83,14 @@ export function collectDocuments(
 }
 
 const PAGE_PATTERN = /^docs\/.+\.md$/;
-/** Every API page links to the API index, which would bring all the others. */
-const REFERENCE_PAGE = /^docs\/(api|reference)\/(?!README).+\.md$/;
-const API_INDEX = 'docs/api/README.md';
-const API_PAGE = /^docs\/api\/.+\.md$/;
+const INDEXES = ['docs/README.md', 'docs/api/README.md'];
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
+
+/** Returns the indexes, and the pages that they list. */
+function wholeManual(links: Links): string[] {
+  const listed = INDEXES.flatMap((index) => linkTargets(links.read(index) ?? '', posix.dirname(index)));
+  return [...INDEXES, ...listed.filter((path) => PAGE_PATTERN.test(path))];
+}
 
 /** Returns the repository paths that a document links to. */
 function linkTargets(text: string, folder: string): string[] {
