@@ -45,7 +45,7 @@ export function until(what: string, holds: () => boolean, deadlineMs = 8000): Pr
   });
 }
 
-/** What distinguishes a test's node. `protocol` is the newest group protocol that it offers. */
+/** An identity distinguishes a test's node. `protocol` is the newest group protocol that it offers. */
 export interface Identity {
   readonly key?: number;
   readonly boot?: number;

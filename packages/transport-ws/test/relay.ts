@@ -5,7 +5,7 @@ import { SECOND } from '@smalti/config/certificates';
 import { onTestFinished } from 'vitest';
 import { wakeWaiters } from './node.ts';
 
-/** What a {@link Relay} does with a connection. */
+/** A {@link Relay} treats each connection in one of these ways. */
 export type Treatment =
   /** Forwards the bytes. */
   | 'pass'

@@ -10,7 +10,7 @@ import {
 } from './released.ts';
 import { run } from './surface/run.ts';
 
-/** What `smalti verify --json` listed or selected in a recorded archive. */
+/** A reading has the backups that `smalti verify --json` listed or selected in a recorded archive. */
 export interface Reading {
   /** The archive's folder among the release's unpacked files. */
   readonly archive: string;

@@ -19,7 +19,7 @@ export interface ArchivedState {
 export interface SampleFacts {
   /** When the samples were recorded, in milliseconds since 1970. */
   readonly at: number;
-  /** What the command of 0.8.0 listed and selected in the archives of layout 1. */
+  /** The command of 0.8.0 listed and selected these backups in the archives of layout 1. */
   readonly readings: readonly Reading[];
   readonly states: readonly ArchivedState[];
   /** The maps of the machine in `carts.ts`, after all its calls. */

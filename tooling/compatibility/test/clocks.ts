@@ -10,8 +10,8 @@ export function resetClocks(): void {
 }
 
 /**
- * Sets the clocks of this process and of its children to an hour after some data was recorded, whatever
- * today's date is. Some of the data expires by design, such as the totals of a job queue.
+ * Sets the clocks of this process and of its children to an hour after some data was recorded, regardless
+ * of today's date. Some of the data expires by design, such as the totals of a job queue.
  */
 export function setClocksAfter(recordedAt: number): void {
   resetClocks();

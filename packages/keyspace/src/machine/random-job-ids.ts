@@ -41,7 +41,7 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
 
 /**
  * Marks the jobs and the stored schedules of a ticket holder's command, so that workers check their values
- * whatever the holder claims.
+ * even if the holder claims to have applied a schema.
  */
 export function withUntrustedJobs(command: KvCommand): KvCommand {
   if (command.op === 'setschedules') return { ...command, origin: distrustOrigin(command.origin ?? null) };

@@ -152,8 +152,8 @@ export class Bootstrap {
     const refusal = await runBootstrapCheck(checkBootstrap, this.#pendingCheck.signal);
     this.#pendingCheck = null;
     if (this.#deps.isEnded()) return;
-    // A member of an existing cluster may have made contact meanwhile. This node then joins, whatever the
-    // check has found.
+    // A member of an existing cluster may have made contact meanwhile. This node then joins, even if the
+    // check has refused a new cluster.
     const members = this.#decideMembers();
     if (/* mark: refusal-is-current */ members && refusal !== null) this.#context.fail(refusal);
     else if (members !== null) this.#createCluster(members);

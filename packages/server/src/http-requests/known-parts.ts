@@ -16,7 +16,7 @@ export interface KnownParts {
   /** True if the route implements `If-Match` and `If-None-Match`. */
   readonly isConditional?: boolean;
   /**
-   * What a resent request does. With `session`, a client session can deduplicate it. With `harmless`, it
+   * With `session`, a client session can deduplicate a resent request. With `harmless`, a resent request
    * needs no deduplication. By default, only a `GET` is harmless.
    */
   readonly repeat?: 'session' | 'harmless';

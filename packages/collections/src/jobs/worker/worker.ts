@@ -76,8 +76,8 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
 /**
  * A handler runs one job, and returns the job's result.
  *
- * The result is stored as JSON of up to 1 MiB, whatever the queue's `codec` is. A `Date` arrives as text. A
- * result that would lose content, such as a `Map`, bytes or `NaN`, is dropped: the job completes, and
+ * The result is stored as JSON of up to 1 MiB, regardless of the queue's `codec`. A `Date` arrives as text.
+ * A result that would lose content, such as a `Map`, bytes or `NaN`, is dropped: the job completes, and
  * {@link WorkQueue.result} fails with the reason `result-dropped`.
  */
 export type Work<V> = (job: Job<V>) => unknown;

@@ -1,7 +1,7 @@
 import { MAX_TRACE_BYTES } from './job-notes.ts';
 
 /**
- * What a worker knows about the schema that a job's value has passed:
+ * The origin of a job's value records which schema the value has passed:
  *
  * - `raw`: its producer had no schema.
  * - `checked`: it is the output of a trusted producer's schema.

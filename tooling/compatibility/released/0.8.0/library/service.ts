@@ -72,7 +72,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
 const untilEvent = (event: string) => until(() => member.queries.hasEvent(event));
 const failedHooks = async () => (await member.scheduled.list()).filter(({ name, state }) => name === 'bounced' && state === 'failed');
 
-/** What a program has kept from the release. */
+/** A program has kept these values from the release. */
 export interface StoredBoard {
   readonly prefix: string;
   /** The cursor after the first page. */

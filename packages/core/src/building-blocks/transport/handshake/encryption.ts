@@ -9,7 +9,7 @@ import { commonProtocol, showPeer } from './checks.ts';
  */
 const ENCRYPTING_PROTOCOL = 6;
 
-/** What one side of a handshake knows about the encryption of its link. */
+/** Each side of a handshake has these facts about the encryption of its link. */
 interface LinkSecurity {
   readonly binding: Uint8Array;
   readonly encryption?: EncryptionPolicy | undefined;
