@@ -64,6 +64,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
 
   it('finds a file only if others can both read and reach it', async () => {
     writeFileSync(join(folder, 'lock'), 'process 1 on host', { mode: 0o644 });
+    writeFileSync(join(folder, '.gitignore'), '*\n', { mode: 0o644 });
     writeFileSync(join(folder, 'private'), 'secret', { mode: 0o600 });
     expect(await findExposed(folder, 'lock')).toBe(null);
     writeFileSync(join(folder, 'wal'), 'secret', { mode: 0o640 });

@@ -1,5 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { GIT_IGNORE_FILE } from './git-ignore.ts';
 
 /** The mode bits that let the group and other users read a file, and traverse a directory. */
 const READ_BITS = 0o044;
@@ -30,7 +31,8 @@ export async function findExposed(folder: string, except: string): Promise<strin
   const passing = await readTraverseBits(folder);
   if (passing === 0) return null;
   for (const name of await readdir(folder)) {
-    if (name === except) continue;
+    // A user's own `.gitignore` is usually readable, and holds no data.
+    if (name === except || name === GIT_IGNORE_FILE) continue;
     const found = await stat(join(folder, name)).catch(() => null);
     if (found?.isFile() && found.size > 0 && (((found.mode & READ_BITS) >> 2) & passing) !== 0) return name;
   }
