@@ -78,7 +78,7 @@ function confirmationAdvice(settings: AllSettings, code: string): string {
   const how =
     settings.origin === 'options'
       ? `the option ${name}: '${code}'`
-      : `${name} ${code} or ${variableOf(SETTINGS.confirmEmptyStart)}=${code}`;
+      : `the variable ${variableOf(SETTINGS.confirmEmptyStart)}=${code}, or run smalti node with ${name} ${code}`;
   const given = settings.confirmEmptyStart;
   const stale = given === undefined ? '' : ` (the given ${given} does not confirm these backups)`;
   return `give every node ${how}${stale}`;

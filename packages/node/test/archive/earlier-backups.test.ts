@@ -45,7 +45,9 @@ describe('a new cluster', () => {
   it('is refused beside several clusters, and selects none', async () => {
     const refusal = await refusalBeside(archiveOf(PRODUCTION, STAGING), { origin: 'flags' });
     expect(refusal?.message).toMatch(/cluster a1a1.*cluster b2b2.*CLUSTER is the id .*--cluster CLUSTER /);
-    expect(refusal?.message).toMatch(/--confirm-empty-start (empty-\w+) or SMALTI_CONFIRM_EMPTY_START=\1\./);
+    expect(refusal?.message).toMatch(
+      /SMALTI_CONFIRM_EMPTY_START=(empty-\w+), or run smalti node with --confirm-empty-start \1\./,
+    );
   });
 
   it('starts with a confirmation of exactly the clusters in the archive, whichever is the newest', async () => {
