@@ -69,7 +69,7 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
     showResources(bodies) +
     showBackupStatus(bodies) +
     bodies.map(showProcessWarning).join('') +
-    (best === undefined ? '' : memberWarnings(best)) +
+    (best === undefined ? '' : memberWarnings(best) + showActivationDelay(best)) +
     showIndexes(indexed?.indexes as IndexReport[] | undefined, cell(indexed?.id)) +
     showUnhandledTasks(unhandled?.unhandledTasks as UnhandledTasks[] | undefined) +
     showTaskHold(hold)
@@ -78,6 +78,13 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
 
 function showProcessWarning({ id, processWarning }: Body): string {
   return processWarning == null ? '' : `${cell(id)}: ${cell(processWarning)}\n`;
+}
+
+/** Only a leader of release 0.9.0 or newer reports the members that delay the activation. */
+function showActivationDelay({ activation }: Body): string {
+  const blockers = (activation as Body | undefined)?.blockedBy;
+  if (!Array.isArray(blockers)) return '';
+  return `the upgrade is not complete, because the activation waits for ${blockers.map(cell).join(', ')}: upgrade, start or remove each, or wait until it has loaded its state\n`;
 }
 
 /** Returns the status of the node that knows the cluster best. */
