@@ -48,6 +48,11 @@ function findInChosenForm(value: object): JsonLoss | null {
 }
 
 function findInArray(items: readonly unknown[], allowsConversions: boolean): JsonLoss | null {
+  // An array that is used as a dictionary loses all its content. Looking for named properties beside items
+  // would make this check half as expensive again.
+  if (items.length === 0)
+    for (const key in items)
+      if (Object.hasOwn(items, key)) return lossOf(`an array with the property ${JSON.stringify(key)}`);
   for (let index = 0; index < items.length; index++) {
     const item = items[index];
     const loss =

@@ -43,6 +43,7 @@ describe('the default codec', () => {
     ['an instance of Price with private content', new Price()],
     ['an instance of Compiled with private content', new Compiled()],
     ['an object with inherited properties', Object.create({ role: 'admin' })],
+    ['an array with the property "ada"', Object.assign([], { ada: 1 })],
   ])('refuses %s in every kind of write', async (what, part) => {
     const { collections, log } = setUp();
     const value = { 'line items': [1, part] };
