@@ -1,11 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Server, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import type { DiskError, DiskLock } from '@smalti/core';
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findHolder, openDisk } from '../src/index.ts';
+import { findLiveHolder } from '../src/internal.ts';
 
 let folder: string;
 const children: ChildProcess[] = [];
@@ -28,17 +31,21 @@ async function lock(path = folder): Promise<DiskLock> {
 /** Without SQLite, a process takes only the socket lock, as older releases do. */
 const WITHOUT_SQLITE = ['--no-experimental-sqlite'];
 
-/** Starts a process that tries to take the lock, prints the result and keeps running. */
-async function lockElsewhere(
-  flags: readonly string[] = [],
-): Promise<{ child: ChildProcess; answer: string; warnings: () => string }> {
+/** Returns a program that tries to take the lock, prints the result and keeps running. */
+function lockingProgram(setUp = ''): string {
   const index = join(import.meta.dirname, '..', 'src', 'index.ts');
-  const program = `
+  return `${setUp};
     const { openDisk } = await import(${JSON.stringify(index)});
     const disk = await openDisk(${JSON.stringify(folder)});
     disk.lock('lock', (error) => console.log(error === null ? 'held' : error.code));
     setInterval(() => {}, 1000);`;
-  const child = spawn(process.execPath, [...flags, '--input-type=module', '-e', program], {
+}
+
+async function lockElsewhere(
+  flags: readonly string[] = [],
+  setUp = '',
+): Promise<{ child: ChildProcess; answer: string; warnings: () => string }> {
+  const child = spawn(process.execPath, [...flags, '--input-type=module', '-e', lockingProgram(setUp)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   children.push(child);
@@ -94,6 +101,60 @@ it('is not shared with a process of an earlier release, whichever comes first', 
   expect(error).toMatchObject({
     code: 'locked',
     message: expect.stringContaining(`process ${child.pid} on`),
+  });
+});
+
+describe.runIf(process.platform === 'linux').each([
+  { host: 'with flock', path: process.env.PATH, lockFile: '.smalti-lock.flock' },
+  { host: 'without flock', path: '/nowhere', lockFile: '.smalti-lock.sock' },
+])('on a host $host', ({ path, lockFile }) => {
+  /** Gives a process abstract sockets of its own, as a network namespace does. */
+  const IN_CONTAINER = `const net = await import('node:net');
+    const { listen } = net.Server.prototype;
+    net.Server.prototype.listen = function (options, done) {
+      return listen.call(this, { ...options, path: options.path.replace('\\0', '\\0' + process.pid) }, done);
+    }`;
+
+  beforeEach(() => {
+    vi.stubEnv('PATH', path);
+    return () => void vi.unstubAllEnvs();
+  });
+
+  it('keeps another container out after the holder has read its own directory', async () => {
+    const held = await lock();
+    const entries = readdirSync(folder, { withFileTypes: true });
+    expect(entries.map(({ name }) => name).sort()).toEqual(['.smalti-lock', lockFile, 'lock']);
+    for (const entry of entries) if (entry.isFile()) readFileSync(join(folder, entry.name));
+    expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('locked');
+    // A refused process must leave the lock intact for the next one.
+    expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('locked');
+    await new Promise((resolve) => held.release(resolve));
+    expect(readdirSync(folder)).toEqual(['.smalti-lock']);
+    expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('held');
+  });
+
+  it('is free once a holder in another container is killed', async () => {
+    const { child } = await lockElsewhere([], IN_CONTAINER);
+    child.kill('SIGKILL');
+    await once(child, 'close');
+    expect(readdirSync(folder)).toContain(lockFile);
+    const held = await lock();
+    await new Promise((resolve) => held.release(resolve));
+    expect(readdirSync(folder)).toEqual(['.smalti-lock']);
+  });
+
+  it('tells another thread from this one, and is free once that thread is terminated', async () => {
+    const source = new URL(
+      `data:text/javascript,${encodeURIComponent(lockingProgram().replace(/import\("/, '$&file://'))}`,
+    );
+    const thread = new Worker(source, { stdout: true });
+    await once(thread.stdout, 'data');
+    const name = expect.stringContaining('another thread of this process');
+    expect(await findLiveHolder(folder, 'lock')).toEqual({ name, isThisThread: false });
+    await thread.terminate();
+    const held = await lock();
+    expect(await findLiveHolder(folder, 'lock')).toMatchObject({ isThisThread: true });
+    await new Promise((resolve) => held.release(resolve));
   });
 });
 

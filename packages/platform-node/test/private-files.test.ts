@@ -42,6 +42,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     const modes = readdirSync(folder).map((name) => [name, modeOf(join(folder, name))]);
     expect(modes).toEqual([
       ['.smalti-lock', '600'],
+      ...(process.platform === 'linux' ? [['.smalti-lock.flock', '600']] : []),
       ['deep', '700'],
       ['file', '600'],
       ['folder', '700'],

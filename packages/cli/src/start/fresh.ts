@@ -95,11 +95,11 @@ async function isFolder(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => null))?.isDirectory() ?? false;
 }
 
-/** Removes a file. Returns false if the path exists and is not a regular file. */
+/** Removes a file. Returns false if the path exists and is neither a regular file nor a lock's socket. */
 async function removeFile(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => null);
   if (found === null) return true;
-  if (!found.isFile()) return false;
+  if (!found.isFile() && !found.isSocket()) return false;
   await retryFileCall(() => unlink(path));
   return true;
 }

@@ -256,6 +256,7 @@ describe('--fresh', () => {
     const names = [
       '.gitignore',
       '.smalti-start.lock',
+      ...(process.platform === 'linux' ? ['.smalti-start.lock.flock'] : []),
       'admin.token',
       'cluster.json',
       'group.key',

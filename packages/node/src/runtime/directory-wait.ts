@@ -1,5 +1,5 @@
 /**
- * This file lets a starting node wait until another process has released the node's data directory.
+ * This file lets a starting node wait until another process or thread has released the node's data directory.
  *
  * The node retries its whole startup, and does not wait at the directory's lock. Startup binds ports and
  * reads files before it takes the lock, so a node that waited there would block the ports, and then act on
@@ -53,7 +53,7 @@ export async function startWhenDirectoryIsFree<T>(
     } catch (error) {
       if (!isInUseError(error)) throw error;
       const holder = await findLiveHolder(data, NODE_LOCK);
-      if (holder?.isThisProcess) throw error;
+      if (holder?.isThisThread) throw error;
       // A stopping node releases its directory before its ports.
       isHolder = holder !== null || error.code === 'STORAGE_LOCKED' || hasSeenHolder;
       portDeadline ??= Math.min(deadline, clock.now() + PORT_GRACE_MS);
@@ -76,10 +76,10 @@ export async function startWhenDirectoryIsFree<T>(
   }
 }
 
-/** Returns the error for a directory that another process visibly holds, and otherwise null. */
+/** Returns the error for a directory that another process or thread visibly holds, and otherwise null. */
 async function findConflict(directory: string): Promise<SmaltiError | null> {
   const holder = await findLiveHolder(directory, NODE_LOCK);
-  if (holder === null || holder.isThisProcess) return null;
+  if (holder === null || holder.isThisThread) return null;
   const message = `${directory} is in use by ${holder.name}`;
   return new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
 }

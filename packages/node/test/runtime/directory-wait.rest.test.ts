@@ -116,7 +116,7 @@ describe('with a timeout', () => {
     await expect(startWith(5_000, [error]).outcome).rejects.toBe(error);
   });
 
-  it('does not wait for this process', async () => {
+  it('does not wait for this thread', async () => {
     onTestFinished(await lockDirectory(data, NODE_LOCK, 'a node'));
     await expect(startWith(5_000, [LOCKED]).outcome).rejects.toBe(LOCKED);
   });

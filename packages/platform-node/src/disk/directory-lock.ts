@@ -7,14 +7,15 @@ import { nextTick } from '../real-timers.ts';
 import { isResourceError, toDiskError } from './disk-errors.ts';
 import { type FileLock, lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
+import { lockAgainstReads } from './read-proof-lock.ts';
 import { retryFileCall } from './retry.ts';
-import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
+import { isSocketHeld, lockSocket } from './socket-lock.ts';
 
 /*
- * A directory lock consists of two locks, acquired in this order and released in reverse:
- * - a file lock in the directory, which is visible to every process that can see the directory;
- * - a socket, which is the only lock that older releases take, and the only one on file systems without
- *   locks.
+ * A directory lock consists of three locks, acquired in this order and released in reverse:
+ * - a POSIX lock on a file in the directory, which is visible to every process that can see the directory;
+ * - a socket, which can be inspected, and is the only lock on file systems without locks;
+ * - a lock that survives the holder's own reads of the directory, which release the first.
  *
  * A separate file names the holder. It is used only for messages, and is trusted only while the lock is held.
  */
@@ -87,80 +88,83 @@ export async function findHolder(folder: string, name: string): Promise<LockHold
   return host === undefined || host === hostname() ? null : { name: note, isSeen: false };
 }
 
+interface LiveHolder {
+  readonly name: string;
+  readonly isThisThread: boolean;
+}
+
 /**
  * Returns the holder of the lock `name` only if its socket proves that it is running. Null means that the
  * lock is free, that its holder is in another container, or that the check has failed. Like
  * {@link findHolder}, the call does not try to acquire the lock.
  */
-export async function findLiveHolder(
-  folder: string,
-  name: string,
-): Promise<{ readonly name: string; readonly isThisProcess: boolean } | null> {
-  const isHeld = await stat(folder, { bigint: true })
-    .then((found) => isSocketHeld(found, name))
-    .catch(() => false);
-  if (!isHeld) return null;
-  const note = await readHolder(folder, name);
-  return { name: note || UNKNOWN_HOLDER, isThisProcess: note === describeThisProcess() };
+export async function findLiveHolder(folder: string, name: string): Promise<LiveHolder | null> {
+  const found = await stat(folder, { bigint: true }).catch(() => null);
+  if (found === null || !(await isSocketHeld(found, name).catch(() => false))) return null;
+  return await identifyHolder(folder, name, heldLocks.has(keyOf(found, name)));
 }
 
 async function acquire(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
+  const path = join(folder, LOCK_FILE_PREFIX + name);
   let file: FileLock;
   try {
-    file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
+    file = lockFile(path);
   } catch (error) {
     // A node may run without a lock that it cannot write, unless the socket reveals a holder.
     const isHeld = await isSocketHeld(found, name).catch(() => false);
     throw isHeld ? await lockedError(found, folder, name) : error;
   }
   if (file.state === 'taken') throw await lockedError(found, folder, name);
-  const releaseFile = file.state === 'held' ? file.release : () => {};
+  const parts: Part[] = file.state === 'held' ? [file] : [];
+  const hold = async (part: Part | null): Promise<void> => {
+    if (part === null) throw await lockedError(found, folder, name);
+    parts.unshift(part);
+  };
   try {
-    const socket = await lockSocket(found, name);
-    if (socket === null) throw await lockedError(found, folder, name);
-    const note = isCompanionLock(name) ? null : join(folder, name);
-    if (note !== null) {
-      await writeHolder(note, socket, name);
+    await hold(await lockSocket(found, name));
+    if (!isCompanionLock(name)) {
+      await hold(await lockAgainstReads(path));
+      const note = join(folder, name);
+      await writeHolder(note, name);
+      // The holder file goes first. Once the lock is released, the file may belong to the next holder.
+      await hold({ release: () => unlink(note).catch(() => {}) });
       if (file.state === 'unsupported') warnOfWeakLock(folder, file.why);
     }
-    const lock = createDiskLock(keyOf(found, name), note, socket, releaseFile);
-    return file.state === 'unsupported' ? { ...lock, weakness: file.why } : lock;
   } catch (error) {
-    releaseFile();
+    await releaseAll(parts);
     throw error;
   }
+  const lock = createDiskLock(keyOf(found, name), parts);
+  return file.state === 'unsupported' ? { ...lock, weakness: file.why } : lock;
 }
 
-/** Writes the file that names the holder, or releases the socket and throws. */
-async function writeHolder(note: string, socket: SocketLock, name: string): Promise<void> {
+/** One of the things that a lock's holder must release. */
+interface Part {
+  release(): Promise<void> | void;
+}
+
+async function releaseAll(parts: readonly Part[]): Promise<void> {
+  for (const part of parts) await part.release();
+}
+
+async function writeHolder(note: string, name: string): Promise<void> {
   try {
     const holder = `${describeThisProcess()}\n`;
     await retryFileCall(() => writeFile(note, holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to
     // free space.
-    if (toDiskError(error as Error, name).code !== 'full') {
-      await socket.release();
-      throw error;
-    }
+    if (toDiskError(error as Error, name).code !== 'full') throw error;
   }
 }
 
-function createDiskLock(
-  key: string,
-  note: string | null,
-  socket: SocketLock,
-  releaseFile: () => void,
-): DiskLock {
+function createDiskLock(key: string, parts: readonly Part[]): DiskLock {
   heldLocks.add(key);
   let released: Promise<void> | null = null;
-  const release = async (): Promise<void> => {
+  const release = (): Promise<void> => {
     heldLocks.delete(key);
-    // Remove the holder file first. Once the lock is released, the file may belong to the next holder.
-    if (note !== null) await unlink(note).catch(() => {});
-    await socket.release();
-    releaseFile();
+    return releaseAll(parts);
   };
   return {
     release: (done) => {
@@ -174,10 +178,18 @@ function createDiskLock(
 async function lockedError(found: BigIntStats, folder: string, name: string): Promise<DiskError> {
   const cause = { isHeldHere: heldLocks.has(keyOf(found, name)) };
   const noted = isCompanionLock(name) ? name.slice(0, -COMPANION_SUFFIX.length) : name;
-  const holder = (await readHolder(folder, noted)) || UNKNOWN_HOLDER;
-  const hint = ' (this same process; in a module that is hot-reloaded, use sharedSmalti)';
-  const message = `${holder}${holder === describeThisProcess() ? hint : ''} holds it`;
-  return new DiskError('locked', name, message, cause);
+  const holder = await identifyHolder(folder, noted, cause.isHeldHere);
+  return new DiskError('locked', name, `${holder.name} holds it`, cause);
+}
+
+async function identifyHolder(folder: string, name: string, isHeldHere: boolean): Promise<LiveHolder> {
+  const holder = (await readHolder(folder, name)) || UNKNOWN_HOLDER;
+  if (holder !== describeThisProcess()) return { name: holder, isThisThread: false };
+  // Two containers can have one host name and one process id.
+  const hint = isHeldHere
+    ? 'this same process; in a module that is hot-reloaded, use sharedSmalti'
+    : 'another thread of this process, or another container';
+  return { name: `${holder} (${hint})`, isThisThread: isHeldHere };
 }
 
 function keyOf({ dev, ino }: BigIntStats, name: string): string {

@@ -41,7 +41,15 @@ export interface SocketLock {
  * @throws the system's error if no socket can be created.
  */
 export async function lockSocket(folder: BigIntStats, name: string): Promise<SocketLock | null> {
-  const address = addressOf(folder, name);
+  return await lockAddress(addressOf(folder, name));
+}
+
+/**
+ * Listens on a socket address. Returns null if a live socket has it.
+ *
+ * @throws the system's error if no socket can be created.
+ */
+export async function lockAddress(address: string): Promise<SocketLock | null> {
   const server = (await listen(address)) ?? (await replaceStaleSocket(address));
   return server && { release: () => new Promise((resolve) => server.close(() => resolve())) };
 }
@@ -93,7 +101,8 @@ async function replaceStaleSocket(address: string): Promise<Server | null> {
   return await listen(address);
 }
 
-function isListening(address: string): Promise<boolean> {
+/** Returns true if a live socket has the address. */
+export function isListening(address: string): Promise<boolean> {
   const socket = connect(address);
   return new Promise((resolve, reject) => {
     const answer = (alive: boolean): void => {
