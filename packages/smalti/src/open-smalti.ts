@@ -26,6 +26,7 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is
  * refused with `BAD_OPTION`. So an unset variable cannot turn off the disk, the port or authentication. With
  * `http`, `redis` or an archive, a missing `data` is refused too, unless `inMemory` is true.
+ * `archive: undefined` means no backups, so that you can set the archive only in production.
  *
  * @throws SmaltiError `BAD_OPTION` if an option is invalid, `ADDRESS_IN_USE` if a port is taken, a
  *   `STORAGE_*` code if the data directory cannot be used, `ALREADY_BORN` or `ARCHIVE_FAILED` if a new

@@ -151,7 +151,8 @@ export class ReplicatedCell<V> {
    *
    * @throws SmaltiError `REJECTED` if the cell holds a value that is not a number.
    * @throws SmaltiError `ENCODING` if a number cannot hold the whole sum, which can happen beyond 2^53.
-   * `details.sum` has the exact sum as text. That sum is stored, unless the cell has a `schema`.
+   * `details.sum` has the exact sum as text. That sum is stored, unless the cell has a `schema`. In a
+   * transaction, the call returns no sum, and stores the exact one without an error.
    */
   increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return this.#singleValue.increment(by, options);

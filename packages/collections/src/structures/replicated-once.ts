@@ -16,6 +16,7 @@ const UNREACHABLE_INDEX = Number.MAX_SAFE_INTEGER;
 
 /**
  * A value that is written once: the first write wins. Redis clients see it as a string that was set with NX.
+ * A cell of the same name is the same value, so its `set` and `clear` replace or reset it.
  */
 export class ReplicatedOnce<V> {
   readonly #storedKey: StoredKey;
