@@ -18,7 +18,10 @@ export interface CredentialSource {
    * @throws SmaltiError `BAD_OPTION`.
    */
   load?(): Promise<unknown>;
-  /** Called when the server has rejected the key as expired. A source whose key never changes omits it. */
+  /**
+   * Called when the server has rejected the key, which may have expired or been replaced. A source whose key
+   * never changes omits it.
+   */
   expire?(): void;
 }
 
@@ -44,7 +47,8 @@ export function roleCredentials(location: string, region: string): CredentialSou
     load,
     async get() {
       const { defaultProvider } = await load();
-      provider ??= defaultProvider({ clientConfig: { region } });
+      // By default, the SDK reads the shared credentials file only once in the life of a process.
+      provider ??= defaultProvider({ clientConfig: { region }, ignoreCache: true });
       return provider();
     },
     expire() {

@@ -1,5 +1,6 @@
 import { createHash, getFips } from 'node:crypto';
 import { scheduler } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { SmaltiError, toHex } from '@smalti/core';
 import { AwsV4Signer } from 'aws4fetch';
 import { findCredentialFlaw, type S3Credentials, trimCredentials } from './credentials.ts';
@@ -7,7 +8,7 @@ import type { S3Settings } from './options.ts';
 import {
   explainRefusal,
   explainUnreachable,
-  isExpiredToken,
+  isKeyRejected,
   parseErrorCode,
   reasonOf,
   type S3Response,
@@ -45,13 +46,28 @@ export class S3Client {
     this.settings = settings;
   }
 
-  /** Resolves with the response, whatever its status. */
+  /**
+   * Resolves with the response, whatever its status. If the server rejects a key that has since been
+   * replaced, the request is sent once more with the new key.
+   */
   async send(request: S3Request, signal: AbortSignal): Promise<S3Response> {
     signal.throwIfAborted();
+    const { credentials: source } = this.settings;
+    const credentials = await this.#getCredentials(request.what);
+    const response = await this.#sendWith(credentials, request, signal);
+    if (source.expire === undefined || !isKeyRejected(response)) return response;
+    source.expire();
+    // A provider that fails must not hide the server's reason.
+    const renewed = await this.#getCredentials(request.what).catch(() => credentials);
+    return isDeepStrictEqual(renewed, credentials)
+      ? response
+      : await this.#sendWith(renewed, request, signal);
+  }
+
+  async #sendWith(credentials: S3Credentials, request: S3Request, signal: AbortSignal): Promise<S3Response> {
     const { what, action } = request;
     // The DOM's type of `fetch` takes no view of a shared buffer.
     const body = (request.body ?? null) as Uint8Array<ArrayBuffer> | null;
-    const credentials = await this.#getCredentials(what);
     const { url, method, headers } = await this.#sign(request, credentials);
     try {
       // Redirects are not followed, so the data and the session token go only to the configured endpoint.
@@ -60,7 +76,8 @@ export class S3Client {
       return { what, action, credentials, status, headers: response.headers, body: await readBody(response) };
     } catch (error) {
       signal.throwIfAborted();
-      throw this.failure(what, explainUnreachable(error, url.origin), true);
+      const { reason, retryable } = explainUnreachable(error, url);
+      throw this.failure(what, reason, retryable);
     }
   }
 
@@ -68,7 +85,6 @@ export class S3Client {
   refusal(response: S3Response): SmaltiError {
     const { reason, retryable } = explainRefusal(response, this.settings);
     const code = parseErrorCode(response);
-    if (isExpiredToken(code)) this.settings.credentials.expire?.();
     return this.failure(
       response.what,
       reason,

@@ -13,6 +13,12 @@ export interface S3Response {
   readonly body: Uint8Array;
 }
 
+/** The cause of a failed request, and whether the same request may succeed later. */
+interface Explanation {
+  readonly reason: string;
+  readonly retryable: boolean;
+}
+
 /** An error document has its code and message within this many bytes. */
 const MAX_ERROR_BYTES = 16 * 1024;
 const MAX_MESSAGE_LENGTH = 300;
@@ -63,8 +69,17 @@ export function parseErrorCode(response: S3Response): string {
 }
 
 /** Returns true if the error code means that the temporary credentials must be renewed. */
-export function isExpiredToken(code: string): boolean {
+function isExpiredToken(code: string): boolean {
   return code === 'ExpiredToken' || code === 'TokenRefreshRequired';
+}
+
+/**
+ * Returns true if another key might be accepted. Servers report a key that has expired, or was rotated or
+ * revoked, with many codes, among them a plain `AccessDenied`.
+ */
+export function isKeyRejected(response: S3Response): boolean {
+  const { status } = response;
+  return status === 401 || status === 403 || (status === 400 && parseErrorCode(response).includes('Token'));
 }
 
 /** A 404 can also mean a missing bucket, or a proxy without a route. */
@@ -93,10 +108,7 @@ export function isNonS3Response(response: S3Response): boolean {
 }
 
 /** Describes an unexpected response, with its likely cause. */
-export function explainRefusal(
-  response: S3Response,
-  settings: S3Settings,
-): { readonly reason: string; readonly retryable: boolean } {
+export function explainRefusal(response: S3Response, settings: S3Settings): Explanation {
   const { status } = response;
   const code = parseErrorCode(response);
   const isRetryableStatus =
@@ -115,7 +127,12 @@ export function explainRefusal(
 }
 
 /** Describes an error of `fetch`. */
-export function explainUnreachable(error: unknown, origin: string): string {
+export function explainUnreachable(error: unknown, { origin, port }: URL): Explanation {
+  // The Fetch standard blocks the ports of some other protocols, such as 6000 and 10080.
+  if (reasonOf(error) === 'bad port') {
+    const reason = `fetch blocks the port ${port} of ${origin}; serve S3 on another port, such as 9000`;
+    return { reason, retryable: false };
+  }
   const code = String(Object(Object(error).cause).code);
   let advice = `check that ${origin} is reachable`;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
@@ -123,8 +140,8 @@ export function explainUnreachable(error: unknown, origin: string): string {
   else if (/SELF_SIGNED|UNABLE_TO_(GET|VERIFY)/.test(code))
     advice = `set NODE_EXTRA_CA_CERTS to a file with the certificate authority of ${origin}`;
   else if (/WRONG_VERSION_NUMBER|PACKET_LENGTH/.test(code))
-    return `${origin} does not use TLS; start the endpoint with http://`;
-  return `${reasonOf(error)}; ${advice}`;
+    return { reason: `${origin} does not use TLS; start the endpoint with http://`, retryable: true };
+  return { reason: `${reasonOf(error)}; ${advice}`, retryable: true };
 }
 
 /** `fetch` reports every network error as "fetch failed", with the reason as its cause. */

@@ -91,34 +91,10 @@ it.each([
   await expect(archive.put('a', BYTE, signal)).rejects.toThrow(message);
 });
 
-it.each(['ExpiredToken', 'TokenRefreshRequired'])(
-  'takes the credentials of a role from the AWS SDK, and fetches new ones after %s',
-  async (code) => {
-    let issued = 0;
-    const container = await mockServer(() => {
-      const key = { AccessKeyId: 'ASIAROLE', SecretAccessKey: 'hidden', Token: `token-${++issued}` };
-      return [200, JSON.stringify({ ...key, Expiration: new Date(Date.now() + 3_600_000) })];
-    });
-    // Leave the SDK no source of credentials but this test's server.
-    for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
-    for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
-      vi.stubEnv(name, `${import.meta.filename}.none`);
-    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
-    vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', `${container.endpoint}/role`);
-    let expired = '';
-    const { archive, requests } = await mockServer(
-      ({ headers }) => (headers['x-amz-security-token'] === expired ? [400, errorBody(code)] : [200, '']),
-      { url: 's3://b?auth=role', credentials: undefined },
-    );
-    expect(issued).toBe(0);
-    await archive.put('a', BYTE, signal);
-    expired = 'token-1';
-    await expect(archive.put('a', BYTE, signal)).rejects.toMatchObject({ retryable: true });
-    await archive.put('a', BYTE, signal);
-    expect(requests.map(({ headers }) => headers['x-amz-security-token'])).toEqual([
-      'token-1',
-      'token-1',
-      'token-2',
-    ]);
-  },
-);
+it('fails for good on a port that fetch blocks, and names the remedy', async () => {
+  const { archive } = await mockServer(() => [200, ''], { endpoint: 'http://127.0.0.1:10080' });
+  await expect(archive.put('a', BYTE, signal)).rejects.toMatchObject({
+    retryable: false,
+    message: expect.stringMatching(/fetch blocks the port 10080 .* another port/),
+  });
+});

@@ -159,8 +159,19 @@ export class RemoteKeySet {
   #reportFailure({ message, cause }: Error): void {
     if (!this.#isFailing && !this.#isClosed) {
       const because = cause instanceof Error ? `${message}: ${cause.message}` : message;
-      const text = 'could not fetch the ticket keys; retrying, and keeping the previous keys for up to a day';
-      this.#deps.logger.warn(text, { url: this.#shownUrl, because });
+      const { logger } = this.#deps;
+      const fields = { url: this.#shownUrl, because };
+      // The Fetch standard blocks the ports of some other protocols, such as 6000 and 10080.
+      if (because.endsWith(': bad port'))
+        logger.error(
+          'cannot fetch the ticket keys, because fetch blocks the port; serve them on another port',
+          fields,
+        );
+      else
+        logger.warn(
+          'could not fetch the ticket keys; retrying, and keeping the previous keys for up to a day',
+          fields,
+        );
     }
     this.#isFailing = true;
   }

@@ -24,7 +24,7 @@ const token = (name: Name, header: object = {}, claims: object = {}) =>
 /** Returns a validator on virtual time. */
 function nodeWith(fetch: typeof globalThis.fetch, url = 'http://127.0.0.1/keys') {
   const sim = new Simulation();
-  const logger = { ...silentLogger, warn: vi.fn(), info: vi.fn() };
+  const logger = { ...silentLogger, error: vi.fn(), warn: vi.fn(), info: vi.fn() };
   const keySet = new RemoteKeySet(url, { clock: sim.node('n1').ports.clock, fetch, logger });
   onTestFinished(() => keySet.close());
   const validator = new JwtValidator({ issuer, audience, keySet });
@@ -47,6 +47,12 @@ function setUp(body: string | null) {
 }
 
 describe('the keys of a provider', () => {
+  it('cannot come from a port that fetch blocks, and the log names the remedy', async () => {
+    const { logger, verdict } = nodeWith(fetch, 'http://127.0.0.1:10080/keys');
+    expect(await verdict(token('old'))).toBe('OFFLINE');
+    expect(logger.error.mock.calls[0]?.[0]).toMatch(/fetch blocks the port; serve them on another port/);
+  });
+
   it('are cached, and follow a rotation', async () => {
     const { provider, sim, verdict } = setUp(keySetJson('old'));
     expect([await verdict(token('old')), await verdict(token('old', { kid: undefined }))]).toEqual([
