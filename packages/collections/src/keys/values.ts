@@ -60,11 +60,14 @@ export interface ValueOptions<V> {
 }
 
 /**
- * A codec with a stricter encoder for the writes of collections. `encode` stays lenient, because a state
- * machine may call it for entries that are already in the log.
+ * A codec with further methods for collections. The results of `encode` and `decode` never change, because a
+ * state machine may call them for entries that are already in the log.
  */
-export interface CheckingCodec<V> extends Codec<V> {
+export interface CollectionCodec<V> extends Codec<V> {
+  /** Encodes a value to write it, and refuses one that would lose content. */
   encodeChecked?(value: V): Uint8Array;
+  /** Returns exactly the value that was encoded, where `decode` does not. */
+  decodeExact?(bytes: Uint8Array): V;
 }
 
 const CODEC_ADVICE =
@@ -78,11 +81,14 @@ export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, 
  */
 const defaultCodec = jsonCodec<unknown>();
 
+/** Unlike `textCodec`, this decoder keeps a leading byte order mark. */
+const exactTextDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
   readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
-  readonly codec: CheckingCodec<V>;
+  readonly codec: CollectionCodec<V>;
   readonly #schema: Schema<V> | null;
 
   constructor(
@@ -244,7 +250,7 @@ export class Values<V> {
     return this.#encode(value, undefined);
   }
 
-  #encode(value: V, encodeChecked: CheckingCodec<V>['encodeChecked']): string {
+  #encode(value: V, encodeChecked: CollectionCodec<V>['encodeChecked']): string {
     try {
       // These two codecs write UTF-8, which needs no intermediate byte array.
       const json = this.codec === defaultCodec ? JSON.stringify(value) : undefined;
@@ -275,8 +281,11 @@ export class Values<V> {
    */
   fromStored(stored: string, name?: string | number | (() => string)): V {
     try {
+      const bytes = bytesOf(stored);
+      if (this.codec === textCodec) return exactTextDecoder.decode(bytes) as V;
+      if (this.codec.decodeExact !== undefined) return this.codec.decodeExact(bytes);
       // An empty string, which a Redis client can write, reads as undefined with the default codec.
-      return decodeTrusted(this.codec, bytesOf(stored));
+      return decodeTrusted(this.codec, bytes);
     } catch (cause) {
       const key = typeof name === 'function' ? name() : name;
       const advice =

@@ -42,7 +42,10 @@ export const bytesCodec: Codec<Uint8Array> = { encode: (value) => value, decode:
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Encodes strings as UTF-8. Decoding throws on invalid UTF-8. */
+/**
+ * Encodes strings as UTF-8. Decoding throws on invalid UTF-8. A collection keeps a leading byte order mark
+ * (U+FEFF), whereas the codec's own `decode`, which a state machine calls, drops it.
+ */
 export const textCodec: Codec<string> = {
   encode: (value) => encoder.encode(value),
   decode: (bytes) => strictDecoder.decode(bytes),
