@@ -10,6 +10,15 @@ const NO_RECORD_CODES: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
 const TARGET_PATTERN = /^dns:(?:\/\/([^/]*)\/)?([A-Za-z0-9_][A-Za-z0-9_.-]*)(?::(\d{1,5}))?$/;
 const SERVER_PATTERN = /^(?:\[(.+)\]|([^:]+))(?::(\d{1,5}))?$/;
 
+/** How the system completes a short name. */
+export interface SearchRules {
+  readonly domains: readonly string[];
+  /** A name with fewer dots is tried in the search domains first. */
+  readonly ndots: number;
+}
+
+const NO_SEARCH: SearchRules = { domains: [], ndots: 0 };
+
 /** The parts of a `dns:` target. */
 interface DnsTarget {
   /** The DNS server, or null to use the system's servers. */
@@ -26,7 +35,8 @@ interface DnsTarget {
  * - `dns:_smalti._tcp.app.internal`, without a port, finds SRV records.
  * - `dns://10.0.0.2:53/app.internal:9001` asks the DNS server at `10.0.0.2:53` instead of the system's.
  *
- * Without a server, a short name is completed with the system's search domains, unless it ends with a dot.
+ * Without a server, a name is completed with the system's search domains, in the order that the system's
+ * resolver uses, unless it ends with a dot.
  *
  * Pass the result as {@link JoinOptions.discovery}, or to `openSmalti` as `plugins.discovery`.
  *
@@ -70,22 +80,20 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
   signal.throwIfAborted();
   const resolver = new dns.Resolver({ timeout: QUERY_TIMEOUT_MS, tries: 2 });
   resolver.setServers(target.server === null ? dns.getServers() : [target.server]);
-  const hostsOf = async (name: string): Promise<string[]> => {
-    if (isIP(name) !== 0) return [name];
-    const queried = queryHosts(resolver, name);
-    if (target.server !== null || (await queried.catch(() => [])).length > 0) return queried;
-    // Only the operating system's resolver applies search domains and the hosts file.
-    const found = await dns.lookup(name, { all: true }).catch(() => null);
-    return found?.map(({ address }) => address) ?? queried;
-  };
   const addresses = async (): Promise<string[]> => {
-    const { name, port } = target;
-    if (port !== null) return (await hostsOf(name)).map((host) => formatAddress(host, port));
-    const domains = target.server === null && !name.endsWith('.') ? await systemSearchDomains() : [];
-    const records = await searchServices((each) => recordsOrEmpty(resolver.resolveSrv(each)), name, domains);
+    const { server, name, port } = target;
+    if (port !== null) {
+      // Only the system's resolver orders the hosts file, the search domains and the name itself as every
+      // other program on the machine does.
+      const hosts = await (server === null ? lookUpHosts(name) : queryHosts(resolver, name));
+      return hosts.map((host) => formatAddress(host, port));
+    }
+    const search = server === null && !name.endsWith('.') ? await systemSearchRules() : NO_SEARCH;
+    const records = await searchServices((each) => recordsOrEmpty(resolver.resolveSrv(each)), name, search);
     const services = records.filter((each) => each.name !== '' && each.name !== '.');
     const all = services.map(async (service) => {
-      const hosts = await hostsOf(service.name);
+      // The target of an SRV record is a complete name.
+      const hosts = await queryHosts(resolver, service.name);
       // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without
       // it.
       return (hosts.length > 0 ? hosts : [service.name]).map((host) => formatAddress(host, service.port));
@@ -104,36 +112,47 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
 }
 
 /**
- * Returns the SRV records of `name`, or else of the first search domain that has any. Node.js applies search
- * domains only to addresses. A failure for `name` itself does not end the search, because servers often
- * forward a short name to one that refuses it. A failure in a search domain does, because a later domain may
- * hold another cluster's service.
+ * Returns the SRV records of the first name that has any, in the order of the system's resolver. Node.js
+ * applies search domains only to addresses. A failure for `name` itself does not end the search, because
+ * servers often forward a short name to one that refuses it. A failure in a search domain does, because a
+ * later name may hold another cluster's service.
  */
 export async function searchServices<Service>(
   query: (name: string) => Promise<Service[]>,
   name: string,
-  domains: readonly string[],
+  { domains, ndots }: SearchRules,
 ): Promise<Service[]> {
-  const asGiven = query(name);
-  let records = await asGiven.catch(() => []);
+  const asGiven = name.split('.').length > ndots ? query(name) : null;
+  let records = (await asGiven?.catch(() => [])) ?? [];
   for (const domain of domains) if (records.length === 0) records = await query(`${name}.${domain}`);
-  return records.length > 0 ? records : asGiven;
+  return records.length > 0 ? records : (asGiven ?? query(name));
 }
 
-async function systemSearchDomains(): Promise<string[]> {
-  return parseSearchDomains(
-    await readFile('/etc/resolv.conf', 'utf8').catch(() => ''),
-    process.env.LOCALDOMAIN,
-  );
+async function systemSearchRules(): Promise<SearchRules> {
+  return parseSearchRules(await readFile('/etc/resolv.conf', 'utf8').catch(() => ''), process.env);
 }
 
 /**
- * Returns the search domains of a resolv.conf. Its last `search` or `domain` line counts, unless the variable
- * `LOCALDOMAIN` is set.
+ * Returns the search rules of a resolv.conf. Its last `search` or `domain` line and its last `ndots` count,
+ * unless the variables `LOCALDOMAIN` and `RES_OPTIONS` override them.
  */
-export function parseSearchDomains(resolvConf: string, localDomain?: string): string[] {
-  const line = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1];
-  return (localDomain ?? line ?? '').split(/\s+/).filter((domain) => domain !== '' && domain !== '.');
+export function parseSearchRules(
+  resolvConf: string,
+  { LOCALDOMAIN, RES_OPTIONS }: Readonly<Record<string, string | undefined>>,
+): SearchRules {
+  const valuesOf = (keyword: RegExp) => [...resolvConf.matchAll(keyword)].map(([, value]) => value);
+  const line = LOCALDOMAIN ?? valuesOf(/^(?:search|domain)[ \t]+([^#;\n]*)/gm).at(-1) ?? '';
+  const options = [...valuesOf(/^options[ \t]+([^#;\n]*)/gm), RES_OPTIONS].join(' ');
+  return {
+    domains: line.split(/\s+/).filter((domain) => domain !== '' && domain !== '.'),
+    ndots: Number([...options.matchAll(/\bndots:(\d+)/g)].at(-1)?.[1] ?? 1),
+  };
+}
+
+/** Returns the addresses that the system's resolver finds for a name. */
+async function lookUpHosts(name: string): Promise<string[]> {
+  const { promises: dns } = await import('node:dns');
+  return (await recordsOrEmpty(dns.lookup(name, { all: true }))).map(({ address }) => address);
 }
 
 /**
@@ -141,6 +160,7 @@ export function parseSearchDomains(resolvConf: string, localDomain?: string): st
  * because some servers refuse AAAA queries.
  */
 async function queryHosts(resolver: Resolver, name: string): Promise<string[]> {
+  if (isIP(name) !== 0) return [name];
   const queries = [recordsOrEmpty(resolver.resolve4(name)), recordsOrEmpty(resolver.resolve6(name))];
   const results = await Promise.allSettled(queries);
   const hosts = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
