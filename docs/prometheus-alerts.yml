@@ -14,7 +14,7 @@ groups:
             The cluster has no leader, so writes fail. Check that a majority of the voters is up.
       - alert: SmaltiSeveralLeaders
         expr: >-
-          sum by (job, namespace) (smalti_node_leading) > 1
+          count by (job, namespace) (smalti_node_leading == 1) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -126,7 +126,7 @@ groups:
             Jobs have failed their last attempt. `smalti jobs QUEUE --state dead` shows their errors.
       - alert: SmaltiQueueBacklog
         expr: >-
-          sum without (queue) (smalti_queue_memory_bytes) > 0.5 * smalti_memory_limit_bytes
+          sum without (queue) (smalti_queue_memory_bytes >= 0) > 0.5 * smalti_memory_limit_bytes
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -13,6 +13,10 @@ export interface MetricsSource {
 
 /**
  * Reports the measurements that `collectSources` returns whenever the `Meter` is collected.
+ *
+ * With cumulative temporality, the SDK repeats the last value of a series that is no longer observed. A
+ * gauge's series therefore ends with `NaN`, on which no alert acts.
+ *
  * @returns a function that stops reporting.
  */
 export function reportMetrics(
@@ -32,27 +36,53 @@ export function reportMetrics(
       observables.set(metric, meter.createObservableCounter(name, options));
     else observables.set(metric, meter.createObservableGauge(name, options));
   }
+  const asked = [...observables.values()];
+  const remove = (): void => ignoringFailure(() => meter.removeBatchObservableCallback(observe, asked));
+  /** The gauges' series at the last collection; null before the first collection starts. */
+  let reported: Map<string, Series> | null = null;
+  /** Null once reporting has stopped, so that the callback does not keep a closed node alive. */
+  let collect: typeof collectSources | null = collectSources;
   const observe: Parameters<OpenTelemetryMeter['addBatchObservableCallback']>[0] = (result) => {
-    const report = (attributes: OpenTelemetryAttributes, measured: readonly Measured[]): void => {
+    const current = new Map<string, Series>();
+    const report = (source: OpenTelemetryAttributes, measured: readonly Measured[]): void => {
       for (const { metric, samples, distribution } of measured) {
-        if (distribution !== null) histograms.get(metric)?.record(distribution, attributes);
+        if (distribution !== null) histograms.get(metric)?.record(distribution, source);
         const instrument = observables.get(metric);
         if (instrument === undefined) continue;
         for (const { value, labels } of samples) {
-          result.observe(instrument, value, { ...attributes, ...labels });
+          const attributes = { ...source, ...labels };
+          result.observe(instrument, value, attributes);
+          if (metric.kind === 'gauge')
+            current.set(JSON.stringify([metric.name, attributes]), { instrument, attributes });
         }
       }
     };
-    const sources = collectSources();
+    const endOtherSeries = (): void => {
+      for (const [key, { instrument, attributes }] of reported ?? [])
+        if (!current.has(key)) result.observe(instrument, Number.NaN, attributes);
+      reported = current;
+      if (collect === null && current.size === 0) remove();
+    };
+    reported ??= current;
+    const sources = collect?.() ?? [];
     // A program's own `Meter` may not await the callback, so only the late measurements depend on that.
     for (const { attributes, measured } of sources) report(attributes, measured);
     return Promise.all(
       sources.map(({ attributes, late }) => late?.then((measured) => report(attributes, measured))),
-    );
+    ).then(endOtherSeries);
   };
-  const asked = [...observables.values()];
   meter.addBatchObservableCallback(observe, asked);
-  return () => ignoringFailure(() => meter.removeBatchObservableCallback(observe, asked));
+  return () => {
+    collect = null;
+    // The callback otherwise stays for one more collection, which ends all series.
+    if (reported === null) remove();
+  };
+}
+
+/** One series of a gauge. */
+interface Series {
+  readonly instrument: object;
+  readonly attributes: OpenTelemetryAttributes;
 }
 
 /** The maximum number of observations recorded per collection, because each takes about a microsecond. */

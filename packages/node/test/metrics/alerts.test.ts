@@ -191,6 +191,29 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'a job dies after the counts expired', all: { [DEAD]: from(20, 5, 1) }, fires: ['JobsDead'] },
   { name: 'a job of an unlabelled queue dies', all: { [OTHER_DEAD]: from(20, 2, 3) }, fires: ['JobsDead'] },
   { name: 'there is a backlog', all: { [BACKLOG]: 55 }, fires: ['QueueBacklog'] },
+  {
+    name: 'there is a backlog, and OpenTelemetry repeats NaN for a destroyed queue',
+    all: { [BACKLOG]: 55, 'smalti_queue_memory_bytes{queue="old"}': Number.NaN },
+    fires: ['QueueBacklog'],
+  },
+  {
+    name: 'two nodes lead, and OpenTelemetry repeats NaN for a closed node',
+    nodes: { n2: LEADER, n3: { smalti_node_leading: Number.NaN } },
+    fires: ['SeveralLeaders'],
+  },
+  {
+    name: 'backups fail, and OpenTelemetry repeats NaN for a former leader and a removed member',
+    nodes: {
+      n1: { [AGE]: 7_200, smalti_archive_failing: 1 },
+      n2: {
+        [AGE]: Number.NaN,
+        [LAG]: Number.NaN,
+        [REACHABLE]: Number.NaN,
+        smalti_archive_failing: Number.NaN,
+      },
+    },
+    fires: ['NoRecentBackup', 'BackupsFailing'],
+  },
   { name: 'a schedule is late', all: { [DELAY]: 400 }, fires: ['ScheduleLate'] },
   {
     name: 'a task fails',

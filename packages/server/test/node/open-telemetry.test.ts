@@ -20,7 +20,7 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 class RecordingMeter {
   readonly options = new Map<string, MetricOptions | undefined>();
   readonly records: [name: string, value: number, attributes: unknown][] = [];
-  readonly #callbacks = new Set<BatchObservableCallback>();
+  readonly callbacks = new Set<BatchObservableCallback>();
 
   readonly meter = {
     createHistogram: (name: string, options?: MetricOptions): Histogram => {
@@ -29,8 +29,8 @@ class RecordingMeter {
     },
     createObservableGauge: (name: string, options?: MetricOptions) => this.#observable(name, options),
     createObservableCounter: (name: string, options?: MetricOptions) => this.#observable(name, options),
-    addBatchObservableCallback: (callback: BatchObservableCallback) => this.#callbacks.add(callback),
-    removeBatchObservableCallback: (callback: BatchObservableCallback) => this.#callbacks.delete(callback),
+    addBatchObservableCallback: (callback: BatchObservableCallback) => this.callbacks.add(callback),
+    removeBatchObservableCallback: (callback: BatchObservableCallback) => this.callbacks.delete(callback),
   } as unknown as Meter;
 
   #observable(name: string, options?: MetricOptions): Observable {
@@ -42,7 +42,7 @@ class RecordingMeter {
   collect(): string[] {
     const seen: string[] = [];
     this.records.length = 0;
-    for (const callback of this.#callbacks) {
+    for (const callback of this.callbacks) {
       void callback({
         observe: (metric, value, attributes) => {
           const { name } = metric as unknown as { readonly name: string };
@@ -82,6 +82,13 @@ describe('a Meter', () => {
     expect(shown.collect()).toContain('smalti.term {"node":"n1"} 2');
     stop();
     expect(shown.collect()).toEqual([]);
+  });
+
+  it('loses the callback of a closed node after one more collection', async () => {
+    shown.collect();
+    stop();
+    shown.collect();
+    await vi.waitFor(() => expect(shown.callbacks.size).toBe(0));
   });
 
   it('gets each observation once', () => {
