@@ -167,3 +167,16 @@ it('the wrapper that Node.js 26 puts around its default dispatcher is no customi
   install(2, new ProxyAgent());
   expect(await nodeDialer(undefined)).toBeNull();
 });
+
+it('receives a frame that a proxy has split into many fragments', async () => {
+  const count = 20_000;
+  // Each fragment is a WebSocket frame with one byte: the first is binary, and the last is final.
+  const fragments = Array.from({ length: count }, (_, i) => [
+    i === 0 ? 0x02 : i === count - 1 ? 0x80 : 0,
+    1,
+    7,
+  ]);
+  const server = withWebSockets(createHttpServer(), (_, raw) => raw.write(Buffer.from(fragments.flat())));
+  const { received } = await dial(`ws://${await listen(server)}`);
+  await vi.waitFor(() => expect(received.mock.calls[0]?.[0]).toHaveLength(count), 5_000);
+});

@@ -51,6 +51,7 @@ export class WsLink implements Link {
   #controlSocket: Socket | null = null;
   #channelBinding: Uint8Array = NO_BYTES;
   #bulkAsked = false;
+  #isProven = false;
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #timer: Timer | null = null;
 
@@ -114,6 +115,7 @@ export class WsLink implements Link {
   }
 
   proven(channel: number, secret: Uint8Array, protocol: number): void {
+    this.#isProven = true;
     this.#owner.proven(this, channel, secret, protocol);
   }
 
@@ -145,6 +147,10 @@ export class WsLink implements Link {
     }
     socket.prependListener('data', () => this.#events?.arriving?.(lane));
     ws.on('message', (data, isBinary) => this.#onMessage(lane, data, isBinary));
+    // Members send no WebSocket pings, but a proxy may close a connection that does not answer its own.
+    ws.on('ping', (data) => {
+      if (this.#isProven) ws.pong(data);
+    });
     ws.on('close', () => this.#onSocketClosed(lane));
     ws.on('error', (error) => this.lost(...describeSocketError(error, this.address)));
     this.#laneWriters[lane].attach(ws, socket);

@@ -9,20 +9,25 @@ export const LANE_PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/
 
 /** The allowance for message overhead around a frame of the maximum size, in bytes. */
 const MESSAGE_OVERHEAD_BYTES = 64;
+/**
+ * This transport never fragments messages, but a proxy may (RFC 6455, 5.4). The largest message passes in
+ * fragments of this size. Their number is limited, because each takes memory beyond its bytes.
+ */
+const MIN_FRAGMENT_BYTES = 128;
 
 /**
  * Returns the settings for both ends of every WebSocket. Compression is off: it can leak secrets, and costs
  * more than it saves.
  */
 export function commonSettings(maxMessageBytes: number): ServerOptions & ClientOptions {
+  const maxPayload = Math.max(maxMessageBytes, LARGEST_HANDSHAKE_BYTES) + MESSAGE_OVERHEAD_BYTES;
   return {
     perMessageDeflate: false,
-    maxPayload: Math.max(maxMessageBytes, LARGEST_HANDSHAKE_BYTES) + MESSAGE_OVERHEAD_BYTES,
-    // This transport never fragments messages, but accepts a few fragments because proxies may create them.
-    maxFragments: 64,
+    maxPayload,
+    maxFragments: Math.ceil(maxPayload / MIN_FRAGMENT_BYTES),
     skipUTF8Validation: true,
-    // Links have their own keepalive frames. Automatic pongs would let an unauthenticated client make this
-    // node send data.
+    // Automatic pongs would let an unauthenticated client make this node send data. A link answers pings once
+    // its peer is authenticated.
     autoPong: false,
   };
 }

@@ -42,7 +42,13 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
   if (process.versions.bun !== undefined || process.versions.deno !== undefined) return null;
   if (ca === undefined && isWebSocketCustomized()) return null;
   const { WebSocket } = await import('ws');
-  const options = { perMessageDeflate: false, maxPayload: 0, ca: ca?.map((each) => Buffer.from(each)) };
+  // The node limits the size of its frames, and a proxy may split them into any number of fragments.
+  const options = {
+    perMessageDeflate: false,
+    maxPayload: 0,
+    maxFragments: 0,
+    ca: ca?.map((each) => Buffer.from(each)),
+  };
   return (url, events) => {
     const socket = new WebSocket(url, options);
     socket.on('unexpected-response', (_, { statusCode = 0, statusMessage, headers }) => {

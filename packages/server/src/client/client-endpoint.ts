@@ -43,6 +43,8 @@ const MAX_UNANSWERED_PINGS = 9;
  * is stuck behind its frame.
  */
 const PROGRESS_FRAME_EVERY_MS = 250;
+/** A proxy may fragment messages (RFC 6455, 5.4). The largest one passes in fragments of this size. */
+const MIN_FRAGMENT_BYTES = 128;
 
 /** A connection's socket, and the memory that it held when it was last measured. */
 interface Client {
@@ -81,7 +83,8 @@ export class ClientEndpoint {
       watchdog: vmWatchdog,
     });
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
-    this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
+    const maxFragments = Math.ceil(maxPayload / MIN_FRAGMENT_BYTES);
+    this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, maxFragments });
     onAbort([this.#context.renewals.ended], () => this.drain());
   }
 
