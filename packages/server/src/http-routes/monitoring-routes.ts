@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { type Clock, SmaltiError, type Timer } from '@smalti/core';
 import type { AnyGroup, NodeService } from '@smalti/node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
@@ -10,9 +10,15 @@ import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 /** The content type of Prometheus's text format. */
 const PROMETHEUS_MIME_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const SSE_MIME_TYPE = 'text/event-stream';
+/** Proxies and load balancers close a connection that is idle, commonly after 30 or 60 seconds. */
+const HEARTBEAT_MS = 15_000;
 
 /** `/metrics`, `/audit` and `/events`. */
-export function monitoringRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
+export function monitoringRoutes(
+  service: NodeService,
+  token: string | null,
+  clock: Pick<Clock, 'setTimer'>,
+): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   // The metrics are served even while the node is opening its log.
@@ -40,7 +46,7 @@ export function monitoringRoutes(service: NodeService, token: string | null): Ho
     const asStream = (context.req.header('accept') ?? '').includes(SSE_MIME_TYPE);
     context.header('content-type', asStream ? SSE_MIME_TYPE : 'application/x-ndjson');
     context.header('cache-control', 'no-store');
-    return streamEvents(context, group, asStream);
+    return streamEvents(context, group, asStream, clock);
   });
 
   for (const path of ['/metrics', '/audit'])
@@ -49,16 +55,37 @@ export function monitoringRoutes(service: NodeService, token: string | null): Ho
   return app;
 }
 
-/** Streams this node's group events from now on, as JSON lines or as server-sent events. */
-function streamEvents(context: Context<HttpEnv>, group: AnyGroup, asStream: boolean): Response {
+/**
+ * Streams this node's group events from now on, as JSON lines or as server-sent events. The heartbeat is an
+ * empty line or a comment.
+ */
+function streamEvents(
+  context: Context<HttpEnv>,
+  group: AnyGroup,
+  asStream: boolean,
+  clock: Pick<Clock, 'setTimer'>,
+): Response {
   return stream(context, async (out) => {
     const gone = new AbortController();
     out.onAbort(() => gone.abort());
     // The first write shows the client at once that the stream is open.
     await out.write(asStream ? ': events\n\n' : '\n');
-    for await (const event of group.events({ signal: gone.signal })) {
-      const text = JSON.stringify(eventView(event));
-      await out.write(asStream ? `event: ${event.type}\ndata: ${text}\n\n` : `${text}\n`);
+    let heartbeat: Timer;
+    const scheduleHeartbeat = (): Timer =>
+      clock.setTimer(HEARTBEAT_MS, async () => {
+        // Awaiting the write keeps heartbeats from piling up for a client that does not read.
+        await out.write(asStream ? ': heartbeat\n\n' : '\n');
+        if (!gone.signal.aborted) heartbeat = scheduleHeartbeat();
+      });
+    heartbeat = scheduleHeartbeat();
+    try {
+      for await (const event of group.events({ signal: gone.signal })) {
+        const text = JSON.stringify(eventView(event));
+        await out.write(asStream ? `event: ${event.type}\ndata: ${text}\n\n` : `${text}\n`);
+      }
+    } finally {
+      gone.abort();
+      heartbeat.cancel();
     }
   });
 }

@@ -99,7 +99,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/events',
     needs: 'password',
     answer:
-      "The node's events from now on: one JSON object per line, or server-sent events if the request accepts `text/event-stream`.",
+      "The node's events from now on: one JSON object per line, or server-sent events if the request accepts `text/event-stream`. Every 15 s, a heartbeat keeps proxies from closing the stream: an empty line, or a comment.",
   },
   {
     method: 'GET',

@@ -84,7 +84,7 @@ export function createApp(
   }
   app.route('/', taskRoutes(service, adminToken));
   app.route('/', statusRoutes(service));
-  app.route('/', monitoringRoutes(service, adminToken));
+  app.route('/', monitoringRoutes(service, adminToken, processClock));
   app.route('/', adminRoutes(service, adminToken, { logger, maxBodyBytes: maxValueBytes }));
   app.route('/', dashboardRoutes(service, adminToken));
   for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
