@@ -1,11 +1,14 @@
-// Ends with 0 if the node in this container answers at its port 8001, with TLS or without.
+// Exits with 0 if the node in this container answers, with TLS or without. The argument is its HTTP port.
 import http from 'node:http';
 import https from 'node:https';
 
+const [port = 8001] = process.argv.slice(2);
+
 const asks = ({ get }) =>
   new Promise((resolve) => {
-    // Who is asked is this container itself, whatever host its certificate names.
-    get({ port: 8001, path: '/healthz', rejectUnauthorized: false, timeout: 4_000 }, (answer) => {
+    // The request goes to this container, whatever host its certificate names. With NODE_USE_ENV_PROXY, the
+    // default agent would send it to the proxy.
+    get({ port, path: '/healthz', rejectUnauthorized: false, agent: false, timeout: 4_000 }, (answer) => {
       resolve(answer.statusCode === 200);
     }).on('error', () => resolve(false));
   });
