@@ -69,3 +69,50 @@ it('a second run tags what the first has published, and no run releases a develo
   git('add', 'a');
   await expect(completeRelease([release], checkout, env, upload)).rejects.toThrow('commit them first');
 }, 180_000);
+
+it('a failed upload leaves no package without its dependencies, and a second run publishes the rest', async () => {
+  using machine = new FreshMachine('resume');
+  await using registry = await LocalRegistry.start('http://127.0.0.1:1/', () => true);
+  const settings = join(machine.directory, 'npmrc');
+  writeFileSync(settings, `${registry.url.replace('http:', '')}:_authToken=local\n`);
+  const env = { ...machine.env, npm_config_registry: registry.url, npm_config_userconfig: settings };
+  const app = { name: 'own-app', version: '1.0.0', dependencies: { 'own-plugin': '1.0.0' } };
+  const core = { name: 'own-core', version: '1.0.0' };
+  const plugin = { name: 'own-plugin', version: '1.0.0', peerDependencies: { 'own-core': '^1.0.0' } };
+  const packages = [app, core, plugin];
+  const checkout = join(machine.directory, 'checkout');
+  const folders = packages.map((manifest) => {
+    const folder = join(checkout, manifest.name);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest));
+    return folder;
+  });
+  mkdirSync(join(checkout, '.changeset'));
+  writeFileSync(join(checkout, '.changeset/config.json'), '{}');
+  writeFileSync(join(checkout, 'pnpm-workspace.yaml'), 'packages: [own-*]');
+  const git = (...args: string[]) => machine.runSync('git', args, env, checkout);
+  git('init');
+  git('config', 'user.email', 'ada@example.com');
+  git('config', 'user.name', 'Ada');
+  git('commit', '--allow-empty', '--message=release');
+  const tarballs = join(machine.directory, 'tarballs');
+  await packFolders(machine, folders, tarballs);
+  const uploads: string[][] = [];
+  const release = () =>
+    completeRelease(packages, checkout, env, (missing) => {
+      uploads.push(missing.map(({ name }) => name));
+      return publish(missing, tarballs, false, env);
+    });
+
+  registry.refused.add(plugin.name);
+  await expect(release()).rejects.toThrow('npm did not publish own-plugin@1.0.0');
+  expect(git('tag')).toBe('');
+  registry.refused.clear();
+  await release();
+  expect(uploads).toEqual([
+    ['own-core', 'own-plugin', 'own-app'],
+    ['own-plugin', 'own-app'],
+  ]);
+  expect(await findUnpublished(packages, env)).toEqual([]);
+  expect(git('tag').split('\n')).toEqual(packages.map(({ name }) => `${name}@1.0.0`));
+}, 180_000);

@@ -14,6 +14,8 @@ interface PublishRequest {
  * redirected to this machine's configured registry.
  */
 export class LocalRegistry implements AsyncDisposable {
+  /** The names of packages whose upload fails, for tests of an interrupted release. */
+  readonly refused = new Set<string>();
   readonly #server: Server;
   readonly #upstreamUrl: string;
   readonly #isOwnPackage: (name: string) => boolean;
@@ -52,7 +54,7 @@ export class LocalRegistry implements AsyncDisposable {
   async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = decodeURIComponent(new URL(request.url ?? '/', this.url).pathname);
     const name = /^\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? '';
-    if (request.method === 'PUT' && this.#isOwnPackage(name)) {
+    if (request.method === 'PUT' && this.#isOwnPackage(name) && !this.refused.has(name)) {
       this.#publish(JSON.parse(await readBody(request)) as PublishRequest);
       sendJson(response, 201, { ok: true });
       return;

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import type { Manifest, Repository } from '@smalti/repo-checks';
 import { root } from '../turbo.ts';
 
-type Release = Pick<Manifest, 'name' | 'version'>;
+type Release = Pick<Manifest, 'name' | 'version' | 'dependencies' | 'peerDependencies' | 'devDependencies'>;
 
 /**
  * npm takes this package as its project. The root's `devEngines` and workspaces are meant for pnpm, and in
@@ -17,9 +17,9 @@ const NPM_PROJECT = import.meta.dirname;
 const CHANGESET = join(root, 'node_modules/@changesets/cli/bin.js');
 
 /**
- * Has `publishMissing` publish the versions that the registry lacks, and then tags all versions in
- * `checkout`, so that a second run completes an interrupted release. It does nothing while any package has a
- * development version, because the others may then have unreleased changes too.
+ * Has `publishMissing` publish the versions that the registry lacks, in dependency order, and then tags all
+ * versions in `checkout`, so that a second run completes an interrupted release. It does nothing while any
+ * package has a development version, because the others may then have unreleased changes too.
  */
 export async function completeRelease(
   packages: readonly Release[],
@@ -35,7 +35,7 @@ export async function completeRelease(
     execFileSync('git', args, { cwd: checkout, env, encoding: 'utf8' });
   const changes = git('status', '--short', '--untracked-files=no');
   if (changes !== '') throw new Error(`the tags would lack these changes, so commit them first:\n${changes}`);
-  const missing = await findUnpublished(packages, env);
+  const missing = await findUnpublished(inDependencyOrder(packages), env);
   if (missing.length > 0) await publishMissing(missing);
   else console.log('there is nothing to publish: npm has these versions');
   // Changesets reports new tags to its GitHub action. It ignores a failure of git, so its exit code proves
@@ -49,6 +49,23 @@ export async function completeRelease(
     throw new Error(
       `the packages are published, but the tag ${untagged} is missing; check git's user.name and user.email, run "git fetch --tags", and run this command again on this commit`,
     );
+}
+
+/**
+ * Puts each package after those that it needs, so that everything that an interrupted release has published
+ * can be installed. Development dependencies count, because the projects that `create-smalti-plugin`
+ * generates install them. The repository's checks rule out cycles.
+ */
+export function inDependencyOrder(packages: readonly Release[]): Release[] {
+  const ordered = new Set<Release>();
+  const add = (each: Release): void => {
+    if (ordered.has(each)) return;
+    const needed = { ...each.dependencies, ...each.peerDependencies, ...each.devDependencies };
+    for (const other of packages) if (other.name in needed) add(other);
+    ordered.add(each);
+  };
+  for (const each of packages) add(each);
+  return [...ordered];
 }
 
 /** Returns the packages whose version the registry lacks. */
@@ -88,8 +105,8 @@ export function findProvenanceProblem(env: NodeJS.ProcessEnv): string | null {
 }
 
 /**
- * Publishes the tarballs of these packages from `folder`. npm gets the terminal, so that it can ask for a
- * second factor.
+ * Publishes the tarballs of these packages from `folder`, in their order, and stops at the first failure. npm
+ * gets the terminal, so that it can ask for a second factor.
  */
 export async function publish(
   packages: readonly Release[],
