@@ -19,6 +19,8 @@ export interface FastifySession extends SessionWithCookie {
 interface SessionInternals extends FastifySession {
   readonly __fastifySessionMetadata?: { readonly generation?: string };
   isModified?(): boolean;
+  isPersisted?(): boolean;
+  regenerate?: unknown;
 }
 
 /** `originalExpires` is the expiry with which the request has loaded the cookie. */
@@ -50,9 +52,12 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleRead(this.#sessions.get(id), callback);
   }
 
-  /** Stores a session until its cookie expires, or for `ttlMs` if the cookie has no expiry. */
+  /**
+   * Stores a session until its cookie expires, or for `ttlMs` if the cookie has no expiry. It fails for a
+   * session of a @fastify/session older than 11.2.
+   */
   set(id: string, session: Session, callback?: Callback): void {
-    settleWrite(this.#sessions.set(id, session), callback);
+    settleWrite(this.#set(id, session), callback);
   }
 
   /**
@@ -85,6 +90,14 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleWrite(this.#sessions.clear(), callback);
   }
 
+  async #set(id: string, session: Session): Promise<void> {
+    if (isOfOlderPlugin(session))
+      throw new Error(
+        'SmaltiSessionStore: the installed @fastify/session is older than 11.2, and would let a running request undo a logout; run npm install @fastify/session@latest',
+      );
+    await this.#sessions.set(id, session);
+  }
+
   async #replace(id: string, expectedGeneration: string, session: Session & SessionInternals): Promise<void> {
     const isExpected = (each: SessionInternals) =>
       (each.__fastifySessionMetadata?.generation ?? id) === expectedGeneration;
@@ -104,6 +117,15 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
       if (error !== ALREADY_RENEWED) throw error;
     }
   }
+}
+
+/**
+ * Before 11.2, the plugin saves every session with `set`, so the store cannot tell a new session from one
+ * that was destroyed. Its methods identify it, because it copies the fields of a session that 11.2 has
+ * stored. A plain object from the program has neither method.
+ */
+function isOfOlderPlugin(session: SessionInternals): boolean {
+  return typeof session.regenerate === 'function' && typeof session.isPersisted !== 'function';
 }
 
 /**

@@ -94,13 +94,18 @@ it.each([
   [1, 15],
 ])('reports a store that serves windows of %i and %i minutes, and keeps the longer', async (...minutes) => {
   const store = new SmaltiRateLimitStore(sides[0][1], { name: randomUUID() });
-  const log = { warn: vi.fn(), error: vi.fn() };
-  for (const each of minutes) rateLimit({ store, windowMs: each * MINUTE, logger: log, validate: false });
-  expect(log.error.mock.calls).toMatchObject([
-    [
-      { message: expect.stringContaining('give each middleware a store with its own name') },
-      expect.any(String),
-    ],
+  const errors: unknown[] = [];
+  const logger = { warn: vi.fn(), error: (error: unknown) => void errors.push(error) };
+  for (const each of minutes) {
+    try {
+      rateLimit({ store, windowMs: each * MINUTE, logger, validate: false });
+    } catch (error) {
+      // Older versions of the library throw the error that newer ones log.
+      errors.push(error);
+    }
+  }
+  expect(errors).toMatchObject([
+    { message: expect.stringContaining('give each middleware a store with its own name') },
   ]);
   const { resetTime } = await store.increment('ada');
   expect(Math.round((resetTime.getTime() - Date.now()) / MINUTE)).toBe(15);

@@ -5,6 +5,7 @@ import fastifySession from '@fastify/session';
 import express from 'express';
 import expressSession from 'express-session';
 import Fastify from 'fastify';
+import olderFastifySession from 'fastify-session-11-1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   SmaltiSessionStore as ExpressStore,
@@ -346,4 +347,22 @@ it.each([
   [sides[0][1], 'sessions', "the options are 'sessions', but must be an object"],
 ])('rejects invalid arguments (%#)', (smalti, options, message) => {
   expect(() => new ExpressStore(smalti as never, options as never)).toThrow(message);
+});
+
+it('refuses @fastify/session 11.1, also for a session that 11.2 has stored', async () => {
+  const [[, smalti]] = sides;
+  const options = { name: randomUUID() };
+  const map = smalti.map(options.name);
+  const app = Fastify();
+  onTestFinished(() => app.close());
+  await app.register(fastifyCookie);
+  const store = new FastifyStore(smalti, options);
+  await app.register(olderFastifySession, { store, secret, cookie: { secure: false } });
+  app.get('/', async (request) => {
+    Object.assign(request.session, { user: 'ada', __fastifySessionMetadata: { generation: 'copied' } });
+    return 'ada';
+  });
+  const { statusCode, body } = await app.inject('/');
+  expect([statusCode, body]).toEqual([500, expect.stringMatching(/older than 11\.2.*npm install/)]);
+  expect(await map.size()).toBe(0);
 });

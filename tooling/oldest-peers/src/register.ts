@@ -1,0 +1,13 @@
+/**
+ * With `--import`, this module makes every import of a library in its package.json load the oldest version.
+ */
+import { createRequire, registerHooks } from 'node:module';
+
+const require = createRequire(import.meta.url);
+const libraries = new Set(Object.keys(require('../package.json').dependencies));
+
+registerHooks({
+  resolve(specifier, context, next) {
+    return next(specifier, libraries.has(specifier) ? { ...context, parentURL: import.meta.url } : context);
+  },
+});
