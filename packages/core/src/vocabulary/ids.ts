@@ -41,6 +41,11 @@ const HEX32 = hexPattern(32);
 const HEX16 = hexPattern(16);
 
 function checkFormat(value: string, form: RegExp, what: string, rule: string): string {
+  // A pattern would test the text of any other value, and `undefined` is a valid name.
+  if (typeof value !== 'string')
+    throw new RangeError(
+      `${what} must be a string of ${rule}, but got ${value === null ? 'null' : typeof value}`,
+    );
   if (!form.test(value)) {
     throw new RangeError(`${what} must be ${rule}, but got ${JSON.stringify(value.slice(0, 80))}`);
   }

@@ -117,6 +117,7 @@ export class GroupMembers implements Members {
       const refusal = this.#refusalError();
       if (refusal !== null) throw refusal;
       checkCallOptions(options, 'not-applied');
+      checkOptionTypes(options);
       return work();
     });
   }
@@ -126,11 +127,12 @@ export class GroupMembers implements Members {
       const text = `${changes.length} changes at once, at most ${MAX_MEMBER_CHANGES} are allowed`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
-    for (const change of changes) {
-      if (change.type === 'add') parseNewMember(change.member, this.#transport);
-      else checkName(change.node);
-    }
-    return this.#requests.ask({ type: 'change', changes, force: options.force ?? false }, options);
+    const parsed = changes.map((change) => {
+      if (change.type === 'add') return { ...change, member: parseNewMember(change.member, this.#transport) };
+      checkName(change.node);
+      return change;
+    });
+    return this.#requests.ask({ type: 'change', changes: parsed, force: options.force ?? false }, options);
   }
 }
 
@@ -155,9 +157,36 @@ function checkName(node: string): void {
   }
 }
 
+/**
+ * A wrong `drain` would fail only after the node has given up its vote, and `force: 'false'` would force.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
+function checkOptionTypes(options: LeaveOptions): void {
+  for (const [option, type] of Object.entries({ by: 'string', force: 'boolean', drain: 'function' })) {
+    const value: unknown = Reflect.get(options, option);
+    if (value == null || typeof value === type) continue;
+    const text = `invalid option ${option}: must be a ${type}, but its type is ${typeof value}`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
+  }
+}
+
+/** The required fields of a new member. */
+const MEMBER_FIELDS = {
+  id: "the node's id",
+  incarnation:
+    "the incarnation that the node's status shows. A node that is started with the option join adds itself",
+  address: 'the address at which peers reach the node',
+};
+
 /** @throws SmaltiError `BAD_OPTION` if the member is invalid. */
 function parseNewMember(member: NewMember, transport: Pick<Transport, 'isPlace'>): Member {
   try {
+    for (const [field, meaning] of Object.entries(MEMBER_FIELDS)) {
+      const value: unknown = Reflect.get(Object(member), field);
+      if (typeof value === 'string') continue;
+      const problem = value === undefined ? 'is missing' : 'must be a string';
+      throw new RangeError(`its ${field} ${problem}: pass { id, incarnation, address }, with ${meaning}`);
+    }
     const { address, preference = 'normal' } = member;
     if (!isAddress(address)) throw new RangeError(`an address must have at most ${MAX_ADDRESS_BYTES} bytes`);
     if (!isListableAddress(transport, address)) {

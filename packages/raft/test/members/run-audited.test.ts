@@ -1,6 +1,6 @@
 import { type Index, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
-import { expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { AdminOperation } from '../../src/api/admin-operations.ts';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { EngineView } from '../../src/engine/view.ts';
@@ -40,6 +40,53 @@ it('membership changes and transfers are audited with their requester, whatever 
     { order: 'transfer', detail: 'transfer to n2', by: 'me', error: null },
     { order: 'members', detail: 'remove not a name', by: 'the program', error: { code: 'BAD_OPTION' } },
   ]);
+});
+
+describe('a call of members from JavaScript', () => {
+  const ask = vi.fn(async () => 7);
+  const leave = vi.fn();
+  const transport = { isPlace: (address: string) => address.includes(':') };
+  // biome-ignore lint/suspicious/noExplicitAny: the calls have the wrong types on purpose
+  const members: any = new GroupMembers({ ask } as never, {} as never, transport, () => null, null, {
+    leave,
+  } as never);
+  beforeEach(() => void vi.clearAllMocks());
+
+  it.each<[string, unknown[], string]>([
+    [
+      'add',
+      [{ ...n4, incarnation: undefined }],
+      'its incarnation is missing: pass { id, incarnation, address }',
+    ],
+    ['add', [{ ...n4, id: undefined }], 'its id is missing'],
+    ['add', [{ ...n4, id: 4 }], 'its id must be a string'],
+    ['add', [{ ...n4, address: undefined }], 'its address is missing'],
+    ['add', ['n4'], 'its id is missing'],
+    ['add', [], 'its id is missing'],
+    ['change', [[{ type: 'add', member: { id: 'n4' } }]], 'its incarnation is missing'],
+    ['promote', [n4], 'node is a string'],
+    ['demote', [], 'node is a string'],
+    ['remove', ['n4', null], 'options must be an object'],
+    ['remove', ['n4', { force: 'false' }], 'invalid option force: must be a boolean'],
+    ['transfer', [n4], 'must be named by a string'],
+    ['transfer', ['n4', { by: 4 }], 'invalid option by: must be a string'],
+    ['setVoters', [], 'must be an odd number'],
+    ['leave', [{ drain: Promise.resolve() }], 'invalid option drain: must be a function'],
+  ])('is refused, and changes nothing: %s %j', async (method, args, text) => {
+    await expect(members[method](...args)).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      outcome: 'not-applied',
+      message: expect.stringContaining(text),
+    });
+    expect(ask).not.toHaveBeenCalled();
+    expect(leave).not.toHaveBeenCalled();
+  });
+
+  it('gives a member of change the default preference, as add does', async () => {
+    await members.change([{ type: 'add', member: n4 }]);
+    const changes = [{ type: 'add', member: { ...n4, preference: 'normal' } }];
+    expect(ask).toHaveBeenCalledWith({ type: 'change', changes, force: false }, {});
+  });
 });
 
 it('the leader audits a node’s own request once, but not an operation from another node', () => {
