@@ -9,6 +9,7 @@ import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 
 await runCommand({
+  // A kind of plugin that is left out has its default, which is the one that is listed here.
   plugins: {
     // The Raft log, the term and the vote are stored in a write-ahead log.
     logStore: openWal,
@@ -19,9 +20,25 @@ await runCommand({
     // Nodes exchange messages over WebSockets.
     transport: wsTransport,
 
-    // For each catch-up, autoSync picks the cheaper strategy: replaying the missing entries, or fetching the
-    // changed chunks of a checkpoint. The flag --sync makes it prefer one.
-    sync: [autoSync([logReplay(), snapshotSync()])],
+    // The node runs exactly the strategies that this function returns.
+    sync({ choice, archive, strategies }) {
+      // `strategies` is `plugins.strategies` of the config module. An item with the name of one of the
+      // strategies below replaces it, which is how an operator sets its options.
+      const tuned = (usual: (typeof strategies)[number]) =>
+        strategies.find(({ name }) => name === usual.name) ?? usual;
+
+      // A lagging node replays the missing entries, or fetches the changed chunks of a checkpoint. It also
+      // fetches chunks from the archive, if --archive has given it one.
+      const children = [logReplay(), snapshotSync({ archive })].map(tuned);
+
+      // `choice` is the flag --sync. With `auto`, autoSync picks the cheaper child for each catch-up.
+      // Otherwise it takes the first one that is possible.
+      if (choice === 'snapshot') children.reverse();
+      const combined = tuned(autoSync(children, { choose: choice === 'auto' ? 'cheapest' : 'first' }));
+
+      // The other items of `strategies` are tried first.
+      return [...strategies.filter((each) => each !== combined && !children.includes(each)), combined];
+    },
   },
 
   // Clients use the Redis protocol, HTTP and the dashboard.

@@ -71,6 +71,7 @@ export function autoSync(
     },
     name,
     ...(installs || strategies.every((each) => each.installs === false) ? { installs } : {}),
+    children: [...strategies],
     wireVersions: {
       min: Math.max(...sorted.map(({ wireVersions }) => wireVersions.min)),
       max: Math.max(...sorted.map(({ wireVersions }) => wireVersions.max)),
@@ -89,9 +90,5 @@ export function autoSync(
       return autoSync(children, { choose, name });
     },
   };
-  // A ready-made node rebuilds the strategy from these parts to apply its settings. A wrapper does not copy
-  // the property, because it is not enumerable.
-  return Object.defineProperty(combined, Symbol.for('@smalti/auto-sync/parts'), {
-    value: { strategies: [...strategies], choose },
-  });
+  return combined;
 }

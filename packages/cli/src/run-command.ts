@@ -1,5 +1,6 @@
+import { checkOptions } from '@smalti/core/internal';
 import type { NodeDeps } from '@smalti/node';
-import { INCLUDES_TRANSPORT, isTransportPlugin } from '@smalti/node/internal';
+import { NODE_DEPS_FIELDS, PROGRAM_PLUGINS } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runDump } from './backup/run-dump.ts';
@@ -13,7 +14,6 @@ import { sendToParent } from './local-cluster/ipc-messages.ts';
 import { runNodeProcess } from './node/run-node.ts';
 import { runProgram } from './program/program.ts';
 import { runRecover, terminalPrompt } from './recover/run-recover.ts';
-import type { NodeConfig } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { runWatch } from './start/run-watch.ts';
 import { exitWithParent, reportTrial } from './start/trial-load.ts';
@@ -34,8 +34,11 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
 /**
  * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon
  * afterwards. `start` launches its nodes with the script that started this process.
+ * @throws SmaltiError `BAD_OPTION` if `deps` has an unknown field.
  */
 export async function runCommand(deps: NodeDeps): Promise<void> {
+  checkOptions('runCommand', deps, NODE_DEPS_FIELDS);
+  const { plugins, ...nodeDeps } = deps;
   guardStartup();
   const isWatched = reportImportsIfWatched();
   const stdout = new ResultStream();
@@ -44,17 +47,13 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   const isNode = args[0] === 'node';
   const stopFollowingParent = isWatched ? exitWithParent() : undefined;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
-  const withPlugins = <Settings extends NodeConfig>(settings: Settings): Settings => ({
-    ...settings,
-    plugins: { ...deps.plugins, ...settings.plugins },
-  });
   const code = await runProgram(
     args,
     {
       node(settings, keys) {
         // From here on, the node shuts down in order when its parent exits.
         stopFollowingParent?.();
-        return runNodeProcess(settings, keys, deps);
+        return runNodeProcess(settings, keys, nodeDeps);
       },
       start: (settings) =>
         isWatched ? reportTrial(settings) : runStart(settings, program, bufferedStreams()),
@@ -63,17 +62,15 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       bench: (settings) => runBench(settings, output, interruptSignal()),
       copy: async (settings) =>
         (await import('./copy/run-copy.ts')).runCopy(settings, output, interruptSignal()),
-      doctor: (settings) => runDoctor(withPlugins(settings), output),
+      doctor: (settings) => runDoctor(settings, output),
       backup: (settings) => runBackup(settings, output, stdout),
       dump: (settings) => runDump(settings, output, stdout, interruptSignal()),
       verify: (settings) => runVerify(settings, output),
       forget: (settings) => runForget(settings, output),
       restore: (settings, keys) =>
-        forNodeUser(settings, output, () =>
-          runRestore(withPlugins(settings), keys, output, undefined, interruptSignal),
-        ),
+        forNodeUser(settings, output, () => runRestore(settings, keys, output, undefined, interruptSignal)),
       recover(settings, keys) {
-        const recover = () => runRecover(withPlugins(settings), keys, output, terminalPrompt());
+        const recover = () => runRecover(settings, keys, output, terminalPrompt());
         const { into, keyFile, data: predecessor } = settings;
         return into === null
           ? recover()
@@ -81,7 +78,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       },
     },
     isNode ? withFailureReports(output) : output,
-    { [INCLUDES_TRANSPORT]: isTransportPlugin(deps.plugins?.transport) },
+    { [PROGRAM_PLUGINS]: plugins },
   );
   // The error of a failed trial must still be written after this process has closed the channel.
   stopFollowingParent?.();

@@ -75,12 +75,13 @@ export { MEMBER_PROGRESS, membersWithProgress } from './peer-queries/member-prog
 export { notifyNamedMaster } from './peer-queries/named-master.ts';
 export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queries/worker-counts.ts';
 export type { Plugins } from './plugins/kinds.ts';
+export { PLUGIN_KINDS } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
 export { broadcastEvents } from './runtime/broadcast-events.ts';
 export { startWhenDirectoryIsFree } from './runtime/directory-wait.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
-export type { NodeDeps } from './runtime/node-deps.ts';
+export { NODE_DEPS_FIELDS, type NodeDeps } from './runtime/node-deps.ts';
 export { deriveGroupIds, type GroupNaming, groupCandidates } from './runtime/open-node.ts';
 export { type StartStage, startStage } from './runtime/readiness.ts';
 export { createResultTrimmer } from './runtime/result-trimmer.ts';
@@ -137,8 +138,8 @@ export type {
 } from './settings/settings.ts';
 export {
   CONFIG_MODULE,
-  INCLUDES_TRANSPORT,
   isTransportPlugin,
+  PROGRAM_PLUGINS,
   SettingsSource,
 } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';

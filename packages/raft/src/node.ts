@@ -50,7 +50,11 @@ import { checkSignal } from './api/wait-for.ts';
 import { awaitCallback } from './async/await-callback.ts';
 import { refuseLogUnderOtherId, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
-import { checkStrategies, requireCheckpointStrategy } from './catch-up/strategy-codecs.ts';
+import {
+  checkStrategies,
+  checkStrategiesWithoutCheckpoints,
+  requireCheckpointStrategy,
+} from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/start/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
@@ -191,6 +195,7 @@ export class Node implements SmaltiNode {
     checkService(machine, join.preparer !== undefined);
     checkStrategies(join.sync);
     if (join.checkpoints !== undefined) checkCheckpointPlugins(machine, join.checkpoints);
+    else if (opener === null) checkStrategiesWithoutCheckpoints(join.sync, machine);
     const groups = this.#deriveGroupIds(join);
     const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
@@ -217,8 +222,9 @@ export class Node implements SmaltiNode {
     opener: CheckpointOpener | null,
   ): Promise<Group<C, Q, R>> {
     const { network, platform, store, transport } = this.#options;
-    const named = parsePeers(join.peers ?? {});
     const bootstrap = join.bootstrap ?? false;
+    const named = parsePeers(join.peers ?? {});
+    if (bootstrap && named.size === 0) named.set(this.id, transport.address);
     const { preference = 'normal', policy = autopilot() } = join;
     const hooks = checkedHooks({ ...join, policy }, platform.logger);
     const contacts = parseJoinAddresses(join);

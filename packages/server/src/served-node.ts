@@ -26,7 +26,7 @@ export class KvNode extends BaseNode {
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    deps: NodeDeps = {},
+    deps: Omit<NodeDeps, 'plugins'> = {},
   ): Promise<BaseNode<Machine>> {
     return BaseNode.start(settings, keys, logger, events, signal, { ...SERVER_NODE_DEPS, ...deps });
   }

@@ -64,6 +64,8 @@ export type {
   MemberOptions as SmaltiOptions,
   NodeMachine,
   Plugins,
+  SyncFactory,
+  SyncSettings,
 } from '@smalti/node';
 export { type IssuedGrants, type IssueTicketOptions, issueTicket, type NamePrefix } from '@smalti/node';
 export { connectService, connectSmalti } from './connect-smalti.ts';

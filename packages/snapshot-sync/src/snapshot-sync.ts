@@ -10,7 +10,7 @@ import { SnapshotSyncSession } from './session.ts';
  * Creates a sync strategy that fetches the missing chunks of a checkpoint, installs it, and fetches the
  * entries after it. It fetches from all peers in parallel, and prefers followers to the leader.
  *
- * It requires a `SnapshotStateMachine` and a group with checkpoints. It allows log compaction up to the
+ * A group without checkpoints [refuses it](docs/reference/state-sync.md#strategies-that-need-checkpoints). It allows log compaction up to the
  * newest agreed checkpoint, but for a limited time it retains the older checkpoints and entries that peers'
  * sessions are using.
  *
@@ -26,7 +26,7 @@ import { SnapshotSyncSession } from './session.ts';
 export function snapshotSync(
   options: SnapshotSyncOptions = {},
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
-  return createStrategy(resolveSettings(options), null);
+  return createStrategy(resolveSettings(options), options.archive ?? null);
 }
 
 function createStrategy(

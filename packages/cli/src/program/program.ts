@@ -59,7 +59,7 @@ export interface Actions {
 
 /**
  * Runs the command that the arguments name, and returns the exit code. Never throws.
- * @param presets are added to the flags of the commands that create or run a node.
+ * @param presets are added to the flags of the commands that read a node's configuration.
  */
 export async function runProgram(
   args: readonly string[],
@@ -76,7 +76,7 @@ export async function runProgram(
     },
     start: async (flags) => {
       if (flags.watch === true) code = await actions.watch(watchSettings(flags));
-      else code = await actions.start(startSettings(await withConfigModule(flags)));
+      else code = await actions.start(startSettings(await withConfigModule({ ...presets, ...flags })));
     },
     admin: async (name, words, flags) => {
       code = await actions.admin(adminSettings(name, words, flags));
@@ -89,7 +89,7 @@ export async function runProgram(
     },
     doctor: async (path, flags) => {
       await reserveOutput(flags);
-      code = await actions.doctor(doctorSettings(path, await withNodeConfig(flags, [])));
+      code = await actions.doctor(doctorSettings(path, await withNodeConfig({ ...presets, ...flags }, [])));
     },
     backup: async (name, file, flags) => {
       await reserveOutput(flags);

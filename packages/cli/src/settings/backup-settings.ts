@@ -5,7 +5,6 @@ import {
   checked,
   checks,
   type Flags,
-  INCLUDES_TRANSPORT,
   isTransportPlugin,
   isWildcard,
   PORTLESS_ID,
@@ -359,7 +358,7 @@ function parseLocation(flags: Flags): NewNodeLocation {
 
 function parseAddresses(flags: Flags): Pick<NewNodeLocation, 'listen' | 'address'> {
   const advice = 'set the address at which peers will reach the new node, such as 127.0.0.1:9001';
-  const hasPlugin = flags[INCLUDES_TRANSPORT] || isTransportPlugin(pickNodeConfig(flags).plugins?.transport);
+  const hasPlugin = isTransportPlugin(pickNodeConfig(flags).plugins?.transport);
   const check = hasPlugin ? checks.pluginAddress : checks.dialAddress;
   const listen = required(flags, 'listen', check, advice);
   const address = readFlag(flags, 'advertise', check, listen);

@@ -9,6 +9,7 @@ import {
   type MachineFactory,
   type MachineOpener,
   type Plugins,
+  PROGRAM_PLUGINS,
   SettingsSource,
   UsageError,
 } from '@smalti/node/internal';
@@ -104,7 +105,7 @@ export async function withNodeConfig(
   environment?: Environment,
 ): Promise<Flags> {
   const flags = await withConfigModule(given);
-  if (flags.config === undefined && environment === undefined) return flags;
+  if ((flags.config ?? flags[PROGRAM_PLUGINS] ?? environment) === undefined) return flags;
   const source = SettingsSource.fromCommand(flags, environment ?? {});
   const settings = [...keys, 'config' as const].map((key) => [toKebabCase(key), source.raw(key)]);
   return {

@@ -31,7 +31,7 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: Partial<MemberOptions>,
-  deps: NodeDeps = {},
+  deps: Omit<NodeDeps, 'plugins'> = {},
 ): Promise<Member<Machine>> {
   try {
     return await startMember(options, deps);

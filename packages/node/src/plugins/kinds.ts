@@ -4,6 +4,7 @@
  */
 import type {
   CheckpointArchive,
+  ChunkArchive,
   ContractName,
   Discovery,
   LogStore,
@@ -40,6 +41,22 @@ export interface TransportContext
   readonly listen: string;
 }
 
+/** How a node catches up: with the cheaper strategy, or with the named strategy whenever possible. */
+export type SyncChoice = 'auto' | 'replay' | 'snapshot';
+
+/** The argument of a function in `plugins.sync`. */
+export interface SyncSettings {
+  /** The value of the flag `--sync`. Default: `auto`. */
+  readonly choice: SyncChoice;
+  /** The node's archive, from which a strategy may fetch chunks; null if the node has none. */
+  readonly archive: ChunkArchive | null;
+  /** The items of `plugins.strategies`. Each has already got the archive. */
+  readonly strategies: readonly AnyStateSync[];
+}
+
+/** Returns a node's whole list of sync strategies. */
+export type SyncFactory = (settings: SyncSettings) => readonly AnyStateSync[];
+
 /** A row of `PLUGIN_KINDS`. */
 interface PluginKind<Given> {
   /** The contract that a plugin of this kind declares in its descriptor. */
@@ -65,17 +82,25 @@ export const PLUGIN_KINDS = {
    */
   transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>('transport'),
   /**
-   * The node's whole list of sync strategies, in the order in which a lagging node tries them. Default:
-   * `[autoSync([logReplay(), snapshotSync()])]`.
+   * The node's sync strategies, in the order in which a lagging node tries them: a list, or a function that
+   * returns one. Default: `autoSync` of `logReplay` and `snapshotSync`, which follows all settings.
    *
-   * The flag `--sync`, the archive and {@link Plugins.strategies} apply to these strategies, also inside an
-   * `autoSync`. The list does not affect the group id, but two nodes share an `autoSync` only if it has the
-   * same children on both. A group without `snapshotSync` or a similar strategy never compacts its log.
+   * The node runs the strategies as they are given. It only passes its archive to the `withArchive` method of
+   * each item of a list. Beside a list, it therefore refuses `--sync replay`, `--sync snapshot`, and an item
+   * of {@link Plugins.strategies} that has the name of a listed strategy.
+   *
+   * A function applies those settings itself. The node calls it once at its start, with a
+   * {@link SyncSettings}, and runs nothing but its result. The start fails with `BAD_OPTION` if the function
+   * does not read `choice` or `strategies` although that setting was given, or returns no strategy of the
+   * chosen kind.
+   *
+   * The strategies do not affect the group id, but two nodes share an `autoSync` only if it has the same
+   * children on both. A group without `snapshotSync` or a similar strategy never compacts its log.
    */
-  sync: { contract: 'state-sync', check: checkWholeList },
+  sync: { contract: 'state-sync', check: checkSync },
   /**
    * Further sync strategies, which a lagging node tries in this order before those of {@link Plugins.sync}.
-   * This list removes no strategy: an item with the name of a strategy in that list only sets its options.
+   * This list removes no strategy: an item with the name of a default strategy only sets its options.
    */
   strategies: { contract: 'state-sync', check: checkStrategies },
   /** Finds the other nodes, in place of the DNS discovery of the `discover` option. Default: none. */
@@ -124,8 +149,14 @@ function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnySta
   return createStrategies(value);
 }
 
-function checkWholeList(value: unknown): ReturnType<typeof checkStrategies> {
-  const list = checkStrategies(value);
+/** A function is checked by its result, when the node starts. */
+function checkSync(value: unknown): ReturnType<typeof checkStrategies> | SyncFactory {
+  return typeof value === 'function' ? (value as SyncFactory) : checkWholeList(value);
+}
+
+/** @throws RangeError unless the value lists at least one strategy. */
+export function checkWholeList(value: unknown): readonly AnyStateSync[] {
+  const list = createStrategies(value);
   if (list.length === 0) throw new RangeError('must not be empty, or a lagging node could never catch up');
   return list;
 }

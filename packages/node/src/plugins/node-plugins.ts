@@ -18,10 +18,8 @@ export class NodePlugins {
   /** The status lists the strategies of `sync` under the kind `strategies`. */
   readonly #inUse = new Map<string, readonly unknown[]>([['sync', []]]);
 
-  /** For each kind of plugin, a later layer overrides an earlier one. */
-  constructor(...layers: readonly (Plugins | undefined)[]) {
-    const entries = layers.flatMap((layer) => Object.entries(layer ?? {}));
-    this.given = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  constructor(given: Plugins = {}) {
+    this.given = given;
   }
 
   /**

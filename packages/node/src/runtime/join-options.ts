@@ -1,12 +1,18 @@
-import { type AnyStateMachine, type ChunkArchive, SmaltiError, type TicketValidator } from '@smalti/core';
+import { type AnyStateMachine, SmaltiError, type TicketValidator } from '@smalti/core';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
 import { dnsDiscovery } from '@smalti/platform-node';
-import { type AdminOperation, autopilot, type CheckpointOptions, type JoinOptions } from '@smalti/raft';
+import {
+  type AdminOperation,
+  type AnyStateSync,
+  autopilot,
+  type CheckpointOptions,
+  type JoinOptions,
+} from '@smalti/raft';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { Ticket } from '../tickets/ticket.ts';
 import { NO_ADDRESS } from './no-peer-port.ts';
-import { BUILT_IN_SIGNATURE, strategies } from './sync-strategies.ts';
+import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
 
 /** Returns the options with which a node joins or bootstraps its group. */
 export function joinOptions(
@@ -16,7 +22,7 @@ export function joinOptions(
   checkpoints: Pick<CheckpointOptions, 'store' | 'saver'> | null,
   ordered: (order: AdminOperation) => void,
   plugins: NodePlugins,
-  archive: ChunkArchive | null = null,
+  sync: readonly AnyStateSync[],
 ): JoinOptions<unknown, unknown, unknown> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.
@@ -33,7 +39,7 @@ export function joinOptions(
   return {
     keys,
     machine,
-    sync: strategies(plugins, settings.sync, archive),
+    sync,
     namedBy: [{ signature: BUILT_IN_SIGNATURE }],
     peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,

@@ -17,7 +17,14 @@ import {
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
-import type { AdminOperation, GroupEvent, LeaveOptions, LoadProgress, Platform } from '@smalti/raft';
+import type {
+  AdminOperation,
+  AnyStateSync,
+  GroupEvent,
+  LeaveOptions,
+  LoadProgress,
+  Platform,
+} from '@smalti/raft';
 import { closeRefused } from '@smalti/raft/internal';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
@@ -55,7 +62,7 @@ import { broadcastEvents } from './broadcast-events.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { MachineHost } from './machine-host.ts';
 import { NO_KEY } from './no-peer-port.ts';
-import type { NodeDeps } from './node-deps.ts';
+import { type NodeDeps, refusePluginsIn } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import { blamePermissionModel, checkPermissions } from './permissions.ts';
@@ -63,6 +70,7 @@ import { describeAwaitedPeers, describeLoad, Readiness, whyWaiting } from './rea
 import { createResultTrimmer } from './result-trimmer.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
 import { SHUTDOWN_REQUESTER, Shutdown } from './shutdown.ts';
+import { strategies } from './sync-strategies.ts';
 import { WatchedLeases } from './watched-leases.ts';
 
 /** The memory that the read sets of a service's live queries may take. */
@@ -153,7 +161,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.clientQueryTimeoutMs = this.#settings.clientQueryTimeoutMs;
     this.#deps = deps;
     this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);
-    this.plugins = new NodePlugins(deps.plugins, plugins);
+    this.plugins = new NodePlugins(plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
 
@@ -233,8 +241,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    deps: NodeDeps = {},
+    deps: Omit<NodeDeps, 'plugins'> = {},
   ): Promise<KvNode<Machine>> {
+    refusePluginsIn(deps);
     const node = new KvNode<Machine>(settings, deps, logger);
     // Simulated nodes share no directories or ports with other nodes of the process.
     const isReal = deps.ports === undefined;
@@ -359,8 +368,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       }),
     };
     const hasOpener = typeof settings.machine === 'object';
-    // A wrong archive setting is refused before the directory is touched, if the machine is known by then.
-    if (!hasOpener) await this.#openArchive(settings, platform);
+    // A wrong archive or sync setting is refused before the directory is touched, if the machine is known.
+    const earlySync = hasOpener ? null : await this.#openArchiveAndSync(settings, platform);
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
@@ -394,7 +403,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       await this.#machineHost.close();
     });
     await this.#machineHost.open(withSpace, signal);
-    if (hasOpener) await this.#openArchive(settings, platform);
+    const sync = earlySync ?? (await this.#openArchiveAndSync(settings, platform));
     if (isSnapshotStateMachine(this.checkedMachine)) checkpoints = await opened.openCheckpoints();
     const leases = checkpoints && new WatchedLeases(checkpoints, platform.clock);
     if (settings.data !== '')
@@ -426,7 +435,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     // Joining also runs the program's code, so only its disk calls are watched.
     const join = () =>
       node.join({
-        ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
+        ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, sync),
         ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
         ...claim,
         ...(checkedArchive && {
@@ -446,10 +455,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#serveGroup(group, leases, platform, events);
   }
 
-  async #openArchive(settings: AllSettings, platform: Platform): Promise<void> {
-    if ((settings.archive ?? this.plugins.given.archive) === undefined) return;
-    const { NodeArchive } = await import('../archive/node-archive.ts');
-    this.archive = await NodeArchive.open(settings, this.plugins, this.checkedMachine, platform);
+  /** Opens the archive, if the node has one, and returns the sync strategies, which fetch from it. */
+  async #openArchiveAndSync(settings: AllSettings, platform: Platform): Promise<readonly AnyStateSync[]> {
+    if ((settings.archive ?? this.plugins.given.archive) !== undefined) {
+      const { NodeArchive } = await import('../archive/node-archive.ts');
+      this.archive = await NodeArchive.open(settings, this.plugins, this.checkedMachine, platform);
+    }
+    return strategies(this.plugins, settings.sync, this.archive?.parts);
   }
 
   async #open(

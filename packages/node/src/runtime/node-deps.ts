@@ -1,4 +1,4 @@
-import type { LogStore, SnapshotStore } from '@smalti/core';
+import { type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import type { Heap } from '@smalti/platform-node/internal';
 import type { Platform } from '@smalti/raft';
 import type { Plugins } from '../plugins/kinds.ts';
@@ -7,7 +7,10 @@ import type { LoadProtocols } from '../servers/protocols.ts';
 /** The dependencies that a program supplies to every node that it starts. */
 export interface NodeDeps {
   /**
-   * The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin.
+   * The plugins of a program that calls `runCommand`. They are the lowest layer of the setting `plugins`: they
+   * are checked and used like those of a `--config` module, which overrides them separately for each kind.
+   * A kind that both leave out has its default. Other functions take plugins in their options, and refuse
+   * this field.
    */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */
@@ -38,4 +41,26 @@ export interface NodeDeps {
     /** The checkpoint store. */
     readonly checkpoints: SnapshotStore;
   };
+}
+
+/** The names of the fields, with which `runCommand` finds a misspelt one. */
+export const NODE_DEPS_FIELDS: Record<keyof NodeDeps, true> = {
+  plugins: true,
+  loadProtocols: true,
+  withoutMetrics: true,
+  ports: true,
+  ignoresEarlierBackups: true,
+  heap: true,
+  memoryStores: true,
+};
+
+/**
+ * A node takes its plugins only from its settings, where they have been checked.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
+export function refusePluginsIn({ plugins }: NodeDeps): void {
+  if (plugins === undefined) return;
+  const text =
+    'deps.plugins would not be used: move the plugins to the field plugins of the options or settings';
+  throw new SmaltiError('BAD_OPTION', text, { details: { option: 'plugins' } });
 }

@@ -1,11 +1,13 @@
-import { type AutoSyncOptions, autoSync } from '@smalti/auto-sync';
+import { autoSync } from '@smalti/auto-sync';
 import type { ChunkArchive } from '@smalti/core';
 import { synchronous, wrongResult } from '@smalti/core/internal';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
+import { createStrategies, withDescendants } from '@smalti/raft/internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
+import { checkWholeList, type SyncChoice, type SyncFactory, type SyncSettings } from '../plugins/kinds.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
-import type { SyncChoice } from '../settings/settings.ts';
+import { checked } from '../settings/flag-values.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
 /**
@@ -15,66 +17,101 @@ import { UsageError } from '../settings/usage-error.ts';
  */
 export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti/snapshot-sync/1)';
 
-/** The name of the strategy that each value of the setting `sync` prefers. */
-const PREFERRED_NAMES = { auto: null, replay: 'log-replay', snapshot: 'snapshot-sync' } as const;
-
-/** The arguments from which `autoSync` has built a strategy. */
-interface AutoSyncParts extends Required<Pick<AutoSyncOptions, 'choose'>> {
-  readonly strategies: readonly AnyStateSync[];
-}
-
 /**
- * Returns the node's sync strategies in order of preference: first those that `plugins.strategies` adds, and
- * then the list `plugins.sync`. An item of `plugins.strategies` with the name of a listed strategy replaces
- * it, also inside an `autoSync`. That is how a program sets the options of a built-in strategy.
- * @throws UsageError, PluginMismatch.
+ * Returns the node's sync strategies in order of preference, as `plugins.sync` gives them.
+ * @throws UsageError for a setting that would have no effect; PluginMismatch.
  */
 export function strategies(
   plugins: NodePlugins,
   choice: SyncChoice = 'auto',
   archive: ChunkArchive | null = null,
 ): readonly AnyStateSync[] {
-  const withArchive = (strategy: AnyStateSync) =>
-    archive === null ? strategy : attachArchive(strategy, archive);
-  const given = instantiate(plugins.given.strategies ?? []).map(withArchive);
-  const listed = instantiate(plugins.given.sync ?? [autoSync([logReplay(), snapshotSync()])]);
-  const preferred = PREFERRED_NAMES[choice];
-  const isPreferred = (strategy: AnyStateSync) => flatten(strategy).some(({ name }) => name === preferred);
-  const configureAll = (list: readonly AnyStateSync[]): AnyStateSync[] =>
-    list.toSorted((a, b) => Number(isPreferred(b)) - Number(isPreferred(a))).map(configure);
-  const configure = (strategy: AnyStateSync): AnyStateSync => {
-    const replacement = findReplacement(strategy, given);
-    const parts = partsOf(strategy);
-    if (parts === undefined) return replacement ?? withArchive(strategy);
-    const children = configureAll(parts.strategies);
-    const choose = isPreferred(strategy) ? 'first' : parts.choose;
-    return replacement ?? autoSync(children, { name: strategy.name, choose });
-  };
-  const all = listed.flatMap(flatten);
-  const added = given.filter(({ name }) => !all.some((each) => each.name === name));
-  if (preferred !== null && ![...added, ...listed].some(isPreferred))
+  const { sync = defaultSync, strategies: further = [] } = plugins.given;
+  const prepare = (list: typeof further): AnyStateSync[] =>
+    createStrategies(list).map((strategy) =>
+      archive === null ? strategy : attachArchive(strategy, archive),
+    );
+  const settings = { choice, archive, strategies: prepare(further) };
+  const all = typeof sync === 'function' ? fromFactory(sync, settings) : fromList(prepare(sync), settings);
+  // The children of `autoSync` stand for it.
+  const listed = withDescendants(all).filter(
+    ({ descriptor, children }) => children === undefined || descriptor.name !== '@smalti/auto-sync',
+  );
+  plugins.use('strategies', listed);
+  return all;
+}
+
+/** The default of `plugins.sync`. The reference app spells out the same function. */
+function defaultSync({ choice, archive, strategies }: SyncSettings): AnyStateSync[] {
+  const tuned = (usual: AnyStateSync) => strategies.find(({ name }) => name === usual.name) ?? usual;
+  const children = [logReplay(), snapshotSync({ archive })].map(tuned);
+  if (choice === 'snapshot') children.reverse();
+  const combined = tuned(autoSync(children, { choose: choice === 'auto' ? 'cheapest' : 'first' }));
+  return [...strategies.filter((each) => each !== combined && !children.includes(each)), combined];
+}
+
+function fromList(listed: readonly AnyStateSync[], { choice, strategies }: SyncSettings): AnyStateSync[] {
+  const reason = 'has no effect, because plugins.sync is a list, which the node runs as it is given';
+  const orFunction = 'or make plugins.sync a function that applies this setting';
+  if (choice !== 'auto')
     throw new UsageError(
       '--sync',
       choice,
-      `needs the strategy ${preferred}: add it to plugins.sync, or use auto`,
+      `${reason}: remove the setting and order that list, ${orFunction}`,
     );
-  const leaves = all.filter((strategy) => partsOf(strategy) === undefined);
-  plugins.use('strategies', [...added, ...leaves.map((leaf) => findReplacement(leaf, given) ?? leaf)]);
-  return [...added, ...configureAll(listed)];
+  for (const { name } of withDescendants(listed)) {
+    if (!strategies.some((each) => each.name === name)) continue;
+    throw new UsageError(
+      'plugins.strategies',
+      name,
+      `${reason}: set the options in that list, ${orFunction}`,
+    );
+  }
+  return [...strategies, ...listed];
 }
 
-function instantiate(list: readonly (AnyStateSync | (() => AnyStateSync))[]): AnyStateSync[] {
-  return list.map((each) => (typeof each === 'function' ? each() : each));
+function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly AnyStateSync[] {
+  refuseBuiltInNames(settings.strategies);
+  const unread = new Set<PropertyKey>(Object.keys(settings));
+  const watched = new Proxy(settings, {
+    get(target, field) {
+      unread.delete(field);
+      return Reflect.get(target, field);
+    },
+  });
+  const result = synchronous(factory(watched), 'the function of plugins.sync');
+  const all = checked('the result of plugins.sync', result, checkWholeList, true);
+  const ignored = (field: keyof SyncSettings) =>
+    `has no effect, because the function in plugins.sync does not read ${field} of its argument: apply it there, or remove the setting`;
+  if (settings.choice !== 'auto' && unread.has('choice'))
+    throw new UsageError('--sync', settings.choice, ignored('choice'));
+  if (settings.strategies.length > 0 && unread.has('strategies'))
+    throw new UsageError('plugins.strategies', settings.strategies[0]?.name, ignored('strategies'));
+  if (!offers(all, settings.choice)) {
+    const rule =
+      'needs a strategy of that kind, which the result of plugins.sync lacks: add one, or use auto';
+    throw new UsageError('--sync', settings.choice, rule);
+  }
+  return all;
 }
 
-/** Returns undefined for any strategy but a direct result of `autoSync`. */
-function partsOf(strategy: AnyStateSync): AutoSyncParts | undefined {
-  return Object.getOwnPropertyDescriptor(strategy, Symbol.for('@smalti/auto-sync/parts'))?.value;
+/** Returns false if every strategy declares that it catches up in the other way. */
+function offers(all: readonly AnyStateSync[], choice: SyncChoice): boolean {
+  return (
+    choice === 'auto' ||
+    withDescendants(all).some(({ children, installs }) => !children && installs !== (choice === 'replay'))
+  );
 }
 
-/** Returns the strategy, and all the strategies that it combines. */
-function flatten(strategy: AnyStateSync): AnyStateSync[] {
-  return [strategy, ...(partsOf(strategy)?.strategies.flatMap(flatten) ?? [])];
+/** An item with such a name replaces the built-in strategy, so it must speak the same protocol. */
+function refuseBuiltInNames(strategies: readonly AnyStateSync[]): void {
+  const children = [logReplay(), snapshotSync()];
+  for (const builtIn of [autoSync(children), ...children]) {
+    const other = strategies.find(({ name }) => name === builtIn.name);
+    if (other === undefined || other.signature === builtIn.signature) continue;
+    const rule = `has the name of a built-in strategy, but the signature ${other.signature}; give it another name`;
+    throw new UsageError('plugins.strategies', other.name, rule);
+  }
 }
 
 /** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */
@@ -89,15 +126,4 @@ function attachArchive(strategy: AnyStateSync, archive: ChunkArchive): AnyStateS
   )
     return result;
   throw wrongResult(method, result, 'a strategy with the same name, signature and wire versions');
-}
-
-/**
- * Returns the configured strategy that replaces a listed one, if there is one.
- * @throws UsageError.
- */
-function findReplacement(listed: AnyStateSync, given: readonly AnyStateSync[]): AnyStateSync | undefined {
-  const strategy = given.find(({ name }) => name === listed.name);
-  if (strategy === undefined || strategy.signature === listed.signature) return strategy;
-  const rule = `has the name of a built-in strategy, but the signature ${strategy.signature}; give it another name`;
-  throw new UsageError('plugins.strategies', strategy.name, rule);
 }

@@ -19,8 +19,8 @@ import { UsageError } from './usage-error.ts';
 
 /** The key under which the CLI adds the default export of a config module to the flags. */
 export const CONFIG_MODULE = 'config module';
-/** The CLI sets this key of the flags to true if its program includes a transport plugin. */
-export const INCLUDES_TRANSPORT = 'includes transport';
+/** The key under which the CLI adds the plugins of `runCommand` to the flags. */
+export const PROGRAM_PLUGINS = 'program plugins';
 
 /** Returns true unless the transport is absent or the built-in one, whose addresses are `host:port`. */
 export function isTransportPlugin(transport: unknown): boolean {
@@ -38,7 +38,8 @@ interface RawValue {
 export class SettingsSource implements SettingsOrigin {
   readonly origin: 'flags' | 'options';
   readonly #findRawValue: (setting: Setting) => RawValue | undefined;
-  readonly #includesTransport: boolean;
+  /** The lowest layer of the setting `plugins`. */
+  readonly #programPlugins: unknown;
   /** Each setting is checked once, because a check can create a plugin. */
   readonly #values = new Map<SettingKey, unknown>();
 
@@ -48,12 +49,13 @@ export class SettingsSource implements SettingsOrigin {
     flags: Flags = {},
   ) {
     this.origin = origin;
-    this.#includesTransport = flags[INCLUDES_TRANSPORT] === true;
+    this.#programPlugins = flags[PROGRAM_PLUGINS];
     this.#findRawValue = find;
   }
 
   /**
-   * Flags override environment variables, which override the config file.
+   * Flags override environment variables, which override the config file. That file overrides the program's
+   * plugins, separately for each kind.
    * @throws UsageError if that file is invalid.
    */
   static fromCommand(flags: Flags, environment: Environment): SettingsSource {
@@ -99,7 +101,11 @@ export class SettingsSource implements SettingsOrigin {
       const setting: Setting = SETTINGS[key];
       const given = this.#findRawValue(setting);
       const type = (this.origin === 'options' ? setting.optionType : undefined) ?? setting.type;
-      this.#values.set(key, given === undefined ? setting.default : this.#parse(given, type, setting));
+      const value = given === undefined ? setting.default : this.#parse(given, type, setting);
+      this.#values.set(
+        key,
+        key === 'plugins' ? { ...this.#parseProgramPlugins(), ...(value as object) } : value,
+      );
     }
     return this.#values.get(key) as SettingValues[Key];
   }
@@ -124,8 +130,18 @@ export class SettingsSource implements SettingsOrigin {
     return new UsageError(this.where(key), value, rule);
   }
 
+  #parseProgramPlugins(): object {
+    if (this.#programPlugins === undefined) return {};
+    const where = (field?: string) => `${pathOf('plugins', field)} of runCommand`;
+    return this.#parse(
+      { value: this.#programPlugins, where },
+      SETTINGS.plugins.type,
+      SETTINGS.plugins,
+    ) as object;
+  }
+
   get #hasTransportPlugin(): boolean {
-    return this.#includesTransport || isTransportPlugin(this.get('plugins')?.transport);
+    return isTransportPlugin(this.get('plugins')?.transport);
   }
 
   #parse(

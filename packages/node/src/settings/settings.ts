@@ -1,7 +1,7 @@
 import type { GroupId, Preference } from '@smalti/core';
 import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
 import type { MachineFactory, MachineOpener } from '../machine/node-machine.ts';
-import type { Plugins } from '../plugins/kinds.ts';
+import type { Plugins, SyncChoice } from '../plugins/kinds.ts';
 import type { LogLevel } from './checks.ts';
 import type { PacingOptions, ServerLimits, SettingsOrigin, SettingValues } from './schema.ts';
 
@@ -17,9 +17,6 @@ export interface TlsFiles {
   /** True if clients may also connect without TLS. */
   readonly optional: boolean;
 }
-
-/** How a node catches up: with the cheaper strategy, or with the named strategy whenever possible. */
-export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
 /**
  * `MemberSettings` plus every other row of `SETTINGS`, under its key. The code of this package takes this

@@ -191,6 +191,8 @@ const ALWAYS_PRESENT = [
 ];
 /** `CheckedMachine` calls these methods itself, around `apply`. */
 const CALLED_BY_WRAPPER = ['beginBatch', 'endBatch'];
+/** The wrapped strategy is itself a child of `autoSync`. */
+const SET_BY_WRAPPER = ['children'];
 
 const CONTRACTS = readOptionalMembers();
 
@@ -199,7 +201,9 @@ it('knows how a node treats each contract that has optional members', () => {
 });
 
 describe.each(Object.entries(WRAPPERS))('the wrappers of a %s', (contract, wrap) => {
-  const members = (CONTRACTS.get(contract) ?? []).filter(({ name }) => !CALLED_BY_WRAPPER.includes(name));
+  const members = (CONTRACTS.get(contract) ?? []).filter(
+    ({ name }) => ![...CALLED_BY_WRAPPER, ...SET_BY_WRAPPER].includes(name),
+  );
 
   it.each(members)('pass on $name', async ({ name, isMethod }) => {
     if (name === 'readHashedFor') {

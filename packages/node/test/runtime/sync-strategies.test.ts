@@ -4,10 +4,9 @@ import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
-import type { Plugins } from '../../src/plugins/kinds.ts';
+import type { Plugins, SyncChoice, SyncSettings } from '../../src/plugins/kinds.ts';
 import { NodePlugins } from '../../src/plugins/node-plugins.ts';
 import { BUILT_IN_SIGNATURE, strategies } from '../../src/runtime/sync-strategies.ts';
-import type { SyncChoice } from '../../src/settings/settings.ts';
 
 it.each([
   [() => Promise.reject(new Error('planted')), 'a promise'],
@@ -25,76 +24,119 @@ function labelled(strategy: AnyStateSync, label: string): AnyStateSync {
   return { ...strategy, descriptor, withArchive: () => labelled(strategy, `${label}+archive`) };
 }
 
-/** Describes the strategies of a node, such as `first(replay snapshot)` for an `autoSync`. */
+/** Describes the strategies of a node, such as `relay (replay snapshot)` for one with an `autoSync`. */
 function resolve(given: Plugins, choice?: SyncChoice, archive?: ChunkArchive): string {
-  const show = (strategy: AnyStateSync): string => {
-    const parts = Reflect.get(strategy, Symbol.for('@smalti/auto-sync/parts'));
-    return parts ? `${parts.choose}(${parts.strategies.map(show).join(' ')})` : strategy.descriptor.version;
-  };
-  return strategies(new NodePlugins(given), choice, archive).map(show).join(' ');
+  const show = (all: NonNullable<AnyStateSync['children']>): string =>
+    all.map(({ children, descriptor }) => (children ? `(${show(children)})` : descriptor.version)).join(' ');
+  return show(strategies(new NodePlugins(given), choice, archive));
 }
 
-describe('the whole list of strategies', () => {
-  const [replay, snapshot] = [labelled(logReplay(), 'replay'), labelled(snapshotSync(), 'snapshot')];
-  const relay = labelled({ ...logReplay(), name: 'relay' }, 'relay');
-  const sync = [autoSync([replay, snapshot])];
+const [replay, snapshot] = [labelled(logReplay(), 'replay'), labelled(snapshotSync(), 'snapshot')];
+const relay = labelled({ ...logReplay(), name: 'relay' }, 'relay');
+const archive = {} as ChunkArchive;
 
-  it('has the built-in signature by default', () => {
-    expect(strategies(new NodePlugins()).map(({ signature }) => signature)).toEqual([BUILT_IN_SIGNATURE]);
-  });
-
-  it('replaces the built-in strategies', () => {
-    expect(resolve({ sync: [autoSync([snapshot])] })).toBe('cheapest(snapshot)');
-    expect(resolve({ sync: [relay, () => replay] })).toBe('relay replay');
+describe('the default strategies', () => {
+  it.each(['auto', 'replay', 'snapshot'] as const)('have the built-in signature with --sync %s', (choice) => {
+    const all = strategies(new NodePlugins(), choice, archive);
+    expect(all).toMatchObject([{ name: 'auto-sync', signature: BUILT_IN_SIGNATURE }]);
   });
 
   it.each([
-    ['auto', 'cheapest(replay snapshot)', 'replay snapshot'],
-    ['replay', 'first(replay snapshot)', 'replay snapshot'],
-    ['snapshot', 'first(snapshot replay)', 'snapshot replay'],
-  ] as const)('follows --sync %s', (choice, combined, plain) => {
-    expect(resolve({ sync }, choice)).toBe(combined);
-    expect(resolve({ sync: [replay, snapshot] }, choice)).toBe(plain);
+    ['auto', 'relay (replay snapshot)'],
+    ['replay', 'relay (replay snapshot)'],
+    ['snapshot', 'relay (snapshot replay)'],
+  ] as const)('follow --sync %s, and take their options from items with their names', (choice, shown) => {
+    expect(resolve({ strategies: [snapshot, relay, replay] }, choice)).toBe(shown);
   });
 
-  it('keeps the choice of its autoSync with --sync auto', () => {
-    expect(resolve({ sync: [autoSync([snapshot, replay], { choose: 'first' })] })).toBe(
-      'first(snapshot replay)',
+  it('give each item the archive once', () => {
+    expect(resolve({ strategies: [replay, snapshot] }, 'auto', archive)).toBe(
+      '(replay+archive snapshot+archive)',
+    );
+    expect(resolve({ strategies: [autoSync([replay, snapshot])] }, 'auto', archive)).toBe(
+      '(replay+archive snapshot+archive)',
     );
   });
 
-  it('refuses a --sync for a strategy that the node lacks', () => {
-    expect(() => resolve({ sync: [autoSync([replay])] }, 'snapshot')).toThrow(
-      'needs the strategy snapshot-sync',
+  it('are not replaced by an item with another signature', () => {
+    expect(() => resolve({ strategies: [{ ...replay, signature: 'mine/1' }] })).toThrow(
+      'has the name of a built-in strategy',
     );
   });
 
-  it('follows the added strategies, and takes its options from those with the same name', () => {
-    const given = { sync, strategies: [labelled(snapshotSync(), 'tuned'), relay] };
-    expect(resolve(given, 'snapshot')).toBe('relay first(tuned replay)');
-    const plugins = new NodePlugins(given);
+  it('keep a changed copy of autoSync if the node has an archive', () => {
+    const copy = { ...autoSync([replay, snapshot]), name: 'copy' };
+    expect(strategies(new NodePlugins({ strategies: [copy] }), 'auto', archive)[0]).toBe(copy);
+  });
+});
+
+describe('a list in plugins.sync', () => {
+  const sync = [autoSync([snapshot, replay], { choose: 'first' })];
+
+  it('runs as it is given, after the further strategies', () => {
+    const [first, second] = strategies(new NodePlugins({ sync, strategies: [relay] }), 'auto');
+    expect(first).toBe(relay);
+    expect(second).toBe(sync[0]);
+    expect(resolve({ sync: [relay, () => replay] })).toBe('relay replay');
+  });
+
+  it('gets the archive once, also inside autoSync', () => {
+    expect(resolve({ sync: [relay, ...sync] }, 'auto', archive)).toBe(
+      'relay+archive (snapshot+archive replay+archive)',
+    );
+  });
+
+  it.each(['replay', 'snapshot'] as const)('refuses --sync %s', (choice) => {
+    expect(() => resolve({ sync }, choice)).toThrow(
+      `--sync "${choice}": has no effect, because plugins.sync is a list`,
+    );
+  });
+
+  it.each([[[snapshot]], [sync], [[autoSync([autoSync([snapshot], { name: 'inner' })])]]])(
+    'refuses an item of plugins.strategies that would tune it (%#)',
+    (list) => {
+      expect(() => resolve({ sync: list, strategies: [snapshotSync()] })).toThrow(
+        'plugins.strategies "snapshot-sync": has no effect',
+      );
+    },
+  );
+
+  it('appears in the status, where the children of autoSync stand for it', () => {
+    const plugins = new NodePlugins({ sync, strategies: [relay] });
     strategies(plugins);
     expect(plugins.status.map(({ kind, version }) => `${kind} ${version}`)).toEqual([
       'strategies relay',
+      'strategies snapshot',
       'strategies replay',
-      'strategies tuned',
     ]);
   });
+});
 
-  it('gives each strategy the archive once', () => {
-    const archive = {} as ChunkArchive;
-    expect(resolve({ sync, strategies: [labelled(snapshotSync(), 'tuned')] }, 'auto', archive)).toBe(
-      'cheapest(replay+archive tuned+archive)',
-    );
-    expect(resolve({ strategies: sync }, 'auto', archive)).toBe('cheapest(replay+archive snapshot+archive)');
+describe('a function in plugins.sync', () => {
+  it('gets the settings, and its result runs as it is', () => {
+    const calls: SyncSettings[] = [];
+    const sync = (settings: SyncSettings) => {
+      calls.push({ ...settings });
+      return [snapshot, ...settings.strategies];
+    };
+    expect(resolve({ sync, strategies: [relay] }, 'replay', archive)).toBe('snapshot relay+archive');
+    expect(calls).toMatchObject([{ choice: 'replay', strategies: [{ name: 'relay' }] }]);
+    expect(calls[0]?.archive).toBe(archive);
   });
 
-  it('keeps a changed copy of autoSync if the node has an archive', () => {
-    const copy = { ...autoSync([replay, snapshot]), name: 'copy' };
-    expect(strategies(new NodePlugins({ strategies: [copy] }), 'auto', {} as ChunkArchive)[0]).toBe(copy);
+  it('need not read the settings that are not given', () => {
+    expect(resolve({ sync: () => [replay] }, 'auto', archive)).toBe('replay');
   });
 
-  it('keeps a wrapper of autoSync', () => {
-    expect(resolve({ sync: sync.map((each) => labelled(each, 'wrapper')) })).toBe('wrapper');
+  it.each<[Plugins, SyncChoice, string]>([
+    [{ sync: () => [replay, snapshot] }, 'snapshot', 'does not read choice'],
+    [{ sync: () => [replay], strategies: [relay] }, 'auto', 'does not read strategies'],
+    [{ sync: ({ choice: _ }) => [autoSync([replay])] }, 'snapshot', 'needs a strategy of that kind'],
+    [{ sync: ({ choice: _ }) => [autoSync([snapshot])] }, 'replay', 'needs a strategy of that kind'],
+    [{ sync: () => [] }, 'auto', 'the result of plugins.sync: must not be empty'],
+    [{ sync: logReplay as never }, 'auto', 'the result of plugins.sync: must be a list'],
+    [{ sync: (async () => [replay]) as never }, 'auto', 'returned a promise'],
+  ])('is refused if it would not run what was asked for (%#)', (given, choice, text) => {
+    expect(() => resolve(given, choice)).toThrow(text);
   });
 });

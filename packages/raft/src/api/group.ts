@@ -202,7 +202,8 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly ordered?: (order: AdminOperation) => void;
   /**
-   * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option,
+   * Makes this node create a cluster with its `peers`, which must then list this node too. Without `peers`, it
+   * creates a cluster of one, at its transport's address. Without this option,
    * nodes that list the same peers bootstrap together. The option has no effect once a cluster has this node
    * as a member, even if the node's directory is empty.
    *
@@ -270,7 +271,10 @@ export interface JoinOptions<Command, Query, Result> {
    * its default.
    */
   readonly limits?: Partial<Limits>;
-  /** Enables checkpoints. By default there are none, so the whole log is kept and replayed at each start. */
+  /**
+   * Enables checkpoints. By default there are none, so the whole log is kept and replayed at each start.
+   * Strategies such as `snapshotSync` [need them](docs/reference/state-sync.md#strategies-that-need-checkpoints).
+   */
   readonly checkpoints?: CheckpointOptions;
 }
 

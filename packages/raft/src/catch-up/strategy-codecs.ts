@@ -1,4 +1,4 @@
-import { type Codec, SmaltiError } from '@smalti/core';
+import { type AnyStateMachine, type Codec, isSnapshotStateMachine, SmaltiError } from '@smalti/core';
 import { checkDescriptor, checkedCodec, missingMethod, synchronous } from '@smalti/core/internal';
 import type { AnyStateSync } from '../api/sync.ts';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
@@ -78,6 +78,36 @@ export function requireCheckpointStrategy(strategies: readonly AnyStateSync[]): 
   throwBadOption(
     `the log is compacted, so ${names.join(', ')} cannot serve a node that lags far behind; add snapshotSync() to the option sync`,
     { names },
+  );
+}
+
+/** A strategy, as far as the field `children` describes it. */
+export type StrategyOutline = NonNullable<AnyStateSync['children']>[number];
+
+/** Returns the strategies, each followed by all those that it combines. */
+export function withDescendants(strategies: readonly StrategyOutline[]): StrategyOutline[] {
+  return strategies.flatMap((strategy) => [strategy, ...withDescendants(strategy.children ?? [])]);
+}
+
+/**
+ * Checks the strategies of a group without checkpoints. A machine without snapshots can never have any, so
+ * one list may serve all machines, as long as it has a strategy that needs none.
+ * @throws SmaltiError `BAD_OPTION` if the strategies promise a compaction that would never happen.
+ */
+export function checkStrategiesWithoutCheckpoints(
+  strategies: readonly AnyStateSync[],
+  machine: AnyStateMachine,
+): void {
+  const leaves = withDescendants(strategies).filter(({ children }) => children === undefined);
+  const names = leaves.filter(({ installs }) => installs === true).map(({ name }) => name);
+  const hasSnapshots = isSnapshotStateMachine(machine);
+  if (names.length === 0 || (!hasSnapshots && names.length < leaves.length)) return;
+  const remedy = hasSnapshots
+    ? 'give composeNode plugins.checkpointStore, such as openChunks, or give join the option checkpoints with a store'
+    : `make ${machine.descriptor.name} a SnapshotStateMachine, or add logReplay() to sync to keep the whole log`;
+  throwBadOption(
+    `sync has ${names.join(', ')}, but the group has no checkpoints, so its log would never be compacted: ${remedy}`,
+    { option: 'sync', names },
   );
 }
 

@@ -87,8 +87,8 @@ export class TestNode {
 
   /** Starts a process, and resolves once its log is open. The caller must drive the clock. */
   async start(): Promise<void> {
-    const { time, hub, sockets } = this.#hosts;
-    const { options, protocols, settings, heap, watchdog } = this.config;
+    const { time, sockets } = this.#hosts;
+    const { options, protocols, heap, watchdog } = this.config;
     const all = this.#settings();
     const preparing = this.machine.prepare(all.machine);
     const machine = preparing === undefined ? all.machine : await preparing;
@@ -111,7 +111,6 @@ export class TestNode {
     const member = (await KvNode.start({ ...all, machine }, parseKeys({}).keys, logger, events, undefined, {
       ports: { ...ports, watchdog },
       ...(heap && { heap }),
-      plugins: { transport: hub, ...settings?.plugins },
       withoutMetrics: true,
       ignoresEarlierBackups: !this.config.checksEarlierBackups,
       loadProtocols: async () => ({ ...protocols, http }) as Protocols,
@@ -181,6 +180,7 @@ export class TestNode {
       // stopped.
       timing: { ...settings.timing, commitDelayMs: 0 },
       ...this.config.settings,
+      plugins: { transport: this.#hosts.hub, ...settings.plugins, ...this.config.settings?.plugins },
     };
   }
 

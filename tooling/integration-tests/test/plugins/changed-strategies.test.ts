@@ -12,6 +12,8 @@ import { describe, expect, it } from 'vitest';
 const KEY = new TextEncoder().encode('the key of the test group');
 const replay: AnyStateSync = logReplay();
 const relay: AnyStateSync = { ...replay, name: 'relay', signature: 'example.com/relay/1' };
+/** Has the signature of a ready-made node's strategies, but needs no checkpoints. */
+const builtIn: AnyStateSync = { ...replay, signature: autoSync([replay, snapshotSync()]).signature };
 const otherMachine = () => Object.assign(new KvMachine(), { signature: 'example.com/other/1' });
 
 type Options = Pick<Partial<GroupNames>, 'group' | 'namedBy'> & { machine?: KvMachine };
@@ -75,7 +77,7 @@ describe('a program that changes its strategies', () => {
     ['adds one', [replay], [relay, replay], false],
     ['removes one', [relay, replay], [replay], false],
     ['adds one to data of an earlier release', [relay], [replay, relay], true],
-    ['removes one from data of an earlier release', [autoSync([replay, snapshotSync()])], [replay], true],
+    ['removes one from data of an earlier release', [builtIn], [replay], true],
   ])('is refused if it %s, and continues with namedBy', async (_, before, after, isReleased) => {
     const node = new RestartableNode();
     expect(await node.startAndIncrement(before)).toBe(1);

@@ -15,7 +15,7 @@ function mainWithout(strategy: string): string {
   const { resolve } = createRequire(MAIN);
   return readFileSync(MAIN, 'utf8')
     .replace(new RegExp(`^import \\{ ${strategy} \\}.*\\n`, 'm'), '')
-    .replace(new RegExp(`, ${strategy}\\(\\)|${strategy}\\(\\), `), '')
+    .replace(new RegExp(`, ${strategy}\\(.*?\\)|${strategy}\\(\\), `), '')
     .replace(/from '(.+)'/g, (_, name: string) => `from '${pathToFileURL(resolve(name))}'`);
 }
 

@@ -52,9 +52,18 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   /**
    * True if a session can catch up from peers whose logs are compacted, by installing a checkpoint. False if
    * the session needs the peers' log entries. A node compacts its log only if it shares, with every member,
-   * at least one strategy for which this field is true. Default: unknown.
+   * at least one strategy for which this field is true. A group with such a strategy
+   * [needs checkpoints](docs/reference/state-sync.md#strategies-that-need-checkpoints). Default: unknown.
    */
   readonly installs?: boolean;
+  /**
+   * The strategies that this one combines, as `autoSync` does. A node lists them in its status, and checks
+   * its settings against them, but never calls or replaces them. Default: none.
+   */
+  readonly children?: readonly Pick<
+    StateSync<AnyStateMachine, unknown>,
+    'descriptor' | 'name' | 'installs' | 'children'
+  >[];
   /**
    * Returns the message codec for one of the `wireVersions`. Called once per version. The codec decodes bytes
    * from peers, so it must throw on anything it could not have encoded.
@@ -89,7 +98,7 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
 
   /**
    * Returns this strategy with a checkpoint archive as an additional source of chunks. A node that has an
-   * archive calls it once at startup. The result must have the same name, signature and wire versions. A
+   * archive calls it once at startup, on each strategy that a list in its `plugins` has. The result must have the same name, signature and wire versions. A
    * wrapper or a copy of a strategy must define this method itself, and wrap the strategy's result again.
    */
   withArchive?(archive: ChunkArchive): StateSync<Machine, Message>;
