@@ -44,7 +44,8 @@ export interface ValueOptions<V> {
    * default is plain text. The default refuses a value that would not come back from JSON, with `ENCODING`:
    * a `Date`, `Map`, `Set`, `Error`, promise or function, bytes, `NaN`, `Infinity`, `undefined` in an array,
    * or an instance with private fields. Any other object with `toJSON` comes back as what that method
-   * returns.
+   * returns. An array with only named properties is refused too, but symbol keys, and named properties
+   * beside an array's items, are dropped as JSON drops them.
    *
    * Use {@link cborCodec} to keep dates, maps, sets and the like, `jsonCodec()` to accept JSON's conversions,
    * `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a value that
