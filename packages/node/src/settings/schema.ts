@@ -395,7 +395,7 @@ export const SETTINGS = {
     server: true,
     type: valueType(checks.origins, 'origins', 'string | readonly string[]'),
     default: [],
-    help: 'Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients and call a service. Separate several origins with commas.',
+    help: 'Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients, open client sessions and call a service. Separate several origins with commas.',
   },
   ticketKey: {
     variable: 'SMALTI_TICKET_KEY',

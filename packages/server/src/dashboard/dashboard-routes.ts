@@ -50,7 +50,7 @@ export function dashboardRoutes(service: NodeService, token: string | null): Hon
     return context.body(null, 204);
   });
 
-  // On a service, `/sessions` serves only the pages in `--allowed-origins`.
+  // `/sessions` serves only the pages in `--allowed-origins`.
   app.post('/page/session', async (context) => {
     checkToken(context, token);
     return context.json({ session: await (await awaitGroup(service)).openSession() }, 201);

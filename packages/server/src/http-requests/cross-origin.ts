@@ -3,16 +3,16 @@ import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 /**
- * Lets only pages from these origins call a service, and answers their CORS preflights. Any page can send a
- * POST without a preflight, and the browser then adds the password that was entered for the dashboard. A
- * browser names the origin of each POST; other clients send none.
+ * Lets only pages from these origins call a service or open a client session, and answers their CORS
+ * preflights. Any page can send a POST without a preflight, and the browser then adds the password that was
+ * entered for the dashboard. A browser names the origin of each POST; other clients send none.
  */
 export function guardCalls(allowedOrigins: readonly string[]): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const origin = context.req.header('origin');
     if (origin === undefined) return await next();
     if (!allowedOrigins.includes(origin.toLowerCase())) {
-      const text = `pages from ${origin} may not call this service: add the origin to --allowed-origins`;
+      const text = `pages from ${origin} may not use this route: add the origin to --allowed-origins`;
       throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
     }
     context.header('access-control-allow-origin', origin);

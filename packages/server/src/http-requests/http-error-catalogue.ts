@@ -53,7 +53,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
     meaning:
       'A node without a password was addressed by a host name that it does not serve, or a web page from an untrusted origin sent the request.',
     advice:
-      'Give the node a password, or add the host name to `--allowed-hosts`. For a client or a call of a service, add the origin of the web page to `--allowed-origins`.',
+      'Give the node a password, or add the host name to `--allowed-hosts`. For a client, a client session or a call of a service, add the origin of the web page to `--allowed-origins`.',
   },
   TLS_REQUIRED: {
     meaning: 'The port accepts only TLS connections.',

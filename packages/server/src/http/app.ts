@@ -69,7 +69,10 @@ export function createApp(
 ): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const callGuard = guardCalls(allowedOrigins);
-  app.use((context, next) => (isCallerPath(service, context.req.path) ? callGuard(context, next) : next()));
+  app.use((context, next) => {
+    const { path } = context.req;
+    return path === '/sessions' || isCallerPath(service, path) ? callGuard(context, next) : next();
+  });
   app.use(checkAccess(service, access, adminToken));
   if (usesKeyspace(service) || serviceOf(service.machine) !== undefined) {
     app.use(enforceShare(service, shares, maxValueBytes));

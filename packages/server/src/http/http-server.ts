@@ -31,7 +31,7 @@ export interface HttpLimits {
   readonly maxConnections: number;
   /** The token for the admin API, or null to disable it. */
   readonly adminToken: string | null;
-  /** The origins of the pages that may connect as clients, and call a service. Default: none. */
+  /** The origins of the pages that may use `/client`, `/sessions` and a service. Default: none. */
   readonly allowedOrigins?: readonly string[];
   /** The percentage of the ticket holders' resources that one subject may use. Default: 50. */
   readonly ticketSharePercent?: number | undefined;
