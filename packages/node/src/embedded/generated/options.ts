@@ -112,7 +112,7 @@ export interface ServerOptions {
   readonly allowAnonymous?: boolean;
   /** If the node has no password, also serve HTTP requests and clients that address it by these host names, such as smalti.internal. IP addresses and localhost are always served. Separate several names with commas. */
   readonly allowedHosts?: string | readonly string[];
-  /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients and call a service. Separate several origins with commas. */
+  /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients, open client sessions and call a service. Separate several origins with commas. */
   readonly allowedOrigins?: string | readonly string[];
   /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
   readonly ticketKey?: string | readonly string[] | undefined;
