@@ -3,21 +3,23 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { type AnyStateMachine, type SyncProviderContext, silentLogger } from '@smalti/core';
 import { testCluster } from 'smalti/testing';
 import { describe, expect, it } from 'vitest';
-import { periodicSnapshots } from '../src/text-dump/periodic.ts';
+import { periodicSync } from '../src/periodic/periodic-sync.ts';
 
-if (THOROUGH) {
-  const cases = stateSyncSuite({
-    abilities: ['checkpoints', 'spares-leader'],
-    create: () => periodicSnapshots(),
-    heldBytes: 128 * 1024,
-  });
-  registerCases({ describe, it }, 'periodic snapshots', cases);
-}
+const cases = stateSyncSuite({
+  abilities: ['checkpoints', 'spares-leader'],
+  create: () => periodicSync(),
+  heldBytes: 128 * 1024,
+});
+registerCases(
+  { describe, it },
+  'the periodic strategy',
+  cases.filter(({ id }) => THOROUGH || id === 'state-sync/pruned'),
+);
 
 it('installs the checkpoint that a provider has requested, and replays the rest', async () => {
   await using cluster = await testCluster({
     limits: { windowBytes: 65_536, maxInflightBytes: 65_536 },
-    plugins: { strategies: [() => periodicSnapshots(10_000)] },
+    plugins: { sync: [() => periodicSync(10_000)] },
     logger: silentLogger,
   });
   const leader = cluster.node(await cluster.leader());
@@ -46,10 +48,45 @@ it('installs the checkpoint that a provider has requested, and replays the rest'
   expect(log.first - 1).toBe(kept[0]?.anchor.index);
 });
 
+it('fetches only the chunks that have changed', async () => {
+  const requested: string[] = [];
+  const counting = (): ReturnType<typeof periodicSync> => {
+    const strategy = periodicSync(10_000);
+    const { encode, decode } = strategy.messages(1);
+    const record: typeof encode = (message) => {
+      if ('chunk' in message) requested.push(message.chunk);
+      return encode(message);
+    };
+    return { ...strategy, messages: () => ({ encode: record, decode }) };
+  };
+  await using cluster = await testCluster({
+    limits: { windowBytes: 65_536, maxInflightBytes: 65_536 },
+    plugins: { sync: [counting] },
+    logger: silentLogger,
+  });
+  const leader = cluster.node(await cluster.leader());
+  const follower = cluster.ids.find((id) => cluster.node(id) !== leader) as string;
+  /** Returns the number of chunks that the follower requests after it has missed these writes. */
+  const miss = async (keys: readonly string[]): Promise<number> => {
+    cluster.crash(follower);
+    for (const key of keys) await leader.map('m').set(key, key.repeat(20_000));
+    await cluster.advance(11_000);
+    const node = await cluster.restart(follower);
+    for (const key of keys) expect(await node.map('m').get(key)).toBe(key.repeat(20_000));
+    return requested.splice(0).length;
+  };
+
+  const all = await miss(Array.from({ length: 40 }, (_, i) => `k${i}`));
+  const changed = await miss(['z', 'z', 'z', 'z', 'z']);
+
+  expect(changed).toBeGreaterThan(0);
+  expect(changed).toBeLessThan(all / 2);
+});
+
 it('gives a provider checkpoints in any role, and polls it when its node is deposed', async () => {
   const polls = new Map<string, { cx: SyncProviderContext<AnyStateMachine, never>; leader: string | null }>();
-  const strategy = (): ReturnType<typeof periodicSnapshots> => ({
-    ...periodicSnapshots(),
+  const strategy = (): ReturnType<typeof periodicSync> => ({
+    ...periodicSync(),
     createProvider: () => ({
       receive: () => false,
       poll(cx) {

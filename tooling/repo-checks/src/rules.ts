@@ -106,6 +106,7 @@ export const zones: readonly Zone[] = [
 
   // The guides' examples: a program's own database, and a plugin as a third party would write it.
   { folder: 'tooling/docs-examples/src/database', portsOnly: false, mayImport: [node] },
+  { folder: 'tooling/docs-examples/src/periodic', portsOnly: true, mayImport: [core, syncKit] },
   { folder: 'tooling/docs-examples/src/text-dump', portsOnly: true, mayImport: [core, syncKit] },
   { folder: 'tooling/docs-examples/src/sqlite', portsOnly: false, mayImport: ['smalti', node] },
   { folder: 'tooling/docs-examples/src/service', portsOnly: false, mayImport: ['smalti', 'react', 'zod'] },

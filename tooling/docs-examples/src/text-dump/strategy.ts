@@ -124,14 +124,14 @@ async function ask(cx: SessionContext, peer: PeerId, request: Request): Promise<
   throw new Error('timed out');
 }
 
-export async function installCheckpoint(cx: SessionContext, peer: PeerId): Promise<void> {
+async function installCheckpoint(cx: SessionContext, peer: PeerId): Promise<void> {
   const { anchor } = cx;
   if (anchor === null) throw new Error('no leader has announced a checkpoint');
   let page = 0;
   await installDump(cx, anchor, () => ask(cx, peer, { kind: 'page', index: anchor.at.index, page: page++ }));
 }
 
-export async function appendEntries(cx: SessionContext, peer: PeerId): Promise<void> {
+async function appendEntries(cx: SessionContext, peer: PeerId): Promise<void> {
   const index = cx.verified.index + 1;
   const entries = cx.verify(await ask(cx, peer, { kind: 'entries', index, upTo: cx.ceiling }));
   if (entries[0]?.index !== index) throw new Error(`its entries do not start at ${index}`);
@@ -140,7 +140,7 @@ export async function appendEntries(cx: SessionContext, peer: PeerId): Promise<v
 }
 
 /** Repeats `step` until this node has caught up. If a step fails, the next one gets another peer. */
-export async function catchUp(cx: SessionContext, step: (peer: PeerId) => Promise<void>) {
+async function catchUp(cx: SessionContext, step: (peer: PeerId) => Promise<void>) {
   const failures = new Map<PeerId, string>();
   const peers = () => cx.bonds.map(({ id }) => id).filter((id) => !failures.has(id));
   while (cx.mustInstall || cx.verified.index < cx.position.index) {
