@@ -116,8 +116,13 @@ export class Node implements SmaltiNode {
   /** Resolves when the generation for this start of the node is on disk, or could not be written. */
   #firstGenerationStored: Promise<void> | null = null;
   #hasWarnedOfOtherLog = false;
-  /** Serializes the opening and closing of logs. */
-  #logOperationQueue: Promise<unknown> = Promise.resolve();
+  /**
+   * Joins open their stores in turn, because each may read the logs of the other groups. This resolves when
+   * the last turn has ended. A turn never includes a load or a close, which can take minutes.
+   */
+  #lastTurn: Promise<void> = Promise.resolve();
+  /** For each group, this resolves when its last join or close has ended. It never rejects. */
+  readonly #lastOperations = new Map<GroupId, Promise<void>>();
 
   constructor(given: NodeOptions) {
     const options: NodeOptions = {
@@ -200,18 +205,39 @@ export class Node implements SmaltiNode {
     const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
     if (known !== undefined) return known as Promise<Group<Command, Query, Result>>;
-    let opening = this.#logOperationQueue.then(() => this.#openGroup(join, machine, groups, slot, opener));
-    if (opener !== null) {
-      opening = opening.catch(async (error: unknown) => {
-        await opener.abandon();
+    const opening = this.#inTurn(groups, (endTurn) =>
+      this.#openGroup(join, machine, groups, slot, opener, endTurn).catch(async (error: unknown) => {
+        await opener?.abandon();
         throw error;
-      });
-    }
-    this.#logOperationQueue = opening.catch(() => {});
+      }),
+    );
+    this.#trackOperation(slot, opening);
     this.#groups.set(slot, opening);
     // A join that ends during its load frees the slot before it rejects, so a later join may have taken it.
     opening.catch(() => this.#groups.get(slot) === opening && this.#groups.delete(slot));
     return opening;
+  }
+
+  /**
+   * Calls `open` once the earlier joins and closes of `groups` have ended, and no other join has the turn.
+   * The turn lasts until `open` calls `endTurn`, or settles.
+   */
+  async #inTurn<T>(groups: readonly GroupId[], open: (endTurn: () => void) => Promise<T>): Promise<T> {
+    const earlier = groups.flatMap((id) => this.#lastOperations.get(id) ?? []);
+    if (/* mark: join-awaits-own-close */ earlier.length > 0) await Promise.all(earlier);
+    const previousTurn = this.#lastTurn;
+    let endTurn = (): void => {};
+    this.#lastTurn = new Promise((resolve) => {
+      endTurn = resolve;
+    });
+    await previousTurn;
+    return await open(endTurn).finally(endTurn);
+  }
+
+  #trackOperation(slot: GroupId, operation: Promise<unknown>): void {
+    // The value is dropped, or a closed group and its state would stay in memory.
+    const ended = Promise.allSettled([this.#lastOperations.get(slot), operation]).then(() => {});
+    this.#lastOperations.set(slot, ended);
   }
 
   async #openGroup<C, Q, R>(
@@ -220,6 +246,7 @@ export class Node implements SmaltiNode {
     groups: GroupId[],
     slot: GroupId,
     opener: CheckpointOpener | null,
+    endTurn: () => void,
   ): Promise<Group<C, Q, R>> {
     const { network, platform, store, transport } = this.#options;
     const bootstrap = join.bootstrap ?? false;
@@ -274,6 +301,8 @@ export class Node implements SmaltiNode {
       // store. So check the other logs again.
       if (!isNew && log.last.index === 0) await this.#storedClusters.scan((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireCheckpointStrategy(join.sync);
+      this.#storedClusters.read(slot, log);
+      /* mark: load-ends-turn */ endTurn();
       restored = await this.#restore(log, checkpoints, machine);
       await this.#firstGenerationStored;
       if (this.#fault !== null) throw this.#fault;
@@ -331,7 +360,7 @@ export class Node implements SmaltiNode {
       this.#runtimes.delete(runtime);
       runtime.generations.end();
       this.#storedClusters.closed(slot);
-      this.#logOperationQueue = Promise.allSettled([this.#logOperationQueue, closing]);
+      this.#trackOperation(slot, closing);
     });
     this.#runtimes.add(runtime);
     this.#storedClusters.opened(slot, () => runtime.cluster);
@@ -436,9 +465,9 @@ export class Node implements SmaltiNode {
     };
     const groups = await Promise.allSettled(this.#groups.values());
     for (const group of groups) if (group.status === 'fulfilled') await end(() => group.value.close());
-    // A group that its user has begun to close is no longer listed, but its machine may still use the
+    // A group that is closing, or whose join is failing, is no longer listed, but it may still use the
     // directory.
-    await this.#logOperationQueue;
+    await Promise.all(this.#lastOperations.values());
     await end(() => transport.close());
     if (this.#fault === null) {
       const slowWrite = warnOfSlowClose(`record.replace of ${store.descriptor.name}`, platform);

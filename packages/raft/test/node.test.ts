@@ -162,6 +162,22 @@ describe('at each step of a join and of the close of its group', () => {
   );
 });
 
+it('joins a group while another one is still closing, and lets only the join of that one wait', async () => {
+  const { sim, node, join, joined } = createRecordingNode([]);
+  let endClose = (): void => {};
+  const machine = { ...noopMachine(), close: () => new Promise<void>((resolve) => (endClose = resolve)) };
+  const options = { keys: [new Uint8Array(16)], machine, sync: [] };
+  const slow = await sim.complete(node.join(options));
+  void slow.close();
+  const again = node.join({ ...options, machine: noopMachine() });
+  const other = await join('other');
+  await sim.runFor(1_000);
+  expect(joined).toEqual([slow.status().group, other.status().group]);
+  endClose();
+  expect((await sim.complete(again)).status().group).toBe(slow.status().group);
+  await sim.complete(node.close());
+});
+
 it('passes each joined group to the meter once', async () => {
   const { sim, node, join, joined } = createRecordingNode([]);
   const groups = [await join('one'), await join('one'), await join('two')];

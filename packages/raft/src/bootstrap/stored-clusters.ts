@@ -13,8 +13,8 @@ export class StoredClusters {
   /** The values are functions because an open group may learn its cluster later. */
   readonly #openGroupClusters = new Map<GroupId, () => ClusterId | null>();
   /**
-   * One configuration entry from each log that is not open, or null for an empty log. A compacted log may
-   * lack the genesis entry, which names the cluster. But any entry identifies its cluster, because its
+   * One configuration entry from each log whose group is not running, or null for an empty log. A compacted
+   * log may lack the genesis entry, which names the cluster. But any entry identifies its cluster, because its
    * checksum covers the cluster id.
    */
   readonly #closedLogEntries = new Map<GroupId, Entry | null>();
@@ -22,6 +22,11 @@ export class StoredClusters {
   constructor(store: LogStore, hasher: Hasher) {
     this.#store = store;
     this.#hasher = hasher;
+  }
+
+  /** Records the cluster of a log whose group is not running, such as one that still loads its state. */
+  read(slot: GroupId, log: GroupLog): void {
+    this.#closedLogEntries.set(slot, log.configurations[0] ?? null);
   }
 
   opened(slot: GroupId, clusterNow: () => ClusterId | null): void {
@@ -42,7 +47,7 @@ export class StoredClusters {
     for (const slot of this.#store.groups) {
       if (this.#openGroupClusters.has(slot) || this.#closedLogEntries.has(slot) || passed(slot)) continue;
       const log = await awaitCallback<GroupLog>((done) => this.#store.openGroup(slot, done));
-      this.#closedLogEntries.set(slot, log.configurations[0] ?? null);
+      this.read(slot, log);
       await awaitCallback((done) => log.close(done));
     }
   }
