@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { checkList, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
 import { JSON_CODEC } from './json-codec.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
@@ -16,7 +16,7 @@ export interface KeyvStoreOptions extends TimeoutOption {
 /** A longer TTL is treated as no TTL, because the expiry time must be a safe integer. */
 const MAX_TTL_MS = 2 ** 52;
 
-const isKey = (key: unknown): boolean => typeof key === 'string' || key instanceof Uint8Array;
+const isKey = (key: unknown): boolean => typeof key === 'string' || types.isUint8Array(key);
 
 type Listener = (...args: unknown[]) => void;
 

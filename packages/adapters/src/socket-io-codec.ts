@@ -4,6 +4,7 @@
  * line with its JSON, and then the bytes of the binary values.
  */
 import { randomUUID } from 'node:crypto';
+import { types } from 'node:util';
 
 interface Header {
   /**
@@ -56,11 +57,11 @@ export function decodeMessage(bytes: Uint8Array): unknown {
 }
 
 function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView {
-  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+  return types.isArrayBuffer(value) || ArrayBuffer.isView(value);
 }
 
 function asUint8Array(value: ArrayBuffer | ArrayBufferView): Uint8Array {
-  return value instanceof ArrayBuffer
+  return types.isArrayBuffer(value)
     ? new Uint8Array(value)
     : new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }

@@ -1,5 +1,5 @@
 import { SmaltiError, type SyncContext } from '@smalti/core';
-import { forwardingTo, prependHeader } from '@smalti/core/internal';
+import { forwardingTo, isBytes, prependHeader } from '@smalti/core/internal';
 import type { ChildMessage, Machine } from './child.ts';
 
 /**
@@ -79,7 +79,7 @@ export function childContext<Cx extends ParentContext>(outer: Cx, child: number,
     },
     feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
       // Anything other than a Uint8Array is passed on for the runtime to reject.
-      const isOurs = 'bytes' in entry && entry.bytes instanceof Uint8Array;
+      const isOurs = 'bytes' in entry && isBytes(entry.bytes);
       const fed = isOurs ? { bytes: prependHeader(Uint8Array.of(child), entry.bytes) } : entry;
       return Reflect.apply(Reflect.get(outer, 'feedCommand') as (fed: unknown) => unknown, outer, [fed]);
     },

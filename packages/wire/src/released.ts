@@ -2,7 +2,9 @@
  * The API of release 0.1.0, whose messages have the flat fields of the schema. It is kept for compatibility:
  * add nothing here.
  */
+
 import { reusedWriter } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import protobuf from 'protobufjs/minimal.js';
 import { smalti } from './generated/messages.js';
 import type { GroupMessage, MemberChange } from './generated/typed-messages.ts';
@@ -85,7 +87,7 @@ export function decodeGroupMessage(bytes: Uint8Array): OpenedMessage {
  */
 function withZeros(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withZeros);
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  if (typeof value !== 'object' || value === null || isBytes(value)) return value;
   const fields: Record<string, unknown> = {};
   for (const name in value) fields[name] = withZeros((value as Record<string, unknown>)[name]);
   return fields;

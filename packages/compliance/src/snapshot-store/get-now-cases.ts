@@ -1,4 +1,5 @@
 import type { ChunkName, SnapshotStore } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import { check, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
@@ -10,7 +11,7 @@ const unknownChunk = '00'.repeat(32) as ChunkName;
 function expectReadable(store: SnapshotStore, { chunks }: Checkpoint, when: string): void {
   for (const [name, bytes] of chunks) {
     const got = store.getNow?.(name);
-    check(got instanceof Uint8Array, `getNow returned no bytes for chunk ${name} ${when}`);
+    check(isBytes(got), `getNow returned no bytes for chunk ${name} ${when}`);
     check(Buffer.compare(got, bytes) === 0, `getNow returned wrong bytes for chunk ${name} ${when}`);
   }
 }

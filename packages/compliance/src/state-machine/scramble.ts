@@ -1,8 +1,10 @@
+import { isBytes } from '@smalti/core/internal';
+
 /** Overwrites everything mutable in a value, to detect code that has kept a reference to it. */
 export function scramble(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
   if (ArrayBuffer.isView(value)) {
-    if (value instanceof Uint8Array) value.fill(0xa5);
+    if (isBytes(value)) value.fill(0xa5);
     return;
   }
   if (Object.isFrozen(value)) return;

@@ -3,7 +3,7 @@
 // service, it runs just before the handler. No schema runs on a logged command, so a stricter schema cannot
 // stop a replay.
 import { compareBytes, SmaltiError } from '@smalti/core';
-import { GIVEN_INPUT, type InputCheck } from '@smalti/core/internal';
+import { GIVEN_INPUT, type InputCheck, isBytes } from '@smalti/core/internal';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import type { Operation } from './handler-table.ts';
@@ -152,7 +152,7 @@ function convertToBuffers(parent: object): boolean {
   const { Buffer: buffers } = globalThis as { Buffer?: { from(bytes: Uint8Array): Uint8Array } };
   let hasBytes = false;
   for (const [key, value] of Object.entries(parent)) {
-    if (value instanceof Uint8Array) hasBytes = Reflect.set(parent, key, buffers?.from(value) ?? value);
+    if (isBytes(value)) hasBytes = Reflect.set(parent, key, buffers?.from(value) ?? value);
     else if (typeof value === 'object' && value !== null && convertToBuffers(value)) hasBytes = true;
   }
   return hasBytes;

@@ -3,7 +3,7 @@
 // functions need no definition of the service, and take the keys and values of the store, which are binary
 // strings.
 import { parseTiming } from '@smalti/collections/cron';
-import { isOptionsObject } from '@smalti/core/internal';
+import { isBytes, isOptionsObject } from '@smalti/core/internal';
 import { encodeWrites } from '../formats/service-codecs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
 import { decodeStored, encodeStored, inputCodec, valueCodec } from '../values/value-codec.ts';
@@ -27,7 +27,6 @@ type Check = (value: unknown) => boolean;
 const isText: Check = (value) => typeof value === 'string';
 const isNatural: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
 const isDate: Check = (value) => isNatural(value) && (value as number) <= MAX_DATE_MS;
-const isBytes: Check = (value) => value instanceof Uint8Array;
 const orNull =
   (check: Check): Check =>
   (value) =>

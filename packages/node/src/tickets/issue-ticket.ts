@@ -1,5 +1,7 @@
 /** Issues tickets as JSON Web Tokens. `jose` is loaded lazily, when the first ticket is handled. */
+
 import type { OptionNames, TicketClaims } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import * as checks from '../settings/checks.ts';
 import { checked } from '../settings/flag-values.ts';
 import { decodeText } from '../settings/text-encoding.ts';
@@ -7,7 +9,7 @@ import { UsageError } from '../settings/usage-error.ts';
 import { encodeGrants, type IssuedGrants } from './grants.ts';
 import { GRANTS_CLAIM } from './jwt-validator.ts';
 import { MAX_TICKET_LENGTH } from './ticket.ts';
-import { signingKeyIn, type TicketKey } from './ticket-keys.ts';
+import { forJose, signingKeyIn, type TicketKey } from './ticket-keys.ts';
 
 export const DEFAULT_TICKET_TTL_MS = 15 * 60_000;
 
@@ -83,7 +85,7 @@ export async function issueTicket(options: IssueTicketOptions): Promise<string> 
     checked(
       where('key'),
       key,
-      (value) => signingKeyIn(value instanceof Uint8Array ? decodeText(value) : checks.text(value)),
+      (value) => signingKeyIn(isBytes(value) ? decodeText(value) : checks.text(value)),
       true,
     ),
     claims,
@@ -106,7 +108,7 @@ export async function signTicket(
   });
   if (audience !== undefined) token.setAudience(audience);
   if (issuer !== undefined) token.setIssuer(issuer);
-  const ticket = await token.sign(key);
+  const ticket = await token.sign(forJose(key));
   if (ticket.length <= MAX_TICKET_LENGTH) return ticket;
   const rule = `would have ${ticket.length} characters, but the limit is ${MAX_TICKET_LENGTH}: grant a prefix instead of many names`;
   throw new UsageError('the ticket', undefined, rule);

@@ -6,7 +6,13 @@ import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import { VERSION } from '../service/version.ts';
 import type { RemoteKeySet } from './remote-key-set.ts';
 import { denied, ticketExpired } from './ticket.ts';
-import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn, type Warn } from './ticket-keys.ts';
+import {
+  forJose,
+  isPublicKeyAlgorithm,
+  type TicketKey,
+  verificationKeysIn,
+  type Warn,
+} from './ticket-keys.ts';
 
 /** The claim that holds the grants. A token that was signed for another purpose lacks it, and is denied. */
 export const GRANTS_CLAIM = 'smalti';
@@ -175,7 +181,7 @@ async function decodeUnverified(ticket: string): Promise<{ header: JsonObject; p
 async function isSignedBy(keys: readonly TicketKey[], ticket: string, now: number): Promise<boolean> {
   const { jwtVerify } = await import('jose/jwt/verify');
   for (const { key, algorithms } of keys) {
-    const verified = await jwtVerify(ticket, key, {
+    const verified = await jwtVerify(ticket, forJose(key), {
       algorithms: [...algorithms],
       currentDate: new Date(now),
       clockTolerance: CLOCK_TOLERANCE_SECONDS,

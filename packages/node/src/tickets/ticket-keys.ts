@@ -55,6 +55,14 @@ export interface TicketKey {
   readonly id?: string;
 }
 
+/**
+ * Returns a key in the form to give to `jose`. That library would export a secret as a `Buffer`, and then
+ * refuse it where `Buffer` belongs to another realm, as under jsdom.
+ */
+export function forJose(key: TicketKey['key']): TicketKey['key'] | Uint8Array {
+  return key.type === 'secret' ? new Uint8Array((key as KeyObject).export()) : key;
+}
+
 export function isPublicKeyAlgorithm(algorithm: string): boolean {
   return Object.values(PUBLIC_KEY_ALGORITHMS).some((algorithms) => algorithms.includes(algorithm));
 }

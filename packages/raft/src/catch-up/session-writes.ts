@@ -10,7 +10,7 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import type { Framer } from '@smalti/core/internal';
+import { type Framer, isBytes } from '@smalti/core/internal';
 import { errorMessage, refusedError } from './errors.ts';
 import type { EngineSession } from './port.ts';
 
@@ -105,7 +105,7 @@ export class SessionWrites {
   }
 
   #decodeFrames(frames: Uint8Array): readonly Entry[] {
-    if (!(frames instanceof Uint8Array)) throw this.#refusalError('frames must be bytes');
+    if (!isBytes(frames)) throw this.#refusalError('frames must be bytes');
     try {
       return readFrames(frames);
     } catch (error) {
@@ -121,7 +121,7 @@ export class SessionWrites {
     if (!Array.isArray(given)) throw this.#refusalError('entries must be an array');
     const run: readonly Entry[] = [...given];
     const known = run.every((entry) => VerifiedEntry.isVerifiedBy(entry, this.#framer));
-    if (!known && run.some((entry) => !(entry?.frame instanceof Uint8Array))) {
+    if (!known && run.some((entry) => !isBytes(entry?.frame))) {
       throw this.#refusalError('an entry without a frame');
     }
     const frames = joinFrames(run).slice();

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import { MAX_FEED_BYTES } from './bounds.ts';
 import { isStrategyName } from './strategy-codecs.ts';
 
@@ -10,7 +11,7 @@ export interface SyncEntryPayload {
 
 /** @throws RangeError if `bytes` exceeds 64 KiB, or TypeError if it is not a `Uint8Array`. */
 export function encodeSyncEntry(strategy: string, bytes: Uint8Array): Uint8Array {
-  if (!(bytes instanceof Uint8Array)) throw new TypeError(`${strategy}: the payload of feed must be bytes`);
+  if (!isBytes(bytes)) throw new TypeError(`${strategy}: the payload of feed must be bytes`);
   if (bytes.length > MAX_FEED_BYTES) {
     throw new RangeError(
       `${strategy}: the payload of feed has ${bytes.length} bytes, but at most ${MAX_FEED_BYTES} are allowed`,

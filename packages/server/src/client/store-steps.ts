@@ -4,6 +4,7 @@
 import { type Clock, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
 import {
   type DefinedCall,
+  isBytes,
   type PinnedState,
   type ReadSetShare,
   ServiceReason,
@@ -321,7 +322,7 @@ export class StoreSteps {
 
   /** The text of an exception is left out for a ticket holder, who must not learn that it has changed. */
   #digestOf(change: Change): string {
-    if (change instanceof Uint8Array) return hashOf(change);
+    if (isBytes(change)) return hashOf(change);
     const { code, cause, message } = this.#deps.rights.hasTicket ? hideException(change) : change;
     return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
   }
@@ -337,8 +338,7 @@ export class StoreSteps {
       for (const [store, change] of changes) {
         const { id } = store;
         this.#addOwedCredits(store, 1);
-        if (change instanceof Uint8Array)
-          outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
+        if (isBytes(change)) outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
         else outbox.fail(id, change, true);
       }
       for (const [id, error] of endings) outbox.fail(id, error);
@@ -373,7 +373,7 @@ export class StoreSteps {
 
 /** Returns the error that ends a store's subscription after a run, or null if the store stays open. */
 function endingOf({ tracked }: Store, change: Change): SmaltiError | null {
-  if (change instanceof Uint8Array || change.cause instanceof RejectCommand) return tracked.checkBudget();
+  if (isBytes(change) || change.cause instanceof RejectCommand) return tracked.checkBudget();
   // The query is barred. The service will mark it as stale.
   return change.details?.reason === ServiceReason.notRun ? null : change;
 }
@@ -394,5 +394,5 @@ function shortOfMemoryError(): SmaltiError {
 }
 
 function sizeOf(change: Change | undefined): number {
-  return change instanceof Uint8Array ? change.length : (change?.message.length ?? 0);
+  return isBytes(change) ? change.length : (change?.message.length ?? 0);
 }

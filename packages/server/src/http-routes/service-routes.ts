@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type DefinedCall, serviceOf } from '@smalti/core/internal';
+import { type DefinedCall, isBytes, serviceOf } from '@smalti/core/internal';
 import { encodeCall } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
@@ -89,5 +89,5 @@ function sendAnswer(context: Context<HttpEnv>, tenant: Tenant, { result = null, 
 
 function toJsonValue(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return String(value);
-  return value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value;
+  return isBytes(value) ? Buffer.from(value).toString('base64') : value;
 }

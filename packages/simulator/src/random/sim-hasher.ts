@@ -39,8 +39,9 @@ export const simHasher: Hasher = Object.freeze({
   }),
 
   hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-    const hash = hmac.create(sha256, key);
-    for (const part of parts) hash.update(part);
+    // The library refuses a `Buffer` of another realm, as under jsdom.
+    const hash = hmac.create(sha256, new Uint8Array(key));
+    for (const part of parts) hash.update(new Uint8Array(part));
     return hash.digest();
   },
 

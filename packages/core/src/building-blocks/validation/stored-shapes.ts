@@ -1,5 +1,7 @@
 /* The shapes of the values that stores give to the runtime. */
+
 import type { Entry } from '../../formats/entry.ts';
+import { isBytes } from './returned-values.ts';
 import {
   BYTES,
   COUNT,
@@ -24,7 +26,7 @@ const ENTRY_FIELDS = fields({ index: COUNT, term: COUNT, kind: COUNT, stamp: NUM
 const ENTRY: Shape = (value) => {
   const entry = value as Entry | null | undefined;
   const isUsual =
-    entry?.frame instanceof Uint8Array &&
+    isBytes(entry?.frame) &&
     isCount(entry.index) &&
     isCount(entry.term) &&
     isCount(entry.kind) &&

@@ -1,6 +1,6 @@
 import { EntryKind } from '@smalti/core';
 import type { SessionKey } from '@smalti/core/client-session';
-import { decodeEnvelope, type EntryDraft } from '@smalti/core/internal';
+import { decodeEnvelope, type EntryDraft, isBytes } from '@smalti/core/internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { Capacity } from '../backlog.ts';
 import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
@@ -55,7 +55,7 @@ export class SlowSessions {
         return this.#park(drafts, envelope.session, payload, round);
     }
     const prepared = this.#prepare(payload, round);
-    if (prepared instanceof Uint8Array) {
+    if (isBytes(prepared)) {
       drafts.push({ kind: EntryKind.command, payload: prepared });
       return true;
     }
