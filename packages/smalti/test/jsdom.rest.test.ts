@@ -1,5 +1,5 @@
 // @vitest-environment jsdom
-/** Under jsdom, the global `Uint8Array` belongs to the window, whereas Node's own APIs return those of Node.js. */
+/** Under jsdom, the global `Uint8Array` is the window's, whereas the APIs of Node.js return their own. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

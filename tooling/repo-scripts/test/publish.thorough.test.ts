@@ -90,6 +90,7 @@ it('a failed upload leaves no package without its dependencies, and a second run
   mkdirSync(join(checkout, '.changeset'));
   writeFileSync(join(checkout, '.changeset/config.json'), '{}');
   writeFileSync(join(checkout, 'pnpm-workspace.yaml'), 'packages: [own-*]');
+  writeFileSync(join(checkout, 'package.json'), '{ "private": true }');
   const git = (...args: string[]) => machine.runSync('git', args, env, checkout);
   git('init');
   git('config', 'user.email', 'ada@example.com');
