@@ -24,7 +24,7 @@ export type {
   NodeMachine,
 } from './machine/node-machine.ts';
 export { type MetricDescription, metricDescriptions } from './metrics/metric-reference.ts';
-export type { Plugins, SyncFactory, SyncSettings, TransportContext } from './plugins/kinds.ts';
+export type { Plugins, SyncChoice, SyncFactory, SyncSettings, TransportContext } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';

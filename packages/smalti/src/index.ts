@@ -64,6 +64,7 @@ export type {
   MemberOptions as SmaltiOptions,
   NodeMachine,
   Plugins,
+  SyncChoice,
   SyncFactory,
   SyncSettings,
 } from '@smalti/node';

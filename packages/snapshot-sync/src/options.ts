@@ -8,7 +8,8 @@ import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@sma
 export interface SnapshotSyncOptions {
   /**
    * An archive to fetch chunks from, in addition to the peers. A function in `plugins.sync` passes on the
-   * archive that it receives. A strategy in a list gets its node's archive without this option. Default: none.
+   * archive that it receives. A strategy in a list gets its node's archive without this option. Default:
+   * none.
    */
   readonly archive?: ChunkArchive | null;
   /**

@@ -10,9 +10,9 @@ import { SnapshotSyncSession } from './session.ts';
  * Creates a sync strategy that fetches the missing chunks of a checkpoint, installs it, and fetches the
  * entries after it. It fetches from all peers in parallel, and prefers followers to the leader.
  *
- * A group without checkpoints [refuses it](docs/reference/state-sync.md#strategies-that-need-checkpoints). It allows log compaction up to the
- * newest agreed checkpoint, but for a limited time it retains the older checkpoints and entries that peers'
- * sessions are using.
+ * A group without checkpoints [refuses it](docs/reference/state-sync.md#strategies-that-need-checkpoints). It
+ * allows log compaction up to the newest agreed checkpoint, but for a limited time it retains the older
+ * checkpoints and entries that peers' sessions are using.
  *
  * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
  *

@@ -7,10 +7,10 @@ import type { LoadProtocols } from '../servers/protocols.ts';
 /** The dependencies that a program supplies to every node that it starts. */
 export interface NodeDeps {
   /**
-   * The plugins of a program that calls `runCommand`. They are the lowest layer of the setting `plugins`: they
-   * are checked and used like those of a `--config` module, which overrides them separately for each kind.
-   * A kind that both leave out has its default. Other functions take plugins in their options, and refuse
-   * this field.
+   * The plugins of a program that calls `runCommand`. They are the lowest layer of the setting `plugins`:
+   * they are checked and used like those of a `--config` module, which overrides them separately for each
+   * kind. A kind that both leave out has its default. Other functions take plugins in their options, and
+   * refuse this field.
    */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */

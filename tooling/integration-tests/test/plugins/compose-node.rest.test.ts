@@ -335,7 +335,7 @@ describe('join of a composed node', () => {
       'BAD_OPTION',
       'plugins.checkpointStore',
     );
-    const group = await node.join(groupOptions());
+    const group = await node.join({ ...groupOptions(), sync: [logReplay()] });
     await group.when.online();
     expect(group.status().checkpoints).toBeNull();
   });

@@ -98,8 +98,9 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
 
   /**
    * Returns this strategy with a checkpoint archive as an additional source of chunks. A node that has an
-   * archive calls it once at startup, on each strategy that a list in its `plugins` has. The result must have the same name, signature and wire versions. A
-   * wrapper or a copy of a strategy must define this method itself, and wrap the strategy's result again.
+   * archive calls it once at startup, on each strategy that a list in its `plugins` has. The result must have
+   * the same name, signature and wire versions. A wrapper or a copy of a strategy must define this method
+   * itself, and wrap the strategy's result again.
    */
   withArchive?(archive: ChunkArchive): StateSync<Machine, Message>;
 }
