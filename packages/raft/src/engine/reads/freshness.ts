@@ -18,10 +18,7 @@ import { renewLease } from './lease.ts';
  * round, and the newest confirmed round.
  */
 
-/**
- * The maximum number of heartbeat rounds kept in each list. More rounds are pending only if replies stop, and
- * the oldest round is then the least useful.
- */
+/** The maximum number of pending heartbeat rounds that each list keeps. */
 const MAX_KEPT_ROUNDS = 64;
 
 /**
@@ -82,7 +79,9 @@ export function recordRound(core: Core, message: Heartbeat): void {
   const freshness = freshnessInTerm(core);
   const { answered, since } = freshness;
   if (message.round > (since.at(-1)?.round ?? 0)) {
-    const answer = answered.findLast(({ round }) => round === message.heard);
+    // If the reply that the leader names was not recorded, an earlier one is a lower bound too.
+    while (answered[1] !== undefined && answered[1].round <= message.heard) answered.shift();
+    const answer = answered.find(({ round }) => round <= message.heard);
     if (answer !== undefined) appendBounded(since, { round: message.round, at: answer.at });
   }
   const known = since.findLast(({ round }) => round <= message.confirmed);
@@ -93,10 +92,14 @@ export function recordRound(core: Core, message: Heartbeat): void {
   }
   // Record only the first reply to a heartbeat round, because that may be the reply that the leader has
   // counted.
-  if (message.round > (answered.at(-1)?.round ?? 0))
-    appendBounded(answered, { round: message.round, at: core.now });
+  if (message.round <= freshness.lastAnswered) return;
+  freshness.lastAnswered = message.round;
+  // Strong reads can start hundreds of rounds within the round trip of a distant follower. A full list keeps
+  // its oldest replies, because the leader names those next.
+  if (answered.length <= MAX_KEPT_ROUNDS) answered.push({ round: message.round, at: core.now });
 }
 
+/** Drops the oldest item of a full list. These lists fill only if no quorum replies. */
 function appendBounded<T>(list: T[], item: T): void {
   list.push(item);
   if (list.length > MAX_KEPT_ROUNDS) list.shift();

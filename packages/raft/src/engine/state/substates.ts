@@ -155,8 +155,10 @@ export interface Freshness {
    * commit in this term count.
    */
   confirmed: number;
-  /** Follower only: when this node first answered each recent heartbeat round. */
+  /** Follower only: when this node first answered some of the recent heartbeat rounds, oldest first. */
   answered: { readonly round: number; readonly at: number }[];
+  /** Follower only: the highest heartbeat round that this node has answered, or 0. */
+  lastAnswered: number;
   /**
    * Follower only: a lower bound on the start time of each heartbeat round. It is the time at which this node
    * sent a reply that the leader received before the round began.
@@ -165,7 +167,7 @@ export interface Freshness {
 }
 
 export function newFreshness(): Freshness {
-  return { newest: null, term: 0 as Term, begun: [], confirmed: 0, answered: [], since: [] };
+  return { newest: null, term: 0 as Term, begun: [], confirmed: 0, answered: [], lastAnswered: 0, since: [] };
 }
 
 /**

@@ -48,6 +48,18 @@ describe('the freshness of a state', () => {
     }
   });
 
+  it('is known to a distant follower while strong reads start many rounds within its round trip', () => {
+    const cluster = clusterWithLeader();
+    cluster.run(5 * TIMING.heartbeatMs);
+    const roundTripMs = 80;
+    cluster.deliveryDelays = (from, to) => [from === 'c' || to === 'c' ? roundTripMs / 2 : 0.25];
+    for (let ms = 0; ms < 5 * roundTripMs; ms += 0.5) {
+      cluster.read('a');
+      cluster.run(0.5);
+      expect(ageAt(cluster, 'c')).toBeLessThanOrEqual(2.5 * roundTripMs);
+    }
+  });
+
   it('is known at once in a group of one', () => {
     const cluster = clusterWithLeader(1);
     cluster.run(TIMING.heartbeatMs);

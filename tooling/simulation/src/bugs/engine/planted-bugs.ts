@@ -162,7 +162,7 @@ export const BUGS: readonly Bug[] = [
       what: 'A follower counts freshness from the receipt of a round, not from an earlier reply',
       seed: 2,
       file: FRESHNESS_FILE,
-      find: 'answered.findLast(({ round }) => round === message.heard)',
+      find: 'answered.find(({ round }) => round <= message.heard)',
       replace: '{ at: core.now }',
     },
     'fresh-before-own-commit': {
@@ -177,16 +177,17 @@ export const BUGS: readonly Bug[] = [
       what: 'A follower counts freshness from its last reply to a round, not from its first',
       seed: 41,
       file: FRESHNESS_FILE,
-      find: 'appendBounded(answered, { round: message.round, at: core.now });\n',
+      find: '  if (message.round <= freshness.lastAnswered) return;\n',
       replace:
-        'appendBounded(answered, { round: message.round, at: core.now });\n  freshness.answered = answered.map((each) => (each.round === message.round ? { ...each, at: core.now } : each));\n',
+        '  for (const each of answered) if (each.round === message.round) Object.assign(each, { at: core.now });\n  if (message.round <= freshness.lastAnswered) return;\n',
     },
     'campaign-forgets-replies': {
       what: 'A follower forgets its replies when it loses contact with its leader',
       seed: 88,
       file: ELECTION_FILE,
       find: 'export function campaign(core: Core): void {\n',
-      replace: 'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n',
+      replace:
+        'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n  core.freshness.lastAnswered = 0;\n',
     },
   }),
   ...bugsFor(runCheckpointHistories, /for durable|on its disk/, {
