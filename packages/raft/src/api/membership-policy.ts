@@ -18,7 +18,10 @@ export interface MemberView {
   readonly stalledMs?: number;
   /** The number of committed entries that the member lacks. */
   readonly lag: number;
-  /** How long the member has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
+  /**
+   * How long the member has been responding and keeping up with the log, in milliseconds; 0 if it is not. A
+   * member keeps up while it has every entry that was committed `electionMinMs` ago.
+   */
   readonly closeMs: number;
   /**
    * True if the member has reported reaching its memory limit. If it were a voter, it would block writes that

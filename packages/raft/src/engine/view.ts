@@ -4,6 +4,7 @@ import { describeSlowness } from './elections/slow-leader.ts';
 import { isResponsive } from './elections/transfer.ts';
 import type { EngineRole } from './io.ts';
 import { isJoint } from './membership/membership.ts';
+import { describeLag, keepsUp } from './replication/lag.ts';
 import type { Progress } from './replication/progress.ts';
 import { type Core, isRemoved } from './state/core.ts';
 import type { StalenessBound } from './state/substates.ts';
@@ -52,6 +53,8 @@ export interface EngineView {
   matchOf(key: MemberKey): Index | null;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
   peerOf(key: MemberKey): PeerView | null;
+  /** Leader only: explains why a follower does not keep up. */
+  describeLag(key: MemberKey): string;
   /** Returns true if a configuration up to `lastIndex`, by default the commit index, includes the member. */
   wasEverMember(key: MemberKey, lastIndex?: Index): boolean;
   /** Returns the ids of the members of all committed configurations that the log still has. */
@@ -74,6 +77,8 @@ export interface PeerView {
   readonly responsive: boolean;
   /** True if the peer reports that it makes no progress. It may still be responsive. */
   readonly stalled: boolean;
+  /** True if the peer has every entry that was committed a minimum election timeout ago. */
+  readonly keepsUp: boolean;
 }
 
 /** A read-only view of an open sync session. */
@@ -129,8 +134,10 @@ export function createEngineView(core: Core): EngineView {
         lastContactAt,
         responsive: isResponsive(core, key),
         stalled: core.stalled.has(key),
+        keepsUp: keepsUp(core, key),
       };
     },
+    describeLag: (key) => describeLag(core, key),
     wasEverMember: (key, lastIndex = core.commit) => core.log.wasEverMember(key, lastIndex),
     allTimeMemberIds: () => core.log.allTimeMemberIds(core.commit),
     leaderContactAt: core.leader === null || core.role === 'leader' ? null : core.leaderContactAt,

@@ -14,6 +14,7 @@ import type { MachineFailureStatus } from '../api/skips.ts';
 import type { GroupStatus, MemberStatus } from '../api/status.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
+import { describeLaggingReplacement } from '../status/lagging-replacement.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import type { GroupComponents } from './components.ts';
 
@@ -138,7 +139,8 @@ function describeTrouble(group: GroupComponents, machineFailure: MachineFailureS
       ? (replica?.checkpoints?.compactionWatch.trouble ?? null)
       : `its log is not compacted: it waits for ${checkpointWaitsFor}`;
   const acute = cause ?? replica?.commitWatch.trouble ?? replica?.crowding.trouble ?? view.slowness;
-  return acute ?? alarm ?? divergence ?? uncompacted;
+  const unreplaced = replica === null ? null : describeLaggingReplacement(view);
+  return acute ?? alarm ?? divergence ?? unreplaced ?? uncompacted;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */

@@ -265,7 +265,7 @@ export class ChangePlanner {
       .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
       .filter((member) => isLast || !facts.isStalled(keyOf(member)));
     const next =
-      candidates.find((member) => isCaughtUp(view, view.peerOf(keyOf(member)))) ??
+      candidates.find((member) => isCaughtUp(view.peerOf(keyOf(member)))) ??
       candidates.find(
         (member) => facts.isStalled(keyOf(member)) && view.matchOf(keyOf(member)) === view.last.index,
       );
@@ -362,7 +362,7 @@ export class ChangePlanner {
 
   #bestSuccessor(view: EngineView): MemberKey | null {
     const fit = view.configuration.voters.filter(
-      (member) => isCaughtUp(view, view.peerOf(keyOf(member))) && !this.#facts.isLeaving(keyOf(member)),
+      (member) => isCaughtUp(view.peerOf(keyOf(member))) && !this.#facts.isLeaving(keyOf(member)),
     );
     const [best] = bestFirst(view, fit, ({ preference }) => (preference === 'normal' ? 0 : 1));
     return best === undefined ? null : keyOf(best);
@@ -388,7 +388,7 @@ export class ChangePlanner {
     const stalled = view.configuration.voters.filter((member) => this.#facts.isStalled(keyOf(member)));
     if (stalled.length > 0) return `these voters are stalled: ${stalled.map(({ id }) => id).join(', ')}`;
     const isCandidate = this.#promotionCandidates(view).some((member) => keyOf(member) === key);
-    return isCandidate && isCaughtUp(view, view.peerOf(key)) ? null : 'this node cannot replace a voter yet';
+    return isCandidate && isCaughtUp(view.peerOf(key)) ? null : 'this node cannot replace a voter yet';
   }
 
   #setVoters(count: number): ChangeResult {

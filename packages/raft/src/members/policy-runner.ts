@@ -8,9 +8,6 @@ import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 import { describeChanges } from './run-audited.ts';
 
-/** A learner is caught up if it trails the commit index by at most this many entries. */
-const MAX_LAG_ENTRIES = 1_000;
-
 /** The factor by which checks slow down while the membership is stable. */
 const STABLE_INTERVAL_FACTOR = 5;
 
@@ -41,14 +38,9 @@ export interface MemberFacts {
   targetVoters(): number | null;
 }
 
-/** Returns true if a follower responds, is not stalled, and has nearly the whole committed log. */
-export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
-  return (
-    peer?.responsive === true &&
-    !peer.stalled &&
-    peer.mode === 'replicate' &&
-    view.commit - peer.match <= MAX_LAG_ENTRIES
-  );
+/** Returns true if a follower responds, is not stalled, and keeps up with the log. */
+export function isCaughtUp(peer: PeerView | null): boolean {
+  return peer?.responsive === true && !peer.stalled && peer.keepsUp;
 }
 
 /** Returns true if the changes demote or remove this member. */
@@ -211,7 +203,7 @@ export class PolicyRunner {
       const peer = view.peerOf(key);
       const lag = Math.max(0, view.commit - (peer?.match ?? 0));
       const isResponsive = peer?.responsive === true;
-      const isClose = isCaughtUp(view, peer);
+      const isClose = isCaughtUp(peer);
       const role = isVoter(view.configuration, key) ? 'voter' : 'learner';
       const silentMs = trackDurationMs(this.#silentSince, key, !isResponsive, now);
       const closeMs = trackDurationMs(this.#caughtUpSince, key, isClose, now);

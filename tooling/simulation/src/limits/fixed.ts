@@ -94,6 +94,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/group-time:JUMP_MS',
     'raft/time-jumps',
     'raft/timing',
+    'raft/lag',
     'raft/slow-leader',
     'raft/steady-follower',
     'raft/marker-policy:MIN_LOG_SHARE',

@@ -4,6 +4,7 @@ import type { PreVote, Vote, VoteReply } from '../messages.ts';
 import { stageElection } from '../persistence.ts';
 import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
 import { forgetReads } from '../reads/reads.ts';
+import { beginCommitSamples } from '../replication/lag.ts';
 import { broadcastAppends, trackedPeers, trackPeer } from '../replication/replication.ts';
 import {
   type Core,
@@ -357,6 +358,7 @@ function becomeLeader(core: Core): void {
   for (const key of trackedPeers(core)) trackPeer(core, key);
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
+  beginCommitSamples(core);
   allowUnloggedDowntime(core);
   const stamp = stageElection(core);
   // This value is not used before the first entry of this term is committed.

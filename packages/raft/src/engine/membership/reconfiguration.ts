@@ -4,6 +4,7 @@ import { handOver } from '../elections/election.ts';
 import { beginTransfer, isHealthy, isResponsive } from '../elections/transfer.ts';
 import type { Removed } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
+import { describeLag, keepsUp } from '../replication/lag.ts';
 import { broadcastAppends, broadcastCommit, trackedPeers, trackPeer } from '../replication/replication.ts';
 import { type Core, emitLogLine, isRemoved, isSelfVoter, removalOverridesLog, send } from '../state/core.ts';
 import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
@@ -25,9 +26,6 @@ import {
  * committed. Only one change is in progress at a time, and none starts before the leader has committed an
  * entry of its own term.
  */
-
-/** The maximum number of entries by which a learner may trail the commit index when it is promoted. */
-const MAX_LAG = 1_000;
 
 /**
  * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current
@@ -113,10 +111,9 @@ function refuseRiskyChange(core: Core, from: Configuration, target: Configuratio
     if (isVoter(from, key) || key === core.options.self) continue;
     if (core.stalled.has(key))
       return { reason: 'not-caught-up', text: `${member.id} is stalled, and cannot become a voter` };
-    const progress = core.peers.get(key);
-    const close = progress?.mode === 'replicate' && progress.match + MAX_LAG >= core.commit;
-    if (!close) {
-      return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
+    if (!keepsUp(core, key)) {
+      const text = `${member.id} is too far behind to become a voter: ${describeLag(core, key)}`;
+      return { reason: 'not-caught-up', text };
     }
   }
   // A group without a healthy quorum may need a change to end its stall, and loses nothing if its healthy

@@ -2,6 +2,7 @@ import type { Index, MemberKey } from '@smalti/core';
 import { endDoubt } from '../elections/doubt.ts';
 import type { Core } from '../state/core.ts';
 import { quorumIndex } from '../state/quorum.ts';
+import { sampleCommit } from './lag.ts';
 
 /**
  * Raft §5.4.2: a leader commits the index that a quorum has on disk, if that entry is of its own term. It
@@ -15,6 +16,7 @@ export function advanceCommit(core: Core): void {
   const reached = Math.min(quorumIndex(core.log.configuration, matchOf), durable) as Index;
   if (reached < core.termStart || reached <= core.commit) return;
   setCommit(core, reached);
+  sampleCommit(core);
   // An entry of this term is committed, so our log holds every committed entry, including any that this node
   // lost earlier. The node is therefore no longer in doubt.
   if (core.doubt) endDoubt(core);

@@ -280,6 +280,11 @@ export interface Core {
    * reads wait until this first entry is committed. Invariant: on the leader, `termStart <= log.last.index`.
    */
   termStart: Index;
+  /**
+   * Leader only: the recent rises of the commit index, oldest first. The entries of a sample, up to `index`,
+   * were committed at `at` or shortly after.
+   */
+  commitSamples: { readonly at: number; index: Index }[];
   heartbeatAt: number;
   /** When this node, as leader, last found that its process had been paused. */
   resumedAt: number;
@@ -418,6 +423,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     syncSessionCount: 0,
     peers: new Map(),
     termStart: 0 as Index,
+    commitSamples: [],
     heartbeatAt: Number.POSITIVE_INFINITY,
     resumedAt: Number.NEGATIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
