@@ -5,12 +5,13 @@ import {
   type Index,
   invariant,
   type PeerId,
-  SmaltiError,
+  type SmaltiError,
   type Timer,
 } from '@smalti/core';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SessionEnd } from '../engine/io.ts';
 import { MAX_DISK_FULL_PAUSE_MS, MAX_PAUSE_MS } from './bounds.ts';
+import { DownloadLeases } from './download-leases.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
@@ -32,6 +33,7 @@ interface Episode {
    */
   readonly position: Cursor;
   readonly leaderCommit: Index;
+  readonly download: DownloadLeases;
   entries: readonly Entry[];
 }
 
@@ -85,11 +87,14 @@ export class CatchUp {
   }
 
   open(engineSession: EngineSession, leaderCommit: Index, entries: readonly Entry[]): void {
-    this.close();
+    const { platform, snapshots } = this.#host.port;
+    // An episode that replaces another goes on with its download.
+    const download = this.#episode?.download ?? new DownloadLeases(platform.clock, snapshots);
+    this.#stop();
     this.#failure = null;
     this.#fallbacks = 0;
     this.#lastKnownLeader();
-    this.#episode = { engineSession, position: engineSession.view.position, leaderCommit, entries };
+    this.#episode = { engineSession, position: engineSession.view.position, leaderCommit, download, entries };
     this.#beginRound();
   }
 
@@ -106,7 +111,14 @@ export class CatchUp {
     if (why !== 'disk-full') this.#failure = null;
   }
 
+  /** Ends the episode. No session follows that could resume its download. */
   close(): void {
+    const download = this.#episode?.download;
+    this.#stop();
+    download?.release();
+  }
+
+  #stop(): void {
     const session = this.#session;
     this.#episode = null;
     this.#session = null;
@@ -198,8 +210,9 @@ export class CatchUp {
     if (episode === null || candidate === undefined) return;
     this.#nextStrategyIndex += 1;
     this.#counters.sessions += 1;
-    const { engineSession } = episode;
-    const { position, ceiling } = engineSession.view;
+    const { engineSession, download } = episode;
+    const { position, ceiling, anchor } = engineSession.view;
+    download.onSessionStarted(anchor?.root ?? null);
     if (position.index !== episode.position.index) episode.entries = [];
     const session: HostedSession = new HostedSession(candidate.codecs, engineSession, this.#host, {
       stallMs: this.#stallMs,
@@ -208,6 +221,7 @@ export class CatchUp {
       fallbackMs: 2 * this.#backoffMs(this.#fallbacks),
       tryFallback: () => this.#tryFallback(candidate),
       counters: this.#counters,
+      download,
       lastResort: this.#failure !== null,
       leader: () => {
         const leader = this.#lastKnownLeader();
@@ -249,7 +263,7 @@ export class CatchUp {
     return true;
   }
 
-  #onSessionEnded({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {
+  #onSessionEnded({ engineSession, download }: Episode, strategy: string, ending: SessionEnding): void {
     const { logger } = this.#host.port.platform;
     const fetched = this.#session?.fetched;
     this.#session = null;
@@ -266,8 +280,9 @@ export class CatchUp {
       return;
     }
     this.#counters.failed += 1;
-    const { failed } = ending;
-    this.#wasDiskFull ||= failed.cause instanceof SmaltiError && failed.cause.code === 'STORAGE_FULL';
+    const { failed, wasDiskFull } = ending;
+    this.#wasDiskFull ||= wasDiskFull;
+    if (wasDiskFull) download.onDiskFull();
     if (this.#nextStrategyIndex < this.#strategies.length) {
       this.#isAttemptDue = true;
       logger.warn(`${failed.message}: trying the next strategy`, { code: failed.code, ...failed.details });

@@ -1,24 +1,25 @@
-import type {
-  Anchor,
-  AnyStateMachine,
-  ChunkName,
-  Cursor,
-  Entry,
-  Index,
-  PeerId,
-  Settled,
+import {
+  type Anchor,
+  type AnyStateMachine,
+  type ChunkName,
+  type Cursor,
+  type Entry,
+  type Index,
+  type PeerId,
+  type Settled,
   SmaltiError,
-  SnapshotWriter,
-  StoreCallback,
-  SyncCloseContext,
-  SyncProgress,
-  SyncSession,
-  SyncSessionContext,
+  type SnapshotWriter,
+  type StoreCallback,
+  type SyncCloseContext,
+  type SyncProgress,
+  type SyncSession,
+  type SyncSessionContext,
 } from '@smalti/core';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import { UNSTORED_PROGRESS_FACTOR } from './bounds.ts';
 import { CompressionDemand } from './compression/compression-demand.ts';
 import { createContext } from './contexts.ts';
+import type { DownloadLeases, HeldLease } from './download-leases.ts';
 import { cannotSyncError, errorMessage, revokedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
@@ -32,7 +33,9 @@ import { StrategyInstance, silenceIfPromise, THREW } from './strategy-instance.t
 import type { SyncCounters } from './sync-counters.ts';
 
 /** The result of a session that was not stopped from outside. */
-export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };
+export type SessionEnding =
+  | { readonly done: Cursor }
+  | { readonly failed: SmaltiError; readonly wasDiskFull: boolean };
 
 /** A session's interface to the catch-up episode that started it. */
 export interface SessionHost {
@@ -40,6 +43,7 @@ export interface SessionHost {
   /** After this time without progress, the session calls `tryFallback`. */
   readonly fallbackMs: number;
   readonly counters: SyncCounters;
+  readonly download: DownloadLeases;
   /** True if all strategies have already failed in this episode. */
   readonly lastResort: boolean;
   leader(): PeerId;
@@ -75,6 +79,7 @@ export class HostedSession {
   readonly #arrivingAt = new Map<PeerId, number>();
   /** Null if the platform has no compressor, or does not report idle time. */
   readonly #compressionDemand: CompressionDemand | null;
+  readonly #leases = new Set<HeldLease>();
   #session: SyncSession<never, unknown> | null = null;
   /** The checkpoint whose chunks are being fetched. */
   #expectedCheckpoint: ExpectedCheckpoint | null = null;
@@ -85,6 +90,8 @@ export class HostedSession {
   #chosenStrategy: string | null = null;
   #peakBytes = 0;
   #highestVerified: number;
+  /** True if a put has met a full disk. The strategy's own error need not show that. */
+  #wasDiskFull = false;
   #isEnded = false;
 
   constructor(codecs: StrategyCodecs, engineSession: EngineSession, host: HostContext, owner: SessionHost) {
@@ -210,7 +217,7 @@ export class HostedSession {
     const mayInstall = port.compactsLog || (this.#owner.lastResort && !mustInstall);
     if (port.snapshots === null || !mayInstall) return null;
     let next: Anchor | null = null;
-    return createSessionWriter(port.snapshots, this.#instance, port, {
+    return createSessionWriter(port.snapshots, this.#instance, port, this.#leases, {
       onLeased: (root) => {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
@@ -222,9 +229,15 @@ export class HostedSession {
         this.#expectedCheckpoint?.addChunks(chunks);
       },
       advanced: () => this.#onUnstoredProgress(),
-      stored: (isFresh) => {
-        if (isFresh) this.#onDataStored();
+      stored: (fresh) => {
+        if (fresh !== null) {
+          this.#owner.download.onChunkStored(fresh);
+          this.#onDataStored();
+        }
         this.#expectedCheckpoint?.stored();
+      },
+      full: () => {
+        this.#wasDiskFull = true;
       },
     });
   }
@@ -322,6 +335,7 @@ export class HostedSession {
     this.#host.peers.setWantsCompression(true);
     this.#expectedCheckpoint?.stop();
     if (this.#session !== null) this.#close();
+    this.#owner.download.keep(this.#leases);
   }
 
   #poll(): boolean {
@@ -389,8 +403,9 @@ export class HostedSession {
     // Progress made in this event loop turn still resets the backoff.
     this.#checkProgress();
     const failed = cannotSyncError(this.#codecs.name, this.#engineSession.sessionNumber, why, cause);
+    const wasDiskFull = this.#wasDiskFull || (cause instanceof SmaltiError && cause.code === 'STORAGE_FULL');
     this.stop();
-    this.#owner.ended({ failed });
+    this.#owner.ended({ failed, wasDiskFull });
   }
 
   #call<T>(method: string, work: (session: SyncSession<never, unknown>, cx: never) => T): T | typeof THREW {

@@ -10,6 +10,7 @@ import {
 import { toChunkName } from '@smalti/core/checkpoint';
 import { supportsGetMany } from '@smalti/core/internal';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
+import type { HeldLease } from './download-leases.ts';
 import { refusedError } from './errors.ts';
 import type { SyncPort } from './port.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
@@ -26,7 +27,7 @@ export function createProviderView(
   instance: StrategyInstance,
   port: ViewPort,
 ): SnapshotView {
-  const view = createStoreView(store, instance, port, () => port.diverged());
+  const view = createStoreView(store, instance, port, new Set(), () => port.diverged());
   return instance.makeRevocable(view, 'snapshots');
 }
 
@@ -45,19 +46,25 @@ export interface PutHooks {
   advanced(): void;
   /**
    * Called when chunks are durable.
-   * @param isFresh true if any of them was new to the store.
+   * @param fresh one of them that was new to the store, or null if none was.
    */
-  stored(isFresh: boolean): void;
+  stored(fresh: ChunkName | null): void;
+  /** Called when the disk has no space for chunks. */
+  full(): void;
 }
 
-/** Returns a session's view of the checkpoints, which can also store chunks. */
+/**
+ * Returns a session's view of the checkpoints, which can also store chunks.
+ * @param leases receives the leases that the session takes, until it releases them.
+ */
 export function createSessionWriter(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
+  leases: Set<HeldLease>,
   hooks: PutHooks,
 ): SnapshotWriter {
-  const view = createStoreView(store, instance, port, () => false, hooks.read);
+  const view = createStoreView(store, instance, port, leases, () => false, hooks.read);
   const lease: SnapshotWriter['lease'] = (root, untilMs) => {
     const taken = view.lease(root, untilMs);
     if (taken.root !== null) hooks.onLeased(taken.root);
@@ -78,19 +85,19 @@ export function createSessionWriter(
 /**
  * Wraps the store so that its callbacks are queued and run like the strategy instance's other callbacks.
  *
- * Checkpoint leases are short and must be renewed. When the instance ends its leases are left to expire, so
- * that fetched chunks survive for the next session, which may start after a backoff.
+ * Checkpoint leases are short and must be renewed. They outlast the instance, so that fetched chunks survive
+ * for the next session, which may start after a backoff.
  */
 function createStoreView(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
+  leases: Set<HeldLease>,
   isHidden: () => boolean,
   afterRead?: (name: ChunkName) => void,
 ): SnapshotView {
   const { strategy } = instance;
   const { clock } = port.platform;
-  const leases = new Set<{ until: number }>();
   let reads = 0;
   const bounded = (untilMs: number): number => {
     if (typeof untilMs !== 'number' || Number.isNaN(untilMs)) {
@@ -144,12 +151,18 @@ function createStoreView(
     ...(instance.role === 'provider' && supportsGetMany(store) && { getMany: declareBorrower(getMany) }),
     lease: (root, untilMs) => {
       const checked = root === null ? null : parseChunkName(root);
-      const held = { until: bounded(untilMs) };
+      const firstUntil = bounded(untilMs);
       for (const other of leases) if (other.until <= clock.now()) leases.delete(other);
       if (leases.size >= MAX_LEASES) {
         throw refusedError(strategy, `it already has the maximum of ${MAX_LEASES} leases`);
       }
-      const lease = store.lease(checked, held.until);
+      const lease = store.lease(checked, firstUntil);
+      const held: HeldLease = {
+        until: firstUntil,
+        release: () => {
+          if (leases.delete(held)) lease.release();
+        },
+      };
       leases.add(held);
       return {
         root: checked,
@@ -159,9 +172,7 @@ function createStoreView(
           held.until = Math.max(held.until, until);
           lease.renew(until);
         },
-        release: () => {
-          if (leases.delete(held)) lease.release();
-        },
+        release: held.release,
       };
     },
   };
@@ -191,7 +202,7 @@ function createLimitedPut(
         `${inFlight} bytes of chunks are being written: wait until some are stored`,
       );
     }
-    const isFresh = [...chunks.keys()].some((name) => !store.has(name));
+    const fresh = [...chunks.keys()].find((name) => !store.has(name)) ?? null;
     puts += 1;
     inFlight += bytes;
     hooks.putting(chunks);
@@ -200,12 +211,13 @@ function createLimitedPut(
       instance.post(() => {
         puts -= 1;
         inFlight -= bytes;
-        if (error === null) hooks.stored(isFresh);
+        if (error === null) hooks.stored(fresh);
+        else if (error.code === 'STORAGE_FULL') hooks.full();
         instance.call('the callback of put', () => done(error));
       });
     };
     store.put(chunks, onStored, () => {
-      if (isFresh && !instance.over) hooks.advanced();
+      if (fresh !== null && !instance.over) hooks.advanced();
     });
   };
 }

@@ -178,7 +178,7 @@ describe('the checkpoints of a session', () => {
     expect(all.world.faults).toEqual([]);
   });
 
-  it('H27: are retained by leases that expire within two minutes of its end', async () => {
+  it('H27: are retained by leases that last two minutes, and end with the catch-up', async () => {
     const all = await setup();
     const lease = snapshots(all).lease(chunkName(1), Number.POSITIVE_INFINITY);
     const other = snapshots(all).lease(null, 500);
@@ -191,7 +191,7 @@ describe('the checkpoints of a session', () => {
     expect(second?.released).toBe(true);
     all.world.host.sessionOver(all.engineSession.sessionNumber, 'elected');
     lease.renew(20 * MINUTES);
-    expect([first?.until, first?.released]).toEqual([MINUTES + 100, false]);
+    expect([first?.until, first?.released]).toEqual([MINUTES + 100, true]);
     expect(catchErrorCode(() => snapshots(all))).toBe('CONTEXT_REVOKED');
   });
 

@@ -33,7 +33,7 @@ export const LIMITS: Limits = {
   'core/link-session': [{ name: 'MAX_WAITING_FOR_PONG', values: [256, 4_096] }],
 
   'raft/observers': [{ name: 'OBSERVER_SENDS_PER_HEARTBEAT', values: [1, 16] }],
-  'raft/reconfiguration': [{ name: 'MAX_LAG', values: [20, 200] }],
+  'raft/lag': [{ name: 'MAX_COMMIT_SAMPLES', values: [10, 20] }],
   'raft/freshness': [{ name: 'MAX_KEPT_ROUNDS', values: [1, 4] }],
   'raft/group-time': [
     { name: 'CLOCK_SKEW_THRESHOLD_MS', values: [200, 5_000] },
@@ -96,7 +96,7 @@ export const LIMITS: Limits = {
   'raft/joiner': [{ name: 'ATTEMPT_TIMEOUT_MS', values: [1_000, 2_500] }],
   'raft/member-requests': [{ name: 'MAX_IN_PROGRESS', values: [1, 4] }],
   'raft/dialer': [{ name: 'MAX_LEARNED_ADDRESSES', values: [12, 16] }],
-  'raft/policy-runner': [{ name: 'MAX_LAG_ENTRIES', values: [20, 200] }],
+  'raft/download-leases': [{ name: 'MIN_FULL_DISK_MS', values: [200, 2_000] }],
   'raft/skips-in-log': [{ name: 'READ_BYTES', values: [200, 8_000] }],
   'raft/pruner': [
     { name: 'POLL_INTERVAL_MS', values: [100, 1_000] },

@@ -15,7 +15,8 @@ export interface Anchor {
  *
  * An owner may have at most 256 reads in flight and 16 live leases. A further read or lease fails with
  * `SYNC_REFUSED`. A lease lasts at most two minutes unless it is renewed. When the owner ends, its leases are
- * left to expire, so that the next session finds the chunks that were already fetched.
+ * left to expire, so that the next session finds the chunks that were already fetched. A session's leases end
+ * earlier if the catch-up ends, or if the disk stays full.
  */
 export interface SnapshotView {
   /** Returns the complete checkpoints on this node, like {@link SnapshotStore.manifests}. */
