@@ -2,6 +2,7 @@ import { type ChunkName, DiskError, type Index, invariant, type Manifest } from 
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { list, open, read, readFile, type Steps, size, unlink } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
+import { isDiskFull } from './errors.ts';
 import type { Environment } from './files/environment.ts';
 import { type Pack, packNumber, packPath } from './files/pack.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
@@ -22,6 +23,7 @@ import {
   manifestPath,
   UNFINISHED_MANIFEST,
 } from './format/manifest-file.ts';
+import { markTree } from './tree-marker.ts';
 
 /** The number of bytes read at a time when scanning for a batch header. */
 const SCAN_WINDOW_BYTES = 64 * 1024;
@@ -51,6 +53,8 @@ const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
+  /** The batch's pack, and the range that it takes there. */
+  place?: { readonly pack: Pack; readonly at: number; readonly end: number };
 }
 
 /** A valid batch header and its offset in the pack. */
@@ -96,11 +100,44 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
   // The newest batch may not be durable.
   indexFiles.omit(newest.sequence);
   files.continueAfter(newest.sequence);
-  if (newest.chunks.length > 0) yield* files.write(newest.chunks);
   const found = yield* readManifests(env, names);
+  try {
+    yield* files.write(newest.chunks);
+  } catch (error) {
+    if (!isDiskFull(error) || !(yield* discardIfUnneeded(env, index, files, newest, found))) throw error;
+  }
+  for (const manifest of found.manifests) {
+    const bytes = encodeManifest(manifest, env.hasher);
+    yield* replaceFile(env.disk, manifestPath(manifest.anchor.index), UNFINISHED_MANIFEST, bytes);
+  }
   // Index files come last, so that they do not take the space that the start needs.
   yield* files.writeIndexFiles();
   return found;
+}
+
+/**
+ * Deletes the newest batch if every checkpoint is complete without it, and returns false otherwise. A download
+ * that has filled the disk leaves such a batch. Only an open store can collect the rest of that download.
+ */
+function* discardIfUnneeded(
+  env: Environment,
+  index: ChunkIndex,
+  files: PackFiles,
+  { chunks, place }: NewestBatch,
+  { manifests, unreadable }: FoundManifests,
+): Steps<boolean> {
+  if (place === undefined || place.end !== place.pack.end || place.pack.hasUnscanned) return false;
+  if (unreadable.length > 0) return false;
+  for (const [name] of chunks) {
+    const row = index.find(name);
+    if (row !== null) index.forget(row);
+  }
+  for (const { root } of manifests) {
+    if ((yield* markTree({ env, index, files }, root, { generation: index.wholeSince })) !== null)
+      return false;
+  }
+  yield* files.truncate(place.pack, place.at);
+  return true;
 }
 
 /**
@@ -169,11 +206,12 @@ function* readPack(
         hasUnlisted ||= isIntact;
         toRewrite = good;
       }
+      pack.end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
       if (head.sequence > newest.sequence) {
+        newest.place = { pack, at, end: pack.end };
         newest.sequence = head.sequence;
         newest.chunks = toRewrite.map(({ name, bytes }) => [name, bytes]);
       }
-      pack.end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
     }
   } catch (error) {
     // Keep the chunks found before the unreadable range.
@@ -303,7 +341,6 @@ function* readManifests(env: Environment, names: readonly string[]): Steps<Found
       yield* unlink(disk, name);
       continue;
     }
-    yield* replaceFile(disk, name, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     manifests.push(manifest);
   }
   return { manifests, unreadable };

@@ -122,3 +122,43 @@ describe('a full disk', () => {
     expect(world.missing(retrier.store, next)).toEqual([]);
   });
 });
+
+describe('a start without space for a copy of the newest batch', () => {
+  const kept = checkpoint(1);
+
+  /** Kills the store's process, and leaves only as much space as the manifests need. */
+  function restartOnFullDisk({ node }: World): void {
+    node.kill();
+    node.disk.capacity = node.disk.used + 8_192;
+    node.restart();
+  }
+
+  /** Opens a store that writes each put as one batch, which is too large for preallocation. */
+  const open = (world: World) => world.open({ packBytes: 1 << 24, batchBytes: 1 << 22 });
+  const large = checkpoint(2, 10_000);
+
+  it('deletes that batch if no checkpoint needs it', () => {
+    const world = new World();
+    const first = open(world);
+    world.keep(first, kept);
+    world.call((done) => first.put(large.chunks, done));
+    restartOnFullDisk(world);
+    const store = open(world);
+    expect([store.manifests(), world.missing(store, kept)]).toEqual([[kept.manifest], []]);
+    expect(store.has(large.manifest.root)).toBe(false);
+    world.keep(store, checkpoint(3));
+    world.node.crash({ keep: 'nothing' });
+    world.node.restart();
+    world.node.disk.capacity = Number.POSITIVE_INFINITY;
+    expect(world.missing(open(world), checkpoint(3))).toEqual([]);
+  });
+
+  it('is refused, and deletes nothing, if a checkpoint needs it', () => {
+    const world = new World();
+    world.keep(open(world), large);
+    restartOnFullDisk(world);
+    expect(() => open(world)).toThrow('no space');
+    world.node.disk.capacity = Number.POSITIVE_INFINITY;
+    expect(world.missing(open(world), large)).toEqual([]);
+  });
+});

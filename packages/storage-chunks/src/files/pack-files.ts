@@ -159,6 +159,17 @@ export class PackFiles {
     yield* abandon(pack.file);
   }
 
+  /**
+   * Seals a pack, and deletes its batches from the offset `at` on. None of their chunks may be in the index.
+   * The deletion need not be durable.
+   */
+  *truncate(pack: Pack, at: number): Steps<void> {
+    this.seal(pack);
+    yield* truncate(pack.file, at);
+    pack.end = at;
+    pack.allocated = at;
+  }
+
   *closeAll(): Steps<void> {
     for (const pack of this.#packs) yield* abandon(pack.file);
   }
