@@ -2,6 +2,7 @@ import {
   type Cursor,
   type ErrorCode,
   type Index,
+  type Member,
   type Outcome,
   type PeerId,
   type Refusal,
@@ -371,6 +372,15 @@ export function handleClosedError(): GroupError {
 export function removedError(at: Index, isRequested: boolean): GroupError {
   const text = `this node was removed from the group by entry ${at}: to rejoin, it needs an empty directory and the join option`;
   return new GroupError('REMOVED', text, { outcome: 'none', retryable: false, details: { isRequested } });
+}
+
+/** This node runs on an earlier data directory: the group lists its id under the incarnation of `member`. */
+export function replacedError({ id, incarnation }: Member): GroupError {
+  const text =
+    `this node was removed from the group, which now knows ${id} by another data directory (incarnation ${incarnation}): ` +
+    'start it with that directory. If that one is lost, start it with an empty directory';
+  const details = { isRequested: false, isReplaced: true };
+  return new GroupError('REMOVED', text, { outcome: 'none', retryable: false, details });
 }
 
 /**

@@ -306,7 +306,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     if (unsafe !== null) return new SmaltiError('OFFLINE', unsafe, { retryable: true });
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
-    const absence = describeMissingVoters(this.consensus.configuration, isThere);
+    const absence = describeMissingVoters(this.consensus.configuration, isThere, this.bonds.peers);
     const state = absence === null || catchUp === null ? (absence ?? catchUp) : `${absence}; ${catchUp}`;
     const { bootstrapStatus, missingOptions: why } = this.ownCluster;
     return explainOffline(this.bonds.lastRefusal, why === null ? bootstrapStatus : { why }, state);

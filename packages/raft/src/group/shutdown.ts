@@ -1,4 +1,4 @@
-import type { Cursor, Index, SmaltiError } from '@smalti/core';
+import type { Cursor, Index, Member, SmaltiError } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core/internal';
 import {
   callAfterRemovalError,
@@ -7,9 +7,11 @@ import {
   type QuarantineReason,
   quarantinedError,
   removedError,
+  replacedError,
   stoppedError,
 } from '../api/errors.ts';
 import type { CreateCallerError } from '../calls/commands.ts';
+import { findOtherIncarnation } from '../engine/membership/duplicate-ids.ts';
 import type { GroupComponents, GroupShutdown } from './components.ts';
 
 /** The interval at which a closing leader checks for a successor, in milliseconds. */
@@ -110,13 +112,23 @@ export class Shutdown implements GroupShutdown {
     const isIntended = this.#group.membership.removed(at);
     // If this node left the group as part of `close()`, the group ends as closed rather than as removed.
     if (isIntended && this.#closePromise !== null) return;
-    const why = removedError(at, isIntended);
+    const other = isIntended ? undefined : this.#findReplacement(at);
+    const why = other === undefined ? removedError(at, isIntended) : replacedError(other);
     health.recordRemoval(why);
     platform.logger[isIntended ? 'info' : 'warn'](why.message, { code: why.code, index: at });
     this.#closeComponents((outcome, id) => callAfterRemovalError(why, outcome, id));
     this.#disconnect();
     events.emit({ type: 'removed', error: why });
     events.close(why);
+  }
+
+  /** Returns the incarnation that has this node's id since the removal at `at`, if the log shows one. */
+  #findReplacement(at: Index): Member | undefined {
+    const { self, consensus } = this.#group;
+    const { view } = consensus;
+    // A log that ends before this node's addition may still list its predecessor.
+    if (view === null || (view.configurationIndex < at && !view.wasEverMember(self))) return undefined;
+    return findOtherIncarnation(view.configuration, self);
   }
 
   /** Stops the group permanently after a fatal error. */

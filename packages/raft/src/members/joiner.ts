@@ -3,6 +3,7 @@ import { keyOf, memberId, memberIncarnation, membersOf } from '@smalti/core/inte
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { findOtherIncarnation } from '../engine/membership/duplicate-ids.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { MemberRequests } from './member-requests.ts';
 
@@ -95,9 +96,11 @@ export class Joiner {
       const isSure = named.preference === preference && !moved && view.wasEverMember(self);
       return isSure ? null : { address: moved ? address : listed };
     }
-    // This node was a member and has been removed. It receives a removal notice, and does not ask to rejoin.
-    if (view.wasEverMember(self)) return null;
     const was = members.find((member) => member.id === memberId(self));
+    // This node was a member and has been removed. It receives a removal notice, and does not ask to rejoin.
+    // A leader sends no notice while another incarnation has this node's id, so the node must then ask, and
+    // learns of its removal from the refusal.
+    if (view.wasEverMember(self) && /* mark: id-is-gone */ !was) return null;
     // A leader replicates only to ids that it knows, so without a leader this log may be long out of date.
     if (!mayJoin && (was === undefined || view.leader === null)) return null;
     return { address: address === '' ? (was?.address ?? '') : address };
@@ -165,7 +168,11 @@ export class Joiner {
   #learnFromRefusal({ code, details }: SmaltiError): boolean {
     if (code !== 'MEMBERSHIP_REFUSED') return false;
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
-    if (asOf === undefined) return this.#acceptRemovalNotice();
+    if (asOf === undefined)
+      return (
+        this.#acceptRemovalNotice() ||
+        (reason === 'ticket' && /* mark: replaced-by-ticket */ this.#endIfReplaced())
+      );
     // A refusal can be new even at the same configuration index: another leader may know that this
     // incarnation was a member earlier.
     const isNew = asOf > this.#notMemberAsOf || (asOf === this.#notMemberAsOf && reason === 'removed');
@@ -200,6 +207,20 @@ export class Joiner {
     if (view === null || view.wasEverMember(self) || !view.wasEverMember(self, view.removalNoticeIndex))
       return false;
     this.#hooks.removed(view.removalNoticeIndex);
+    return true;
+  }
+
+  /**
+   * Ends this node's membership if its log shows that another incarnation has replaced it, and returns false
+   * otherwise. Called after a refused ticket, which shows that the leader does not list this node either: a
+   * member needs no ticket.
+   */
+  #endIfReplaced(): boolean {
+    const { self, consensus } = this.#context;
+    const { view } = consensus;
+    if (view === null || view.changing || !view.wasEverMember(self)) return false;
+    if (findOtherIncarnation(view.configuration, self) === undefined) return false;
+    this.#hooks.removed(view.configurationIndex);
     return true;
   }
 

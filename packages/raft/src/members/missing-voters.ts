@@ -2,10 +2,14 @@ import type { Configuration, Member, MemberKey } from '@smalti/core';
 import { keyOf } from '@smalti/core/internal';
 import { hasQuorum } from '../engine/state/quorum.ts';
 
-/** Describes the missing voters if too few voters are present for a quorum; otherwise returns null. */
+/**
+ * Describes the missing voters if too few voters are present for a quorum; otherwise returns null.
+ * @param connected the peers that are connected to this node, in any incarnation.
+ */
 export function describeMissingVoters(
   configuration: Configuration,
   isThere: (key: MemberKey) => boolean,
+  connected: readonly Pick<Member, 'id'>[],
 ): string | null {
   if (hasQuorum(configuration, isThere)) return null;
   const { voters, outgoing } = configuration;
@@ -13,9 +17,16 @@ export function describeMissingVoters(
   const missing = short.filter((member) => !isThere(keyOf(member)));
   const count = short.length - missing.length;
   const are = count === 1 ? 'is' : 'are';
-  return `${count} of ${short.length} voting members ${are} not a majority, and this node cannot reach ${missing.map(formatMember).join(', ')}`;
+  const names = missing.map((member) => formatMember(member, connected)).join(', ');
+  return `${count} of ${short.length} voting members ${are} not a majority, and this node cannot reach ${names}`;
 }
 
-function formatMember({ id, address }: Member): string {
-  return address === '' ? id : `${id} at ${address}`;
+function formatMember(
+  { id, address, incarnation }: Member,
+  connected: readonly Pick<Member, 'id'>[],
+): string {
+  const name = address === '' ? id : `${id} at ${address}`;
+  return connected.some((peer) => peer.id === id)
+    ? `${name} (it runs on another data directory than the voter's, whose incarnation is ${incarnation})`
+    : name;
 }

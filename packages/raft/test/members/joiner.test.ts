@@ -98,6 +98,12 @@ class World {
     this.#joiner.changed();
   }
 
+  /** Advances d's log to the entry at `index`, which has removed d after it was a member. */
+  showsRemoval(index: number, changing = false): this {
+    Object.assign(this.#view, { configurationIndex: index, changing, wasEverMember: () => true });
+    return this;
+  }
+
   async run(ms: number): Promise<this> {
     await this.sim.runFor(ms);
     return this;
@@ -165,6 +171,24 @@ describe('a node that wants to be added', () => {
     expect(named).toMatchObject({ requestedAsOf: [0, 40], unknown: 0 });
     const removed = await new World([{ reason: 'not-a-member', asOf: 40 }], old).run(1.5 * EVERY_MS);
     expect(removed).toMatchObject({ requestedAsOf: [0], unknown: 1, removed: [] });
+  });
+
+  it('waits for the removal notice if its id is gone', async () => {
+    expect(await new World([]).showsRemoval(30).run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [] });
+  });
+
+  it.each([{ reason: 'removed', asOf: 30 }, { reason: 'outdated', asOf: 30 }, { reason: 'ticket' }])(
+    'ends if another incarnation has replaced it, and the leader answers $reason',
+    async (refusal) => {
+      const world = new World([refusal], { mayJoin: false, known: true }).showsRemoval(30);
+      expect(await world.run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [0], removed: [30] });
+    },
+  );
+
+  it('does not end on a refused ticket if it never was a member, or its replacement is uncommitted', async () => {
+    const create = () => new World([{ reason: 'ticket' }], { known: true });
+    for (const world of [create(), create().showsRemoval(30, true)])
+      expect(await world.run(10 * EVERY_MS)).toMatchObject({ refusal: 'ticket', removed: [] });
   });
 
   it('asks for nothing once its log says that it was removed', async () => {

@@ -1,4 +1,4 @@
-import type { Bond, Member, PeerIdentity, Refusal } from '@smalti/core';
+import type { Bond, Member, MemberKey, PeerIdentity, Refusal } from '@smalti/core';
 import { keyOf } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -79,11 +79,16 @@ describe('the reason why a node has no leader', () => {
     const member = (id: string) =>
       ({ id, incarnation: id.repeat(32), address: `${id}:1`, preference: 'normal' }) as unknown as Member;
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(member) as [Member, Member, Member, Member];
-    const absence = (voters: Member[], outgoing: Member[], there: Member[]) =>
-      describeMissingVoters({ voters, outgoing, learners: [] }, (key) => there.map(keyOf).includes(key));
+    const absence = (voters: Member[], outgoing: Member[], there: Member[]) => {
+      const isThere = (key: MemberKey) => there.map(keyOf).includes(key);
+      return describeMissingVoters({ voters, outgoing, learners: [] }, isThere, there);
+    };
     const text = '1 of 2 voting members is not a majority, and this node cannot reach b at b:1';
     expect(absence([a, b], [], [a])).toBe(text);
     expect(absence([a, b, c], [], [a, b])).toBeNull();
+    expect(absence([a, b], [], [a, { ...b, incarnation: c.incarnation }])).toBe(
+      `${text} (it runs on another data directory than the voter's, whose incarnation is ${b.incarnation})`,
+    );
     expect(absence([a, { ...b, address: '' }], [], [a])).toMatch(/cannot reach b$/);
     expect(absence([a, b], [a, c, d], [a, b])).toMatch(/^1 of 3 .* cannot reach c at c:1, d at d:1$/);
     expect(explainOffline(refusal('b', 'b:1'), null, text)?.message).toMatch(/b at b:1; not connected to b/);

@@ -1,5 +1,5 @@
-import type { Member } from '@smalti/core';
-import { keyOf, membersOf } from '@smalti/core/internal';
+import type { Configuration, Member, MemberKey } from '@smalti/core';
+import { keyOf, memberId, membersOf } from '@smalti/core/internal';
 import { isResponsive } from '../elections/transfer.ts';
 import type { Core } from '../state/core.ts';
 import { isVoter } from '../state/quorum.ts';
@@ -10,6 +10,12 @@ import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
  * one, which stays silent. If two incarnations of one id both respond, they are two nodes, and one has the
  * wrong id.
  */
+
+/** Returns the member that has the id of `key`, if the configuration lists that id but not `key` itself. */
+export function findOtherIncarnation(configuration: Configuration, key: MemberKey): Member | undefined {
+  const namesakes = membersOf(configuration).filter(({ id }) => id === memberId(key));
+  return namesakes.some((member) => keyOf(member) === key) ? undefined : namesakes[0];
+}
 
 /** Returns the members with this id that have recently answered this leader. */
 function responsiveMembersWithId(core: Core, id: string): Member[] {
