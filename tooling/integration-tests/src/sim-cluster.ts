@@ -238,6 +238,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   #crashOrKill(id: string, how: 'crash' | 'kill'): void {
     const { sim, store, address } = this.member(id);
     sim[how]();
+    this.#chunkDisks.get(id)?.kill(sim.process);
     this.hub.kill(address);
     if (store instanceof MemoryStore) store.crash();
   }

@@ -32,6 +32,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'deploys',
       'empty-starts',
       'job-model',
+      'replacements',
       'restores',
       'schedule-model',
       'scripts',
