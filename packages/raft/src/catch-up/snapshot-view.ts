@@ -8,7 +8,7 @@ import {
   type StoreCallback,
 } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
-import { supportsGetMany } from '@smalti/core/internal';
+import { isBytes, supportsGetMany } from '@smalti/core/internal';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
 import type { HeldLease } from './download-leases.ts';
 import { refusedError } from './errors.ts';
@@ -192,7 +192,7 @@ function createLimitedPut(
     const chunks = new Map<ChunkName, Uint8Array>();
     let bytes = 0;
     for (const [name, chunk] of given) {
-      if (!(chunk instanceof Uint8Array)) throw new TypeError(`${strategy}: a chunk must be bytes`);
+      if (!isBytes(chunk)) throw new TypeError(`${strategy}: a chunk must be bytes`);
       chunks.set(parseChunkName(name), chunk);
       bytes += chunk.length;
     }
