@@ -13,6 +13,7 @@ import { KvStream, type StreamSource, smallResult } from '../operation/reads/str
 import { error, type KvError, type KvResult, NONE } from '../operation/result.ts';
 import { kvResults } from '../operation/result-codec.ts';
 import { loggedCalendarOffset, storeCalendarOffset } from '../operation/system/calendar.ts';
+import { peekToken } from '../operation/system/token.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scans/scan-order.ts';
@@ -169,6 +170,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   get appliedWrites(): number {
     return this.#appliedWrites;
+  }
+
+  /**
+   * The next fencing token. The id of each job that is put from now on starts with this token or a greater
+   * one.
+   * @internal
+   */
+  get nextToken(): number {
+    return peekToken(this.#mainDatabase.system);
   }
 
   /** Returns the size of a job's data; 0 if the lease is no longer the job's. */

@@ -103,6 +103,10 @@ export interface JobListing extends Listing {
   readonly jobs: readonly JobSummary[];
   /** The declared schedule that feeds the queue. */
   readonly schedule?: ScheduleFacts | null;
+  /**
+   * As the parameter `before` of a change, this id spares the jobs that are put, or die, after this listing.
+   */
+  readonly nextId?: string;
 }
 
 export interface NamedBatch extends Named {
@@ -215,6 +219,8 @@ export interface TaskListing extends Listing {
      * True while an attempt has no result, and its lease lasts. It is running, or was lost with its leader.
      */
     readonly mayBeRunning?: boolean | undefined;
+    /** This field marks the next occurrence of a repeating task, which a change of many tasks leaves. */
+    readonly isNextOccurrence?: true;
     readonly attempts: number;
     readonly error: string | null;
     /** The input has the tags of a dump. Only a request with the admin token gets this field. */

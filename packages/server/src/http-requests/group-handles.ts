@@ -42,6 +42,12 @@ export async function checkWeakRead(context: Context<HttpEnv>, service: KvServic
   await handleOf(context, await awaitGroup(service)).query({ op: 'dbsize' }, 'weak');
 }
 
+/** Returns the messages that explain why this node's local state may be stale. */
+export function staleStateNotices({ node, online, group }: NodeService): string[] {
+  const reason = !online ? 'offline' : group?.status().stall != null ? 'stalled' : null;
+  return reason === null ? [] : [`${node.id} is ${reason}, so its state may be out of date.`];
+}
+
 /** Runs a call of the group in a span, if the node has a tracer. */
 export function withTracing<Answer extends { readonly at: Cursor }>(
   context: Context<HttpEnv>,

@@ -33,13 +33,21 @@ export function parseJobIds(context: Context<HttpEnv>, max = MAX_JOB_IDS): strin
   const given = context.req.query('id')?.split(',');
   if (given === undefined) return null;
   if (given.length > max) throw badRequest(`id lists ${given.length} jobs, but the limit is ${max}`);
-  return given.map((shown) => {
-    const id = parseJobId(shown);
-    if (id !== null) return id;
-    throw badRequest(
-      `invalid job id ${JSON.stringify(shown.slice(0, 40))}: expected one such as 1798140000000000-0`,
-    );
-  });
+  return given.map(toStoredId);
+}
+
+/** Returns the stored form of the job id in `before`; null if the parameter is absent. */
+export function parseBefore(context: Context<HttpEnv>): string | null {
+  const given = context.req.query('before');
+  return given === undefined ? null : toStoredId(given);
+}
+
+function toStoredId(shown: string): string {
+  const id = parseJobId(shown);
+  if (id !== null) return id;
+  throw badRequest(
+    `invalid job id ${JSON.stringify(shown.slice(0, 40))}: expected one such as 1798140000000000-0`,
+  );
 }
 
 /** Returns the length of a timed pause, in milliseconds. */

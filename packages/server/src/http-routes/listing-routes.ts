@@ -3,7 +3,7 @@ import { askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalt
 import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
-import { checkWeakRead } from '../http-requests/group-handles.ts';
+import { checkWeakRead, staleStateNotices } from '../http-requests/group-handles.ts';
 import { notFoundText, parseJobIds, parseName, parseState } from '../http-requests/job-parameters.ts';
 import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { binaryParameter, parseLimit, wholeNumber } from '../http-requests/parameters.ts';
@@ -51,10 +51,7 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     app.get(path, sameOriginOnly, acceptsOnly({ parameters: [...parameters, 'after'] }), async (context) => {
       await checkWeakRead(context, service);
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
-      const notices: string[] = [];
-      if (!service.online) notices.push(`${node} is offline, so its state may be out of date.`);
-      else if (service.group?.status().stall != null)
-        notices.push(`${node} is stalled, so its state may be out of date.`);
+      const notices = staleStateNotices(service);
       const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
       if (limitation !== undefined)
         notices.push(

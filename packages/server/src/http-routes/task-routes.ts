@@ -82,5 +82,6 @@ async function fillPage(
 function describeTask(task: FoundTask, time: number): ListedTask {
   const { key, name, state, dueAt, nextAt, hasOpenAttempt, attempts, error } = task;
   const mayBeRunning = hasOpenAttempt && time < (nextAt ?? 0);
-  return { key, encodedKey: encodeTextKey(key), name, state, dueAt, nextAt, mayBeRunning, attempts, error };
+  const facts = { name, state, dueAt, nextAt, mayBeRunning, attempts, error };
+  return { key, encodedKey: encodeTextKey(key), ...facts, ...(task.id === '' && { isNextOccurrence: true }) };
 }

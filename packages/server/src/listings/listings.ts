@@ -206,6 +206,8 @@ async function jobListing(
 ): Promise<Page<JobListing>> {
   const view = queueView(from.machine, name);
   return {
+    // The id is read before the wait for the workers, so that it belongs to the same state as the counts.
+    nextId: `${from.machine.nextToken}-0`,
     queue: queueSummary(view, from.leadMs, await from.workers([view])),
     schedule: declaredSchedule(from, view),
     jobs: found.jobs.map((job, at) => jobSummary(job, found.payloads[at] ?? null, maxBytes, from.leadMs)),

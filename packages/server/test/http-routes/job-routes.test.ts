@@ -376,6 +376,34 @@ describe('the changes', () => {
     ]);
   });
 
+  it.each(['queues/drain?', 'jobs/delete?state=waiting&', 'jobs/cancel?state=delayed&'])(
+    'spare the jobs that were put after a listing, in %s',
+    async (path) => {
+      await using work = await new WorkFixture().listen();
+      const [state, delayMs] = path.includes('delayed') ? ['delayed', 60_000] : ['waiting', 0];
+      work.put('mails', ['counted', 'counted too'], delayMs);
+      const { nextId } = await fetchJobs(work, '');
+      // This job is put in the same millisecond, and is the first one that is due.
+      work.put('mails', ['later'], delayMs / 2);
+      const { body } = await call(work, `/admin/${path}queue=mails&before=${nextId}`, ADMIN);
+      expect(body).toEqual({ changed: 2, done: true });
+      expect((await fetchJobs(work, `state=${state}`)).jobs).toMatchObject([{ data: { text: 'later' } }]);
+    },
+  );
+
+  it('spare a job that was put before a listing, but has died after it', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', ['later'], 1_000);
+    work.putDead('mails', 'counted', 'refused');
+    const { nextId, queue } = await fetchJobs(work, '');
+    work.group.time += 1_000;
+    work.putDead('mails', 'waiting', 'refused');
+    const path = `/admin/jobs/delete?queue=mails&before=${nextId}&limit=${queue.dead}`;
+    expect((await call(work, `${path}&id=1-0`, ADMIN)).status).toBe(400);
+    expect((await call(work, `${path}&state=dead`, ADMIN)).body).toEqual({ changed: 1, done: true });
+    expect((await fetchJobs(work, 'state=dead')).jobs).toMatchObject([{ data: { text: 'later' } }]);
+  });
+
   it('audit a failure', async () => {
     await using work = await new WorkFixture().listen();
     work.group.failures.push(new SmaltiError('OFFLINE', 'no leader'));

@@ -1,5 +1,6 @@
+import type { Content } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
-import type { Database } from '../database.ts';
+import { contentAt, type Database } from '../database.ts';
 import { OK } from '../result.ts';
 
 /** The last token is stored in a hash with one field, at a key that no lock or queue uses. */
@@ -41,11 +42,20 @@ export function decodeToken(text: string): number {
 export function newToken(system: Database, count = 1): number {
   let token = 0;
   system.change(LAST_TOKEN_KEY, 'hash', (kept) => {
-    const last = kept.get(LAST_TOKEN_FIELD);
-    const next = last === undefined ? 1 : decodeToken(textOf(last)) + 1;
-    token = Math.max(next, Math.min(system.time * 1_000, MAX_TIME_TOKEN));
+    token = tokenAfter(kept, system.time);
     kept.set(LAST_TOKEN_FIELD, encodeToken(token + count - 1));
     return OK;
   });
   return token;
+}
+
+/** Returns the token that {@link newToken} would issue now. It is greater than all earlier tokens. */
+export function peekToken(system: Database): number {
+  return tokenAfter(contentAt(system, LAST_TOKEN_KEY, 'hash'), system.time);
+}
+
+function tokenAfter(kept: Pick<Content, 'get'> | null, time: number): number {
+  const last = kept?.get(LAST_TOKEN_FIELD);
+  const next = last === undefined ? 1 : decodeToken(textOf(last)) + 1;
+  return Math.max(next, Math.min(time * 1_000, MAX_TIME_TOKEN));
 }

@@ -1,6 +1,6 @@
 import { awaitNextPart } from '@smalti/core/internal';
 import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
-import type { JobView } from '@smalti/keyspace/wire';
+import { createdAt, type JobView } from '@smalti/keyspace/wire';
 import type { JobsChanged } from '@smalti/node/view';
 import { nextTurn } from '@smalti/platform-node/internal';
 import { queueView, storedJobs } from '../../listings/listings.ts';
@@ -21,6 +21,19 @@ export const STATES_OF_ACTION = {
 } as const;
 
 export type ChangeableState = (typeof STATES_OF_ACTION)[JobAction][number];
+
+/** These bounds confine a change to the jobs that an earlier listing has counted. Null sets no bound. */
+export interface JobBounds {
+  /** Only jobs that precede this stored id are changed. */
+  readonly before: string | null;
+  /** At most this many jobs are changed. */
+  readonly limit: number | null;
+}
+
+/** Returns true if the job was put before the job `id`. A dead job must also have died by then. */
+function precedes(job: JobView, id: string): boolean {
+  return job.id < id && (job.state !== 'dead' || (job.at ?? 0) <= createdAt(id));
+}
 
 export function cancelCommand(name: string, id: string) {
   return { op: 'canceljob', name, by: 'id', id, running: true } as const;
@@ -62,16 +75,21 @@ export class JobChanges {
    * Changes the jobs that are in a given state. It changes at most as many as were in that state at the
    * start, because producers may keep adding jobs.
    */
-  async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
+  async byState(
+    state: ChangeableState,
+    { before, limit }: JobBounds,
+    shouldStop: () => boolean,
+  ): Promise<JobsChanged> {
     const name = this.#queueName;
-    const total = queueView(this.#machine, name)[state];
+    const total = Math.min(queueView(this.#machine, name)[state], limit ?? Number.POSITIVE_INFINITY);
     for (let after: string | null = ''; after !== null && this.changed < total; ) {
       if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
       const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
-      const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
+      const page = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
+      const jobs = page.jobs.filter((job) => before === null || precedes(job, before));
       // A long series of empty pages must not block the event loop.
       await (jobs.length === 0 ? nextTurn() : this.#applyAction(jobs));
-      after = next;
+      after = page.next;
     }
     return { changed: this.changed, done: true };
   }
@@ -79,9 +97,10 @@ export class JobChanges {
   /**
    * Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep
    * adding jobs.
+   * @param start spares the jobs from this stored id on, unless it is null.
    */
-  async drain(shouldStop: () => boolean): Promise<JobsChanged> {
-    for (let before: string | null = null; ; ) {
+  async drain(start: string | null, shouldStop: () => boolean): Promise<JobsChanged> {
+    for (let before = start; ; ) {
       const result = await this.#executeAndCount({ op: 'drainjobs', name: this.#queueName, before });
       const next: KvResult | undefined = result.kind === 'results' ? result.results[1] : undefined;
       before = next?.kind === 'value' ? next.value : null;

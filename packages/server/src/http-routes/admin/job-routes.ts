@@ -19,16 +19,23 @@ import { awaitGroup, handleOf } from '../../http-requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
 import {
   notFoundText,
+  parseBefore,
   parseJobIds,
   parseName,
   parsePauseMs,
   parseState,
 } from '../../http-requests/job-parameters.ts';
-import { parseTimeout } from '../../http-requests/parameters.ts';
+import { parseTimeout, wholeNumber } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import { queueView } from '../../listings/listings.ts';
 import type { AdminRoute } from './admin-route.ts';
-import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
+import {
+  cancelCommand,
+  type JobAction,
+  type JobBounds,
+  JobChanges,
+  STATES_OF_ACTION,
+} from './job-changes.ts';
 
 /** A POST route that changes queues, jobs or schedules. */
 interface JobRoute extends Pick<AdminRoute, 'path' | 'parameters' | 'answer'> {
@@ -78,11 +85,11 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/queues/drain',
-    parameters: ['queue'],
+    parameters: ['queue', 'before'],
     answer:
-      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
+      'Deletes the waiting and delayed jobs of `?queue=NAME`, or those [before an id](dashboard.md#changes) with `&before=ID`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare(context, service) {
-      const name = parseName(context, 'queue');
+      const [name, before] = [parseName(context, 'queue'), parseBefore(context)];
       const [changes, shouldStop] = [
         createJobChanges(context, service, name, 'delete'),
         stopCondition(context),
@@ -91,7 +98,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
         detail: () => `drain queue ${percentEncoded(name)} (${formatJobCount(changes.changed)})`,
         run() {
           checkQueueExists(service, name);
-          return changes.drain(shouldStop);
+          return changes.drain(before, shouldStop);
         },
       };
     },
@@ -110,20 +117,20 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/jobs/retry',
-    parameters: ['queue', 'id', 'state'],
+    parameters: ['queue', 'id', 'state', 'before', 'limit'],
     answer:
-      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`, which [`&before=ID` and `&limit=N`](dashboard.md#changes) can bound. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare: (context, service) => planJobChange(context, service, 'retry'),
   },
   {
     path: '/admin/jobs/delete',
-    parameters: ['queue', 'id', 'state'],
+    parameters: ['queue', 'id', 'state', 'before', 'limit'],
     answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'delete'),
   },
   {
     path: '/admin/jobs/cancel',
-    parameters: ['queue', 'id', 'state'],
+    parameters: ['queue', 'id', 'state', 'before', 'limit'],
     answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'cancel'),
   },
@@ -230,6 +237,9 @@ function planJobChange(context: Context<HttpEnv>, service: KvService, action: Jo
   const state = parseState(context, STATES_OF_ACTION[action]);
   if ((ids === null) === (state === null))
     throw badRequest('select the jobs with either id=ID,ID or state=STATE');
+  const bounds = parseBounds(context);
+  if (ids !== null && (bounds.before !== null || bounds.limit !== null))
+    throw badRequest('the parameters before and limit apply only to state=STATE: omit them with id=ID,ID');
   const [changes, shouldStop] = [createJobChanges(context, service, name, action), stopCondition(context)];
   const selection = state ?? ids?.map(formatJobId).join(', ');
   return {
@@ -240,9 +250,16 @@ function planJobChange(context: Context<HttpEnv>, service: KvService, action: Jo
       // The selection may be empty, and the request must not look like a success at a version that cannot
       // cancel.
       if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
-      return state === null ? changes.byId(ids ?? []) : changes.byState(state, shouldStop);
+      return state === null ? changes.byId(ids ?? []) : changes.byState(state, bounds, shouldStop);
     },
   };
+}
+
+function parseBounds(context: Context<HttpEnv>): JobBounds {
+  const text = context.req.query('limit');
+  const limit =
+    text === undefined ? null : wholeNumber('limit', text, Number.MAX_SAFE_INTEGER, 'the number of jobs');
+  return { before: parseBefore(context), limit };
 }
 
 function createJobChanges(
