@@ -25,11 +25,12 @@ export class TestBrowser implements AsyncDisposable {
     this.#browser = browser;
   }
 
-  static async open(): Promise<TestBrowser> {
+  /** @param flags further flags of Chromium. */
+  static async open(flags: readonly string[] = []): Promise<TestBrowser> {
     const executablePath = chromiumPath();
     // Tests in containers run as root, and Chromium has no sandbox for root.
     const options = {
-      args: ['--no-sandbox'],
+      args: ['--no-sandbox', ...flags],
       ...(executablePath === undefined ? {} : { executablePath }),
     };
     return new TestBrowser(await chromium.launch(options));

@@ -13,7 +13,7 @@ import type { DemoFault } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken, hasToken } from '../http-requests/admin-token.ts';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
-import { awaitGroup, checkWeakRead } from '../http-requests/group-handles.ts';
+import { awaitGroup, checkWeakRead, staleStateNotices } from '../http-requests/group-handles.ts';
 import { HttpError, notReady } from '../http-requests/http-error.ts';
 import { binaryParameter } from '../http-requests/parameters.ts';
 import { computeEtag } from '../http-requests/preconditions.ts';
@@ -67,7 +67,7 @@ export function dashboardRoutes(service: NodeService, token: string | null): Hon
     const indexes = stats.indexes.map((index) => toIndexReport(index, isOperator));
     const warnings = { taskHold: readTaskHold(service), unhandledTasks: readUnhandledTasks(service) };
     const facts = { ...stats, ...outline, indexes, ...warnings };
-    return sendJson(context, JSON.stringify({ time, online: service.online, ...facts }));
+    return sendJson(context, JSON.stringify({ time, notices: staleStateNotices(service), ...facts }));
   });
 
   app.post('/page/nodes/:node/:fault', (context) => {
@@ -99,7 +99,8 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService): void {
       after: binaryParameter(context, 'after'),
       type: isKeyType(type) ? type : null,
     };
-    return sendJson(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
+    const page = keyPage(service.machine, timeOf(service), question);
+    return sendJson(context, JSON.stringify({ ...page, notices: staleStateNotices(service) }));
   });
 
   app.get('/page/key', async (context) => {
@@ -110,7 +111,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService): void {
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
     const { value, size } = content;
     const etag = value?.length === size ? await computeEtag(value) : undefined;
-    return sendJson(context, JSON.stringify({ ...content, etag }));
+    return sendJson(context, JSON.stringify({ ...content, etag, notices: staleStateNotices(service) }));
   });
 }
 

@@ -11,7 +11,7 @@ import {
   toLatin1,
 } from '../../src/dashboard/browser/bytes.ts';
 import { bytes, duration, formatSyncAmount, milliseconds } from '../../src/dashboard/browser/format.ts';
-import { summarizeHealth } from '../../src/dashboard/browser/health.ts';
+import { logEndOf, summarizeHealth } from '../../src/dashboard/browser/health.ts';
 import { describeLatency, mergeEvents, WriteRates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
 
@@ -119,6 +119,34 @@ describe('the dashboard’s summary of a cluster', () => {
     expect(summarizeHealth(createView([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
       /^Only 1 of 3 voters/,
     );
+  });
+
+  it('counts a voter that responds, although it is offline without a leader', () => {
+    const offline = (id: string) => member(id, { online: false });
+    const more = (...members: MemberView[]) => summarizeHealth(createView(members)).more;
+    expect(more(offline('n1'), member('n2', null), member('n3', null))).toMatch(/^Only 1 of 3 voters/);
+    expect(more(offline('n1'), offline('n2'), member('n3', null))).toMatch(/^The voters are electing/);
+  });
+
+  it('knows no position of a node that has never answered the leader', () => {
+    const dead = member('n2', null);
+    const endAt = (match: number) => {
+      const followers = [{ id: 'n2', incarnation: 'ab', match, heardMs: null }];
+      return logEndOf(createView([member('n1', { followers }), dead]), dead);
+    };
+    expect([endAt(0), endAt(70)]).toEqual([null, 70]);
+  });
+
+  it('measures no writes on a node that is cut off, and does not count its catch-up', () => {
+    const rates = new WriteRates(9);
+    const see = (time: number, applied: number, online: boolean) => {
+      rates.addSample(createView([member('n1', { applied, online })], { time }));
+      return [rates.isKnown, rates.newest];
+    };
+    see(0, 0, true);
+    expect(see(1_000, 10, false)).toEqual([false, null]);
+    expect(see(2_000, 9_000, true)).toEqual([true, null]);
+    expect(see(3_000, 9_020, true)).toEqual([true, 20]);
   });
 
   it('raises no alarm for an observer that is gone', () => {

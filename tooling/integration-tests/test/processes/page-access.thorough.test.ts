@@ -48,7 +48,7 @@ describe('the dashboard of a node with TLS and a password', needs('chromium'), (
     const dashboard = new DashboardDriver(page);
     await dashboard.waitForText('The only node is healthy');
     await dashboard.press('Unlock changes');
-    expect(await dashboard.submitRefused('Unlock', { Token: 'another-token' })).toMatch(/ is wrong/);
+    expect(await dashboard.submitRefused('Unlock', { Token: 'another-token' })).toMatch(/^Wrong token/);
     await dashboard.press('Unlock changes');
     await dashboard.submitDialog('Unlock', { Token: TOKEN });
     await dashboard.press('Take a checkpoint');

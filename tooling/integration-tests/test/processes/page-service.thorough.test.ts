@@ -183,15 +183,15 @@ it('an operator finds tasks without a handler, and retries and cancels those of 
   expect(await page.locator('img').count()).toBe(0);
   expect(await axeViolations(page)).toEqual([]);
   await click('Retry all');
-  await texts('#question-title').toEqual(['Retry all failed tasks of "mail" whose keys start with "a/"?']);
+  await texts('#question-title').toEqual(['Retry 2 failed tasks of "mail" with the key prefix "a/"?']);
   await click('Retry the tasks');
-  await texts('#tasks-changed').toEqual(['Retried 2 tasks.']);
+  await texts('#status').toEqual(['Retried 2 tasks.']);
 
   await find('escalate', '');
   await texts('#tasks .key').toEqual(['timer/1', 'timer/2']);
   await click('Cancel all');
   await click('Cancel the tasks');
-  await texts('#tasks-changed').toEqual(['Cancelled 2 tasks.']);
+  await texts('#status').toEqual(['Cancelled 2 tasks.']);
   await texts('#unhandled-tasks:visible').toEqual([]);
 
   await find('', '');

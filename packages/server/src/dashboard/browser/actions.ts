@@ -1,19 +1,9 @@
 import type { ClusterView, DemoFault, MemberView } from '@smalti/node/view';
-import { type DialogSpec, openDialog } from './confirm-dialog.ts';
+import { type Action, dialogAction, directAction } from './action-bar.ts';
+import type { DialogSpec } from './confirm-dialog.ts';
 import type { NodeCondition } from './health.ts';
-import { fetchJson, type RequestOptions } from './requests.ts';
+import { sendChange } from './requests.ts';
 
-/** An action and the label of its button. */
-export interface Action {
-  readonly label: string;
-  act(): void;
-}
-
-/** The timeout of an admin request. It is longer than the node's own timeout. */
-export const CHANGE_TIMEOUT_MS = 12_000;
-/** A bulk action on jobs or tasks stops after this long, and the dialog offers to continue. */
-export const BULK_TIMEOUT_MS = 30_000;
-export const TIMEOUT_MARGIN_MS = 5_000;
 /**
  * The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last
  * resort.
@@ -47,36 +37,34 @@ export function nodeActions(
   const actions: Action[] = [];
   const { id, role } = member;
   if (role === 'voter' && condition === 'follower')
-    actions.push(dialogAction('Make leader', transferDialog(id)));
+    actions.push(dialogAction(transferDialog(id), 'Make leader'));
   if (view.rehearsal?.nodes.some((node) => node.id === id)) {
     if (condition === 'killed' || condition === 'paused' || condition === 'cut off') {
-      actions.push({ label: 'Heal', act: () => void injectFault(id, 'heal') });
+      actions.push(directAction('Heal', () => injectFault(id, 'heal')));
     } else
       for (const [fault, label, text] of FAULTS)
-        actions.push(dialogAction(label, faultDialog(view, id, fault, label, text, left)));
+        actions.push(dialogAction(faultDialog(view, id, fault, label, text, left), label));
   }
-  if (role !== 'blank' && view.members.length > 1) actions.push(dialogAction('Remove', removeDialog(id)));
+  if (role !== 'blank' && view.members.length > 1) actions.push(dialogAction(removeDialog(id), 'Remove'));
   return actions;
 }
 
 /** Returns the actions for the whole cluster. */
 export function clusterActions(view: ClusterView): Action[] {
   const actions = [
-    dialogAction('Take a checkpoint', CHECKPOINT_DIALOG),
-    dialogAction('Add a node', addDialog(view)),
+    dialogAction(CHECKPOINT_DIALOG, 'Take a checkpoint'),
+    dialogAction(addDialog(view), 'Add a node'),
   ];
   if (view.rehearsal === null || view.machine !== undefined) return actions;
   const { writes } = view.rehearsal;
-  const act = (): void => void fetchJson(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
-  return [{ label: writes ? 'Stop writing' : 'Write continuously', act }, ...actions];
+  const act = () => sendChange(`page/writes/${writes ? 'off' : 'on'}`).then(() => '');
+  return [directAction(writes ? 'Stop writing' : 'Write continuously', act), ...actions];
 }
 
-function dialogAction(label: string, asked: DialogSpec): Action {
-  return { label, act: () => openDialog(asked) };
-}
-
-function injectFault(id: string, fault: DemoFault): Promise<unknown> {
-  return fetchJson(`page/nodes/${encodeURIComponent(id)}/${fault}`, { method: 'POST' });
+/** Resolves without a report, because the node's row shows the result. */
+async function injectFault(id: string, fault: DemoFault): Promise<string> {
+  await sendChange(`page/nodes/${encodeURIComponent(id)}/${fault}`);
+  return '';
 }
 
 function faultDialog(
@@ -95,6 +83,7 @@ function faultDialog(
     act: async () => {
       await injectFault(id, fault);
       if (leaves) left();
+      return '';
     },
   };
 }
@@ -104,7 +93,7 @@ function transferDialog(id: string): DialogSpec {
     title: `Make ${id} the leader?`,
     text: 'Leadership is transferred. Commands that arrive during the transfer wait briefly.',
     confirmLabel: 'Transfer',
-    act: () => sendChange(`admin/transfer?to=${encodeURIComponent(id)}`, { method: 'POST' }),
+    act: () => sendChange(`admin/transfer?to=${encodeURIComponent(id)}`).then(() => `Made ${id} the leader.`),
   };
 }
 
@@ -113,7 +102,10 @@ function removeDialog(id: string): DialogSpec {
     title: `Remove ${id}?`,
     text: 'The node leaves the group and shuts down. To come back, it must join with an empty directory.',
     confirmLabel: `Remove ${id}`,
-    act: () => sendChange(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }),
+    act: () =>
+      sendChange(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }).then(
+        () => `Removed ${id}.`,
+      ),
   };
 }
 
@@ -129,9 +121,11 @@ function addDialog({ strangers }: ClusterView): DialogSpec {
       { label: 'Address for peers', kind: 'line', hint: '10.0.0.4:9001', isOptional: true },
       { label: 'Incarnation, if the node is not connected', kind: 'line', isOptional: true },
     ],
-    act: ([id = '', address = '', incarnation = '']) => {
+    act: async (values) => {
+      const [id, address, incarnation] = values.map((value) => value.trim());
       const given = Object.entries({ id, address, incarnation }).filter(([, value]) => value !== '');
-      return sendChange('admin/members', { method: 'POST', body: JSON.stringify(Object.fromEntries(given)) });
+      await sendChange('admin/members', { body: JSON.stringify(Object.fromEntries(given)) });
+      return `Added ${id}.`;
     },
   };
 }
@@ -140,10 +134,8 @@ const CHECKPOINT_DIALOG: DialogSpec = {
   title: 'Take a checkpoint?',
   text: 'The nodes write a snapshot of the whole state now, and agree on its hash. Older log entries can then be compacted.',
   confirmLabel: 'Take checkpoint',
-  act: () =>
-    sendChange('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_TIMEOUT_MS }),
+  act: async () => {
+    await sendChange('admin/checkpoint?timeout=60000', { timeoutMs: CHECKPOINT_TIMEOUT_MS });
+    return 'Took a checkpoint.';
+  },
 };
-
-export async function sendChange(path: string, asked: RequestOptions): Promise<void> {
-  await fetchJson(path, { timeoutMs: CHANGE_TIMEOUT_MS, ...asked });
-}

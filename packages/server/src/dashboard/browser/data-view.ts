@@ -1,51 +1,59 @@
-import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
-import type { Action } from './actions.ts';
+/** The keys are at `#data/PREFIX/TYPE`. A further segment selects the key that is open. */
+import type { EntryView, KeyContent, KeyPage, KeySummary, Listing } from '@smalti/node/view';
+import { type Action, dialogAction, runOnce, showActions } from './action-bar.ts';
+import { currentAddress, encode, rewriteAddress } from './address.ts';
 import {
   decodeText,
   formatJson,
   formatName,
   hexDump,
   percentEncode,
+  shownName,
   toEditableText,
-  toLatin1,
 } from './bytes.ts';
-import { openDialog } from './confirm-dialog.ts';
 import { button, byId, make, setText } from './dom.ts';
+import { FilterForm } from './filter-form.ts';
 import { bytes, count, duration } from './format.ts';
-import { showActions } from './node-row.ts';
-import { fetchJson, knownToken } from './requests.ts';
+import { type Page, reload, showNotices } from './page-loader.ts';
+import { fetchJson, RequestError, sendChange } from './requests.ts';
 
-const searchForm = byId<HTMLFormElement>('search');
+/** The position of the open key among the segments of the address. */
+const KEY_SEGMENT = 3;
+
+const filterForm = new FilterForm('search', ['prefix', 'type']);
 const keys = byId('keys');
-const moreKeysButton = byId<HTMLButtonElement>('more-keys');
-const moreEntriesButton = byId<HTMLButtonElement>('more-entries');
-/** The cursors for loading the next page of keys and the next page of entries. */
-let nextCursors: { keys: string | null; entries: string | null } = { keys: null, entries: null };
-let shownKey: string | null = null;
+/** These reads end when another key is opened. */
+let keyReads = new AbortController();
 
-searchForm.addEventListener('submit', (event) => {
-  event.preventDefault();
-  void showKeys();
-});
-moreKeysButton.addEventListener('click', () => void loadMoreKeys(nextCursors.keys));
-moreEntriesButton.addEventListener('click', () => {
-  if (shownKey !== null) void loadMoreEntries(shownKey, nextCursors.entries);
-});
-
-/** Reloads the key list from the start, with the current search fields. */
-export async function showKeys(): Promise<void> {
+export function openData(segments: readonly string[]): Page {
+  const { prefix, type } = filterForm.open(['data'], segments);
+  const path = `page/keys?prefix=${encode(prefix)}&type=${type}`;
   keys.replaceChildren();
-  await loadMoreKeys(null);
+  clearContent();
+  async function load(signal: AbortSignal): Promise<void> {
+    await Promise.all([loadKeys(path, null, signal), loadOpenKey(signal)]);
+  }
+  return { name: 'data', isStatic: true, load };
 }
 
-async function loadMoreKeys(after: string | null): Promise<void> {
-  const fields = new FormData(searchForm);
-  const prefix = percentEncode(toLatin1(String(fields.get('prefix') ?? '')));
-  const rest = after === null ? '' : `&after=${percentEncode(after)}`;
-  const found = await fetchJson<KeyPage>(`page/keys?prefix=${prefix}&type=${fields.get('type')}${rest}`);
-  keys.append(...found.keys.map(renderKey));
-  nextCursors = { ...nextCursors, keys: found.next };
-  moreKeysButton.hidden = found.next === null;
+/** Reads from the node's local state, and shows the notice if that may be stale. */
+async function read<Answer>(path: string, signal: AbortSignal): Promise<Answer> {
+  const answer = await fetchJson<Answer & Pick<Listing, 'notices'>>(path, { signal });
+  showNotices(byId('data-view'), answer.notices);
+  return answer;
+}
+
+function offerMore(buttonId: string, next: string | null, load: () => Promise<void>): void {
+  const control = byId(buttonId);
+  control.hidden = next === null;
+  control.onclick = () => void runOnce(control, load);
+}
+
+async function loadKeys(path: string, after: string | null, signal: AbortSignal): Promise<void> {
+  const found = await read<KeyPage>(after === null ? path : `${path}&after=${percentEncode(after)}`, signal);
+  if (after === null) keys.replaceChildren();
+  keys.append(...found.keys.map((summary) => renderKey(summary, signal)));
+  offerMore('more-keys', found.next, () => loadKeys(path, found.next, signal));
   const none =
     keys.children.length === 0 ? (found.next === null ? ' No key matches.' : ' No key matches so far.') : '';
   setText(
@@ -54,9 +62,15 @@ async function loadMoreKeys(after: string | null): Promise<void> {
   );
 }
 
-function renderKey(summary: KeySummary): HTMLElement {
+function renderKey(summary: KeySummary, signal: AbortSignal): HTMLElement {
   const { key, type } = summary;
-  const open = button('', () => void showContent(key));
+  async function openKey(): Promise<void> {
+    selectKey(key);
+    byId('content-title').focus();
+    // If the key is gone, the list is out of date.
+    if (signal.aborted || !(await loadOpenKey(signal))) await reload();
+  }
+  const open = button('', () => void runOnce(open, openKey));
   open.append(
     make('span', { class: 'key' }, formatName(key)),
     make('span', { class: 'quiet' }, `${typeLabel(type)}, ${formatSize(summary)}`),
@@ -64,33 +78,58 @@ function renderKey(summary: KeySummary): HTMLElement {
   return make('li', {}, open);
 }
 
-async function showContent(key: string): Promise<void> {
-  shownKey = key;
-  byId('content-value').replaceChildren();
-  showActions(byId('content-actions'), [], '');
-  byId('content').hidden = false;
-  setText(byId('content-title'), formatName(key));
-  const content = await loadMoreEntries(key, null);
-  if (shownKey !== key) return;
-  byId('content-title').focus();
-  showActions(byId('content-actions'), knownToken() === null ? [] : keyActions(content), formatName(key));
+function selectKey(key: string | null): void {
+  const [section, prefix = '', type = ''] = currentAddress().segments;
+  // A deletion can end after the user has gone to another page.
+  if (section !== 'data') return;
+  rewriteAddress([section, prefix, type, ...(key === null ? [] : [percentEncode(key)])]);
+  clearContent();
 }
 
-async function loadMoreEntries(key: string, from: string | null): Promise<KeyContent> {
-  const rest = from === null ? '' : `&from=${percentEncode(from)}`;
-  const content = await fetchJson<KeyContent>(`page/key?key=${percentEncode(key)}${rest}`);
-  // Another key was opened while this key was loading.
-  if (shownKey !== key) return content;
-  const { type, value, entries, expiresMs } = content;
+/** Leaves only the name of the key that the address selects. */
+function clearContent(): void {
+  const encodedName = currentAddress().segments[KEY_SEGMENT];
+  byId('content').hidden = encodedName === undefined;
+  setText(byId('content-title'), shownName({ encodedName: encodedName ?? '' }));
+  setText(byId('content-facts'), '');
+  showActions(byId('content-actions'), []);
+  byId('content-value').replaceChildren();
+  byId('more-entries').hidden = true;
+}
+
+/** Returns false if no key is open, or if it does not exist. */
+async function loadOpenKey(pageSignal: AbortSignal): Promise<boolean> {
+  keyReads.abort();
+  keyReads = new AbortController();
+  const encodedKey = currentAddress().segments[KEY_SEGMENT];
+  if (encodedKey === undefined) return false;
+  const signal = AbortSignal.any([pageSignal, keyReads.signal]);
+  try {
+    await loadEntries(`page/key?key=${encodedKey}`, null, signal);
+    return true;
+  } catch (error) {
+    if (signal.aborted) return true;
+    if (!(error instanceof RequestError && error.status === 404)) throw error;
+    clearContent();
+    setText(byId('content-facts'), 'This key does not exist. It may have been deleted, or have expired.');
+    return false;
+  }
+}
+
+async function loadEntries(path: string, from: string | null, signal: AbortSignal): Promise<void> {
+  const content = await read<KeyContent>(
+    from === null ? path : `${path}&from=${percentEncode(from)}`,
+    signal,
+  );
+  const { key, type, value, entries, expiresMs } = content;
   const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
   setText(byId('content-facts'), `${typeLabel(type)}, ${formatSize(content)}, ${expiry}`);
-  nextCursors = { ...nextCursors, entries: content.next };
-  moreEntriesButton.hidden = content.next === null;
+  showActions(byId('content-actions'), keyActions(content), formatName(key));
+  offerMore('more-entries', content.next, () => loadEntries(path, content.next, signal));
   const place = byId('content-value');
   if (value !== null) place.replaceChildren(renderValue(value, content.size));
   else if (from === null) place.replaceChildren(renderTable(content));
   else place.querySelector('tbody')?.append(...entries.map((entry) => renderRow(entry, type)));
-  return content;
 }
 
 /** Renders a string as JSON or text if it looks like one. A byte view is always available. */
@@ -143,7 +182,8 @@ function renderRow({ name, value, bytes: size, score }: EntryView, type: string)
   return make('tr', {}, ...texts.map((text) => make('td', {}, text)));
 }
 
-function keyActions({ key, type, value, size, expiresMs, etag }: KeyContent): Action[] {
+function keyActions(content: KeyContent): Action[] {
+  const { key, type, value, size, expiresMs, etag } = content;
   // Browsers resolve `.` and `..` in a path even when they are encoded, so the request would reach another
   // key.
   if (key === '.' || key === '..') return [];
@@ -155,12 +195,13 @@ function keyActions({ key, type, value, size, expiresMs, etag }: KeyContent): Ac
     text:
       type === 'string'
         ? 'The key and its value will be deleted on all nodes.'
-        : `All ${count(size)} entries will be deleted on all nodes.`,
+        : `The key and its ${formatSize(content)} will be deleted on all nodes.`,
     confirmLabel: 'Delete key',
     act: async () => {
-      await fetchJson(path, { method: 'DELETE' });
-      byId('content').hidden = true;
-      await showKeys();
+      if (etag === undefined) await refuseIfGrown(content);
+      await sendChange(path, { method: 'DELETE', headers: etag === undefined ? {} : { 'if-match': etag } });
+      selectKey(null);
+      return `Deleted ${name}.`;
     },
   };
   const draft = toEditableText(text ?? '');
@@ -176,15 +217,22 @@ function keyActions({ key, type, value, size, expiresMs, etag }: KeyContent): Ac
     confirmLabel: 'Save',
     fields: [{ label: 'Value', kind: 'text', value: draft.text } as const],
     act: async ([given = '']: readonly string[]) => {
-      if (given !== draft.text) {
-        const body = new TextEncoder().encode(draft.restore(given));
-        await fetchJson(path, { method: 'PUT', body, headers: { 'if-match': etag ?? '' } });
-      }
-      await showContent(key);
+      if (given === draft.text) return '';
+      const body = new TextEncoder().encode(draft.restore(given));
+      await sendChange(path, { method: 'PUT', body, headers: { 'if-match': etag ?? '' } });
+      return `Saved ${name}.`;
     },
   };
-  const actions = [{ label: 'Delete', act: () => openDialog(remove) }];
-  return text === null ? actions : [{ label: 'Change', act: () => openDialog(write) }, ...actions];
+  return [...(text === null ? [] : [dialogAction(write, 'Change')]), dialogAction(remove, 'Delete')];
+}
+
+/** Only a whole string has an ETag, so other values are compared by their type and size. */
+async function refuseIfGrown({ key, type, size }: KeySummary): Promise<void> {
+  const now = await fetchJson<KeyContent>(`page/key?key=${percentEncode(key)}`);
+  if (now.type !== type || now.size > size)
+    throw new Error(
+      `The key is now a ${typeLabel(now.type)} of ${formatSize(now)}, so it was not deleted. Open the key again.`,
+    );
 }
 
 function typeLabel(type: string): string {

@@ -38,3 +38,17 @@ export function setChildren(parent: Element, children: readonly Element[]): void
     if (parent.children[at] !== child) parent.insertBefore(child, parent.children[at] ?? null);
   }
 }
+
+/**
+ * Moves the focus to the first candidate with visible content, if the element that had it was removed or
+ * hidden.
+ */
+export function rescueFocus(candidates: readonly HTMLElement[], options: FocusOptions = {}): void {
+  const isVisible = (element: Element): boolean =>
+    element !== document.body && element.checkVisibility({ visibilityProperty: true });
+  if (isVisible(document.activeElement ?? document.body)) return;
+  const target = candidates.find((each) => each.hasChildNodes() && isVisible(each));
+  // An element that cannot have the focus reports -1, and accepts the focus once that is set.
+  if (target?.tabIndex === -1) target.tabIndex = -1;
+  target?.focus(options);
+}

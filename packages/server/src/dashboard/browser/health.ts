@@ -46,6 +46,16 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   return report.role === 'leader' ? 'leader' : 'follower';
 }
 
+/**
+ * Returns the end of a node's log, or null if it is unknown. For a node that does not respond, it is the
+ * leader's match index, which is 0 until the node has answered that leader.
+ */
+export function logEndOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
+  if (report !== null) return Math.max(report.log.last, report.applied);
+  const known = members.flatMap(({ report }) => report?.followers ?? []);
+  return known.find((each) => each.id === id && each.incarnation === incarnation)?.match || null;
+}
+
 export function summarizeHealth(view: ClusterView): Summary {
   const conditions = view.members.map((member) => [member, conditionOf(view, member)] as const);
   const are = (...wanted: readonly NodeCondition[]): string[] =>
@@ -58,7 +68,9 @@ export function summarizeHealth(view: ClusterView): Summary {
     return { isWell: false, title: `${view.by} is cut off from the others`, more };
   }
   const [leader] = conditions.filter(([, condition]) => condition === 'leader');
-  const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
+  // Without a leader, all nodes are offline, and those that respond are ready to vote.
+  const absent = ['unreachable', 'killed', 'paused', 'cut off'] as const;
+  const missing = leader === undefined ? are(...absent) : are('offline', ...absent);
   const stalled = are('stalled');
   if (stalled.length > 0) return stallSummary(view, stalled, missing);
   if (leader === undefined) return leaderlessSummary(view, missing);
@@ -134,7 +146,7 @@ function leaderlessSummary({ members }: ClusterView, missing: readonly string[])
   const needed = Math.floor(voters.length / 2) + 1;
   const more =
     there < needed
-      ? `Only ${there} of ${voters.length} voters are up, and a quorum needs ${needed}. Writes fail until more voters return.`
+      ? `Only ${there} of ${voters.length} voters can be reached, and a quorum needs ${needed}. Writes fail until more voters return.`
       : 'The voters are electing a leader, which takes a second or two.';
   return { isWell: false, title: 'No leader', more };
 }

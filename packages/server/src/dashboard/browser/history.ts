@@ -32,6 +32,8 @@ interface Sample {
 export class WriteRates {
   /** The newest rate of log entries. Many writes can share one entry. */
   entriesPerSecond = 0;
+  /** False if no node of the newest sample is online. The rates then start again. */
+  isKnown = true;
   readonly #maxSamples: number;
   readonly #rates: number[] = [];
   #lastSample: Sample | null = null;
@@ -54,6 +56,13 @@ export class WriteRates {
     const last = this.#lastSample;
     if (last !== null && time <= last.time) return;
     const reports = members.flatMap(({ report }) => report ?? []);
+    // The cluster may be writing while all nodes in view are cut off from it.
+    this.isKnown = reports.some(({ online }) => online);
+    if (!this.isKnown) {
+      this.#lastSample = null;
+      this.#rates.length = 0;
+      return;
+    }
     const applied = Math.max(last?.applied ?? 0, ...reports.map((report) => report.applied));
     this.#lastSample = { time, applied, reports };
     if (last === null) return;

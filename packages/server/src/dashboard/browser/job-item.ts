@@ -1,9 +1,8 @@
 import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
-import type { Action } from './actions.ts';
+import { type Action, showActions } from './action-bar.ts';
 import { formatJson, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
 import { bytes, dateTime, pluralize, relativeTime } from './format.ts';
-import { showActions } from './node-row.ts';
 
 /** One job in a list: a summary line that expands to show the job's data, its error and its actions. */
 export class JobItem {

@@ -2,6 +2,7 @@
 import type {
   BatchListing,
   BatchSummary,
+  Listing,
   LockListing,
   LockSummary,
   QueueListing,
@@ -14,6 +15,7 @@ import { byId, setText } from './dom.ts';
 import { bytes, count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';
 import { currentRate, sampleThroughput } from './history.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
+import type { Page } from './page-loader.ts';
 import { Pager } from './pager.ts';
 import { formatPause, formatWorkers, queueLink } from './queue-facts.ts';
 import { outcomeCell } from './schedule-item.ts';
@@ -163,65 +165,87 @@ function holdersCell({ holders, holderCount }: LockSummary): Cell {
   return { text: note || pluralize(holderCount, 'holder'), detail: lines.join('\n') };
 }
 
-export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) => {
-  listingTime = page.time;
-  sampleThroughput(page.queues, listingTime);
-  queueTable.show(page.queues);
-  const sum = (state: 'waiting' | 'running' | 'dead'): string =>
-    `${count(page.queues.reduce((total, queue) => total + queue[state], 0))} ${state}`;
-  setText(
-    byId('queues-state'),
-    page.queues.length === 0
-      ? 'There are no queues. A queue appears here when a program puts a job into it.'
-      : `${pluralize(page.queues.length, 'queue')}${queuePager.isPaged ? ' on this page' : ''}. Jobs: ${sum('waiting')}, ${sum('running')}, ${sum('dead')}.`,
-  );
-});
+const queuePager = new Pager<QueueListing>('queues-view');
+const attentionPager = new Pager<QueueListing>('attention');
+const batchPager = new Pager<BatchListing>('batches-view');
+const schedulePager = new Pager<ScheduleListing>('schedules-view');
+const lockPager = new Pager<LockListing>('locks-view');
 
-export const attentionPager: Pager<QueueListing> = new Pager('attention', (page) => {
-  listingTime = page.time;
-  attentionTable.show(page.queues);
-  byId('attention').hidden = page.queues.length === 0 && !attentionPager.isPaged;
-  setText(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
-});
-
-/**
- * Shows why the queues on the first page are unknown, because an absent list would mean that there are none.
- */
-export function showAttentionFailure(error: Error): void {
-  attentionTable.show([]);
-  byId('attention').hidden = false;
-  setText(byId('attention-state'), `The queues are unknown. ${error.message}`);
+/** Returns a page that loads the listing at `/NAME`, and shows the text that `show` returns above it. */
+function listPage<Shown extends Listing>(
+  name: string,
+  pager: Pager<Shown>,
+  query: string,
+  show: (listing: Shown) => string,
+): Page {
+  async function load(signal: AbortSignal): Promise<void> {
+    const listing = await pager.load(`${name}?${query}`, signal);
+    listingTime = listing.time;
+    setText(byId(`${name}-state`), show(listing));
+  }
+  return { name, load };
 }
 
-export const batchPager = new Pager<BatchListing>('batches-view', (page) => {
-  listingTime = page.time;
-  batchTable.show(page.batches);
-  setText(
-    byId('batches-state'),
-    page.batches.length === 0
+export function openQueues(): Page {
+  return listPage('queues', queuePager, '', ({ queues, time }) => {
+    sampleThroughput(queues, time);
+    queueTable.show(queues);
+    const sum = (state: 'waiting' | 'running' | 'dead'): string =>
+      `${count(queues.reduce((total, queue) => total + queue[state], 0))} ${state}`;
+    return queues.length === 0 && !queuePager.isPaged
+      ? 'There are no queues. A queue appears here when a program puts a job into it.'
+      : `${pluralize(queues.length, 'queue')}${queuePager.isPaged ? ' on this page' : ''}. Jobs: ${sum('waiting')}, ${sum('running')}, ${sum('dead')}.`;
+  });
+}
+
+/**
+ * Loads the queues of the cluster page. A failure is shown, because an absent list means that there are none.
+ */
+export async function loadProblemQueues(signal: AbortSignal): Promise<void> {
+  try {
+    const { queues, time } = await attentionPager.load('queues/attention?', signal);
+    listingTime = time;
+    attentionTable.show(queues);
+    byId('attention').hidden = queues.length === 0 && !attentionPager.isPaged;
+    setText(byId('attention-state'), queues.length > 0 ? '' : 'This page has no such queue.');
+  } catch (error) {
+    if (signal.aborted) return;
+    attentionTable.show([]);
+    byId('attention').hidden = false;
+    setText(byId('attention-state'), `The queues are unknown. ${(error as Error).message}`);
+  }
+}
+
+/** Removes the queues of an earlier visit, because the cluster page does not wait for the current ones. */
+export function clearProblemQueues(): void {
+  attentionTable.show([]);
+  setText(byId('attention-state'), '');
+}
+
+/** @param query selects one run of a batch, or is empty. */
+export function openBatches(query: string): Page {
+  return listPage('batches', batchPager, query, ({ batches }) => {
+    batchTable.show(batches);
+    return batches.length === 0
       ? 'No batch was found. A batch appears when a program puts a job into it, and is removed about an hour after its last job.'
-      : 'Held jobs wait until the batch has no unfinished member. A failed member is dead or was cancelled.',
-  );
-});
+      : 'Held jobs wait until the batch has no unfinished member. A failed member is dead or was cancelled.';
+  });
+}
 
-export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
-  listingTime = page.time;
-  scheduleTable.show(page.schedules);
-  setText(
-    byId('schedules-state'),
-    page.schedules.length === 0
+export function openSchedules(): Page {
+  return listPage('schedules', schedulePager, '', ({ schedules }) => {
+    scheduleTable.show(schedules);
+    return schedules.length === 0
       ? "There are no declared schedules. One appears here when a program calls schedule(). Stored schedules are on their queue's page."
-      : "Each occurrence becomes a job in the schedule's queue. Stored schedules are on their queue's page. Times are in this browser's time zone.",
-  );
-});
+      : "Each occurrence becomes a job in the schedule's queue. Stored schedules are on their queue's page. Times are in this browser's time zone.";
+  });
+}
 
-export const lockPager = new Pager<LockListing>('locks-view', (page) => {
-  listingTime = page.time;
-  lockTable.show(page.locks);
-  setText(
-    byId('locks-state'),
-    page.locks.length === 0
+export function openLocks(): Page {
+  return listPage('locks', lockPager, '', ({ locks }) => {
+    lockTable.show(locks);
+    return locks.length === 0
       ? 'No locks are held, and no process is waiting for one.'
-      : 'The locks, semaphores and elections that are held or awaited. A holder is named by its note option.',
-  );
-});
+      : 'The locks, semaphores and elections that are held or awaited. A holder is named by its note option.';
+  });
+}

@@ -1,9 +1,9 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
-import { type Action, nodeActions } from './actions.ts';
-import { button, make, setChildren, setText } from './dom.ts';
-import { bytes, count, duration, formatSyncAmount, list, milliseconds } from './format.ts';
-import { conditionOf, type NodeCondition } from './health.ts';
-import { knownToken } from './requests.ts';
+import { showActions } from './action-bar.ts';
+import { nodeActions } from './actions.ts';
+import { make, setText } from './dom.ts';
+import { bytes, count, duration, formatSyncAmount, list, milliseconds, pluralize } from './format.ts';
+import { conditionOf, logEndOf, type NodeCondition } from './health.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const MAX_HIDDEN_LAG_ENTRIES = 50;
@@ -111,18 +111,18 @@ export class NodeRow {
     );
     this.#troubleLine.hidden = report?.trouble == null;
     setText(this.#troubleLine, report?.trouble ?? '');
-    showActions(this.#actionBar, knownToken() === null ? [] : nodeActions(view, member, condition, left), id);
+    showActions(this.#actionBar, nodeActions(view, member, condition, left), id);
   }
 
   #showLog(end: number | null, lacks: number): void {
     // The scale is logarithmic, so that a lag of a hundred entries is visible and one of ten million fits.
-    const gap = lacks === 0 ? 0 : Math.min(0.8, Math.log10(lacks) / 9);
+    const gap = end === null ? 1 : lacks === 0 ? 0 : Math.min(0.8, Math.log10(lacks) / 9);
     this.#logFill.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
     const grown = this.#lastLogEnd === null || end === null ? 0 : Math.max(0, end - this.#lastLogEnd);
     this.#lastLogEnd = end;
     this.#scrolledPixels += Math.min(MAX_PIXELS_PER_SECOND, Math.round(12 * Math.log2(1 + grown)));
     this.#logFill.style.backgroundPositionX = `${-this.#scrolledPixels}px`;
-    setText(this.#positionLabel, end === null ? '' : `entry ${count(end)}`);
+    setText(this.#positionLabel, end === null ? 'position unknown' : `entry ${count(end)}`);
   }
 
   #showCatchUp(id: string, session: CatchUpReport | null): void {
@@ -137,35 +137,6 @@ export class NodeRow {
   }
 }
 
-/**
- * Renders action buttons. They are replaced only if their labels change, because a button may have the focus.
- */
-export function showActions(place: HTMLElement, actions: readonly Action[], about: string): void {
-  const words = [about, ...actions.map(({ label }) => label)].join('|');
-  const acts = new Map(actions.map(({ label, act }) => [label, act]));
-  currentHandlers.set(place, acts);
-  if (place.dataset.words === words) return;
-  place.dataset.words = words;
-  const act = (label: string) => (): void => currentHandlers.get(place)?.get(label)?.();
-  setChildren(
-    place,
-    actions.map(({ label }) => button(label, act(label), { 'aria-label': `${label} ${about}`.trim() })),
-  );
-}
-
-/** The current handlers of each container's buttons, from the newest view. */
-const currentHandlers = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
-
-/**
- * Returns the end of a node's log. For a node that does not respond, returns the match index that the leader
- * has for the node.
- */
-function logEndOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
-  if (report !== null) return Math.max(report.log.last, report.applied);
-  const known = members.flatMap(({ report }) => report?.followers ?? []);
-  return known.find((each) => each.id === id && each.incarnation === incarnation)?.match ?? null;
-}
-
 function describeNode(
   view: ClusterView,
   { id, incarnation, report }: MemberView,
@@ -173,8 +144,10 @@ function describeNode(
 ): string[] {
   if (report === null) {
     const known = view.members.flatMap((member) => member.report?.followers ?? []);
-    const heardMs = known.find((each) => each.id === id && each.incarnation === incarnation)?.heardMs ?? null;
-    return heardMs === null ? [] : [`no contact for ${duration(heardMs)}`];
+    const { heardMs = null, match } =
+      known.find((each) => each.id === id && each.incarnation === incarnation) ?? {};
+    // A leader that has never had an answer counts from its election.
+    return heardMs === null ? [] : [`no contact for ${match ? '' : 'at least '}${duration(heardMs)}`];
   }
   const { ledMs, keys } = report;
   const leader = view.members.find((member) => member.report?.role === 'leader')?.report;
@@ -185,7 +158,7 @@ function describeNode(
       : away === undefined
         ? []
         : [`${milliseconds(away)} ms from the leader`];
-  return [...first, ...(view.machine === undefined ? [`${count(keys)} keys`] : [])];
+  return [...first, ...(view.machine === undefined ? [pluralize(keys, 'key')] : [])];
 }
 
 function formatProgress(session: CatchUpReport): string {

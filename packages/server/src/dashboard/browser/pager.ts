@@ -1,14 +1,21 @@
 import type { Listing } from '@smalti/node/view';
+import { currentAddress, goTo } from './address.ts';
 import { button, byId, make, setText } from './dom.ts';
+import { showNotices, untilLoaded } from './page-loader.ts';
 import { fetchJson } from './requests.ts';
 
-/** Loads the current page of a listing, and provides the buttons for the previous and the next page. */
+/**
+ * The node adds this notice for a queue that stores nothing, because a typed name may be wrong. In the
+ * dashboard, it is the normal state after a drain.
+ */
+const EMPTY_QUEUE_NOTICE = /^queue .* not found: /s;
+
+/** Loads the page of a listing that the address selects, and has the buttons for the adjacent pages. */
 export class Pager<Page extends Listing> {
   readonly #view: HTMLElement;
-  readonly #showPage: (page: Page) => void;
-  readonly #previousButton = button('Previous', () => this.#goToPage(this.#cursors.slice(0, -1)));
-  readonly #nextButton = button('Next', () => this.#goToPage([...this.#cursors, this.#nextCursor ?? '']));
-  readonly #pageLabel = make('span', { class: 'quiet' });
+  readonly #previousButton = button('Previous', () => this.#turn('previous'));
+  readonly #nextButton = button('Next', () => this.#turn('next'));
+  readonly #pageLabel = make('span', { class: 'quiet', role: 'status' });
   readonly #element = make(
     'p',
     { class: 'actions pager', hidden: '' },
@@ -16,60 +23,55 @@ export class Pager<Page extends Listing> {
     this.#pageLabel,
     this.#nextButton,
   );
-  #path = '';
-  /** The cursors that lead to the current page. */
-  #cursors: readonly string[] = [];
-  #nextCursor: string | null = null;
-  #lastRequestId = 0;
+  /** The cursor after the last loaded page, and the fragment of that page's URL. */
+  #next: { readonly cursor: string | null; readonly hash: string } | null = null;
+  #turns = Promise.resolve();
 
   /**
    * @param viewId the id of an element in `index.html`. The element must have a `.notices` child, and
    * receives the buttons.
    */
-  constructor(viewId: string, show: (page: Page) => void) {
+  constructor(viewId: string) {
     this.#view = byId(viewId);
-    this.#showPage = show;
     this.#view.append(this.#element);
   }
 
-  /** True if the listing has more than one page. */
+  /** True if the loaded listing has more than one page. */
   get isPaged(): boolean {
-    return this.#cursors.length > 0 || this.#nextCursor !== null;
+    return !this.#element.hidden;
   }
 
-  /**
-   * Loads and shows the current page.
-   * @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the first
-   * page.
-   */
-  async load(path = this.#path): Promise<void> {
-    if (path !== this.#path) this.#cursors = [];
-    this.#path = path;
-    const after = this.#cursors.at(-1);
-    const request = ++this.#lastRequestId;
-    const page = await fetchJson<Page>(after === undefined ? path : `${path}after=${after}`);
-    // A later request supersedes this one.
-    if (request !== this.#lastRequestId) return;
-    this.#nextCursor = page.next;
-    this.#previousButton.disabled = after === undefined;
-    this.#nextButton.disabled = page.next === null;
-    this.#element.hidden = !this.isPaged;
-    setText(this.#pageLabel, `Page ${this.#cursors.length + 1}`);
-    setText(this.#view.querySelector('.notices') as Element, page.notices.join(' '));
-    this.#showPage(page);
+  /** @param path ends with `?` or `&`. */
+  async load(path: string, signal: AbortSignal): Promise<Page> {
+    const { cursors } = currentAddress();
+    const after = cursors.at(-1);
+    // Unlike `disabled`, this keeps the keyboard's focus on the button.
+    this.#previousButton.ariaDisabled = String(after === undefined);
+    setText(this.#pageLabel, `Page ${cursors.length + 1}`);
+    if (after !== undefined) this.#element.hidden = false;
+    const page = await fetchJson<Page>(after === undefined ? path : `${path}after=${after}`, { signal });
+    this.#next = { cursor: page.next, hash: location.hash };
+    this.#nextButton.ariaDisabled = String(page.next === null);
+    this.#element.hidden = after === undefined && page.next === null;
+    showNotices(
+      this.#view,
+      page.notices.filter((notice) => !EMPTY_QUEUE_NOTICE.test(notice)),
+    );
+    return page;
   }
 
-  /** Shows why the listing has no page. The next load starts at the first page. */
-  showFailure(message: string): void {
-    this.#cursors = [];
-    this.#element.hidden = true;
-    setText(this.#view.querySelector('.notices') as Element, message);
-  }
-
-  #goToPage(cursors: readonly string[]): void {
-    this.#cursors = cursors;
-    // A second click before the page has arrived must not add the same cursor again.
-    this.#nextButton.disabled = true;
-    void this.load().then(() => scrollTo(0, 0));
+  /** A turn to the next page waits for the current one, which has the cursor. */
+  #turn(direction: 'previous' | 'next'): void {
+    const path = currentAddress().segments.join('/');
+    this.#turns = this.#turns.then(async () => {
+      if (direction === 'next' && this.#next?.hash !== location.hash) await untilLoaded();
+      const { segments, cursors } = currentAddress();
+      const next = this.#next?.hash === location.hash ? this.#next.cursor : null;
+      if (segments.join('/') !== path) return;
+      if (direction === 'next' && next !== null) goTo(segments, [...cursors, next]);
+      else if (direction === 'previous' && cursors.length > 0) goTo(segments, cursors.slice(0, -1));
+      else return;
+      scrollTo(0, 0);
+    });
   }
 }

@@ -19,8 +19,8 @@ export function showTraffic(view: ClusterView): number {
   rates.addSample(view);
   const { all, newest } = rates;
   drawBars(byId('bars'), all, SHOWN_SECONDS, 'Writes');
-  setText(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
-  setText(byId('latency'), describeLatency(view, all));
+  setText(byId('rate'), !rates.isKnown ? 'unknown' : newest === null ? '…' : `${count(newest)} per second`);
+  setText(byId('latency'), rates.isKnown ? describeLatency(view, all) : 'No node in reach has a leader.');
   return rates.entriesPerSecond;
 }
 

@@ -6,155 +6,182 @@ import type {
   QueueSummary,
   StoredScheduleSummary,
 } from '@smalti/node/view';
-import { type Action, BULK_TIMEOUT_MS, TIMEOUT_MARGIN_MS } from './actions.ts';
+import { type Action, dialogAction, directAction } from './action-bar.ts';
+import { goTo } from './address.ts';
 import { shownName } from './bytes.ts';
-import { type DialogSpec, openDialog } from './confirm-dialog.ts';
 import { pluralize } from './format.ts';
-import { fetchJson, knownToken } from './requests.ts';
+import { sendBulkChange, sendChange } from './requests.ts';
 
-/**
- * Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has
- * unlocked changes.
- */
+const PAST_TENSES = { retry: 'Retried', delete: 'Deleted', cancel: 'Cancelled' };
+type JobVerb = keyof typeof PAST_TENSES;
+
+/** Builds the actions on a queue, its jobs and its schedules, as one listing has shown them. */
 export class QueueActions {
   readonly #queue: QueueSummary;
-  readonly #reload: () => Promise<void>;
+  /** This parameter spares the jobs that the listing has not counted. */
+  readonly #bound: string;
 
-  constructor(queue: QueueSummary, reload: () => Promise<void>) {
+  constructor(queue: QueueSummary, nextId?: string) {
     this.#queue = queue;
-    this.#reload = reload;
+    this.#bound = nextId === undefined ? '' : `before=${nextId}&`;
   }
 
   ofQueue(): Action[] {
-    if (knownToken() === null) return [];
-    const { paused, pausedUntil, waiting, delayed } = this.#queue;
+    const { paused, pausedUntil, waiting, delayed, bytes } = this.#queue;
+    if (bytes === 0) return [];
     const name = shownName(this.#queue);
-    const drained = 'All waiting and delayed jobs are deleted permanently. Running and dead jobs stay.';
+    const resume = () => this.#send('queues/resume').then(() => `Resumed ${name}.`);
     return [
-      ...(paused ? [{ label: 'Resume', act: () => void this.#sendChange('queues/resume') }] : []),
+      ...(paused ? [directAction('Resume', resume)] : []),
       ...(paused && pausedUntil == null ? [] : [this.#pauseAction()]),
-      ...(waiting + delayed === 0
-        ? []
-        : [this.#confirmed('Drain', `Drain ${name}?`, drained, 'queues/drain')]),
+      ...(waiting + delayed === 0 ? [] : [this.#drainAction()]),
       dialogAction({
         confirmLabel: 'Delete',
         title: `Delete the queue ${name}?`,
         text: 'All its jobs, results, limits and schedules are deleted permanently. Running jobs lose their leases. Programs that still use the queue create it again.',
         act: async () => {
-          await this.#sendChange('queues/delete');
-          location.hash = '#queues';
+          await this.#send('queues/delete');
+          goTo(['queues']);
+          return `Deleted the queue ${name}.`;
         },
       }),
     ];
   }
 
   ofAll(state: JobState, size: number): Action[] {
-    return size === 0
-      ? []
-      : this.#jobActions(state, pluralize(size, `${state} job`), `&state=${state}`, true);
+    if (size === 0) return [];
+    return jobActions(state, pluralize(size, `${state} job`), true, (verb) =>
+      this.#bulkChange(
+        `jobs/${verb}`,
+        PAST_TENSES[verb],
+        (changed) => `state=${state}&limit=${size - changed}&`,
+      ),
+    );
   }
 
   ofJob({ id, state, cancelling, after }: JobSummary): Action[] {
+    if (cancelling) return [];
     // A job that waits for a batch cannot be run early, so it has the actions of a waiting job.
     const actsAs = after && state === 'delayed' ? 'waiting' : state;
-    return cancelling ? [] : this.#jobActions(actsAs, `job ${id}`, `&id=${id}`, false);
+    return jobActions(actsAs, `job ${id}`, false, (verb) => async () => {
+      if ((await this.#send(`jobs/${verb}`, `&id=${id}`)) > 0) return `${PAST_TENSES[verb]} job ${id}.`;
+      throw new Error(
+        `The job has already ${verb === 'cancel' ? 'ended or been cancelled' : 'started or ended'}.`,
+      );
+    });
   }
 
   ofDeclaredSchedule(schedule: Named): Action[] {
-    return knownToken() === null ? [] : [this.#runNowAction(schedule, 'schedules')];
+    // A declared schedule is selected by its name alone.
+    return [runNowAction(schedule, () => sendChange(`admin/schedules/run?schedule=${schedule.encodedName}`))];
   }
 
   ofStoredSchedule(schedule: StoredScheduleSummary): Action[] {
-    if (knownToken() === null) return [];
-    const title = `Delete the schedule ${shownName(schedule)}?`;
-    const text = 'The schedule is deleted permanently, including its data. The jobs that it has added stay.';
+    const subject = `the schedule ${shownName(schedule)}`;
+    const send = (verb: string) =>
+      this.#send(`stored-schedules/${verb}`, `&schedule=${schedule.encodedName}`);
+    const confirmed = (label: 'Pause' | 'Resume' | 'Delete', text: string): Action =>
+      dialogAction({
+        title: `${label} ${subject}?`,
+        text,
+        confirmLabel: label,
+        act: () => send(label.toLowerCase()).then(() => `${label}d ${subject}.`),
+      });
     return [
-      this.#runNowAction(schedule, 'stored-schedules'),
-      this.#toggleScheduleAction(schedule),
-      this.#confirmed('Delete', title, text, 'stored-schedules/delete', `&schedule=${schedule.encodedName}`),
+      runNowAction(schedule, () => send('run')),
+      confirmed(
+        schedule.paused ? 'Resume' : 'Pause',
+        'A paused schedule adds no jobs, and does not make up for them when it is resumed.',
+      ),
+      confirmed(
+        'Delete',
+        'The schedule is deleted permanently, including its data. The jobs that it has added stay.',
+      ),
     ];
   }
 
-  #toggleScheduleAction(schedule: StoredScheduleSummary): Action {
-    const label = schedule.paused ? 'Resume' : 'Pause';
-    const title = `${label} the schedule ${shownName(schedule)}?`;
-    const text = 'A paused schedule adds no jobs, and does not make up for them when it is resumed.';
-    const path = `stored-schedules/${label.toLowerCase()}`;
-    return this.#confirmed(label, title, text, path, `&schedule=${schedule.encodedName}`);
-  }
-
-  #runNowAction(schedule: Named, kind: string): Action {
-    const text = 'A job is added now. The next occurrence stays as it is.';
-    const title = `Run ${shownName(schedule)} now?`;
-    return this.#confirmed('Run now', title, text, `${kind}/run`, `&schedule=${schedule.encodedName}`);
-  }
-
   #pauseAction(): Action {
+    const name = shownName(this.#queue);
     return dialogAction({
       confirmLabel: 'Pause',
-      title: `Pause ${shownName(this.#queue)}?`,
+      title: `Pause ${name}?`,
       text: 'Workers take no more jobs for the duration, or until you resume the queue. Running jobs finish, and new jobs are still accepted.',
       fields: [{ label: 'Duration (optional)', kind: 'line', hint: 'such as 15m or 2h', isOptional: true }],
       act: async ([given = '']) => {
-        if (given.trim() === '') await this.#sendChange('queues/pause');
-        else if ((await this.#sendChange('queues/pause-for', `&for=${encodeURIComponent(given)}`)) === 0)
+        if (given.trim() === '') await this.#send('queues/pause');
+        else if ((await this.#send('queues/pause-for', `&for=${encodeURIComponent(given.trim())}`)) === 0)
           throw new Error('The queue is already paused for longer. Resume it first to shorten the pause.');
+        return `Paused ${name}.`;
       },
     });
   }
 
-  #jobActions(state: JobState, subject: string, selection: string, isAll: boolean): Action[] {
-    if (knownToken() === null || state === 'completed' || state === 'cancelled') return [];
-    const [all, they] = isAll ? [' all', 'The jobs are'] : ['', 'The job is'];
-    if (state === 'running') {
-      const text = `${they} not run again. A handler's signal aborts, but a handler that ignores it goes on, and may still complete its job.`;
-      // The dialog's own button is named Cancel.
-      const confirmLabel = isAll ? 'Cancel the jobs' : 'Cancel the job';
-      const act = async (): Promise<void> => void (await this.#sendChange('jobs/cancel', selection));
-      return [dialogAction({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
-    }
-    const deleted = `${they} deleted permanently, including the data.`;
-    const remove = this.#confirmed(`Delete${all}`, `Delete ${subject}?`, deleted, 'jobs/delete', selection);
-    if (state === 'waiting') return [remove];
-    const label = state === 'dead' ? `Retry${all}` : `Run${all} now`;
-    const title = state === 'dead' ? `Retry ${subject}?` : `Run ${subject} now?`;
-    const moved = 'The jobs are moved to the waiting jobs, except those that must wait for a batch.';
-    const retry = isAll
-      ? this.#confirmed(label, title, moved, 'jobs/retry', selection)
-      : { label, act: () => void this.#sendChange('jobs/retry', selection) };
-    return [retry, remove];
+  #drainAction(): Action {
+    const { waiting, delayed } = this.#queue;
+    return dialogAction({
+      confirmLabel: 'Drain',
+      title: `Drain ${shownName(this.#queue)}?`,
+      text: `This deletes ${pluralize(waiting, 'waiting job')} and ${pluralize(delayed, 'delayed job')} permanently. Running and dead jobs stay, and so do jobs that are put from now on.`,
+      act: this.#bulkChange('queues/drain', 'Deleted', () => ''),
+    });
   }
 
-  #confirmed(confirmLabel: string, title: string, text: string, path: string, selection = ''): Action {
-    return dialogAction({
-      title,
-      text,
-      confirmLabel,
-      act: async () => void (await this.#sendChange(path, selection)),
-    });
+  /**
+   * Returns a change of many jobs, whose next call continues after a timeout.
+   * @param select returns the parameters for the jobs that are left once some have been changed.
+   */
+  #bulkChange(path: string, pastTense: string, select: (changed: number) => string): () => Promise<string> {
+    let total = 0;
+    return async () => {
+      const url = `admin/${path}?queue=${this.#queue.encodedName}&${this.#bound}${select(total)}`;
+      const { changed, done } = await sendBulkChange<JobsChanged>(url);
+      total += changed;
+      if (done) return `${pastTense} ${pluralize(total, 'job')}.`;
+      throw new Error(`The request timed out after ${pluralize(total, 'job')}. Confirm again to continue.`);
+    };
   }
 
   /** Returns the number of jobs or settings that have changed. */
-  async #sendChange(path: string, selection = ''): Promise<number> {
-    // A declared schedule is selected by its name alone.
-    const queue = path.startsWith('schedules/') ? '' : `&queue=${this.#queue.encodedName}`;
-    const url = `admin/${path}?timeout=${BULK_TIMEOUT_MS}${queue}${selection}`;
-    const { changed, done } = await fetchJson<JobsChanged>(url, {
-      method: 'POST',
-      timeoutMs: BULK_TIMEOUT_MS + TIMEOUT_MARGIN_MS,
-    });
-    // A failed reload must not invite the user to repeat a change that was made. The next poll reports it.
-    await this.#reload().catch(() => {});
-    if (!done)
-      throw new Error(`The request timed out after ${pluralize(changed, 'job')}. Confirm again to continue.`);
-    if (changed === 0 && selection.startsWith('&id='))
-      throw new Error(
-        `The job has already ${path === 'jobs/cancel' ? 'ended or been cancelled' : 'started or ended'}.`,
-      );
-    return changed;
+  async #send(path: string, selection = ''): Promise<number> {
+    return (await sendChange<JobsChanged>(`admin/${path}?queue=${this.#queue.encodedName}${selection}`))
+      .changed;
   }
 }
 
-function dialogAction(asked: DialogSpec, label = asked.confirmLabel): Action {
-  return { label, act: () => openDialog(asked) };
+function jobActions(
+  state: JobState,
+  subject: string,
+  isAll: boolean,
+  change: (verb: JobVerb) => () => Promise<string>,
+): Action[] {
+  if (state === 'completed' || state === 'cancelled') return [];
+  const [all, they] = isAll ? [' all', 'The jobs are'] : ['', 'The job is'];
+  if (state === 'running') {
+    const text = `${they} not run again. A handler's signal aborts, but a handler that ignores it goes on, and may still complete its job.`;
+    // The dialog's own button is named Cancel.
+    const confirmLabel = isAll ? 'Cancel the jobs' : 'Cancel the job';
+    const act = change('cancel');
+    return [dialogAction({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
+  }
+  const remove = dialogAction({
+    title: `Delete ${subject}?`,
+    text: `${they} deleted permanently, including the data.`,
+    confirmLabel: `Delete${all}`,
+    act: change('delete'),
+  });
+  if (state === 'waiting') return [remove];
+  const label = state === 'dead' ? `Retry${all}` : `Run${all} now`;
+  if (!isAll) return [directAction(label, change('retry')), remove];
+  const title = state === 'dead' ? `Retry ${subject}?` : `Run ${subject} now?`;
+  const text = 'The jobs are moved to the waiting jobs, except those that must wait for a batch.';
+  return [dialogAction({ title, text, confirmLabel: label, act: change('retry') }), remove];
+}
+
+function runNowAction(schedule: Named, send: () => Promise<unknown>): Action {
+  return dialogAction({
+    title: `Run ${shownName(schedule)} now?`,
+    text: 'A job is added now. The next occurrence stays as it is.',
+    confirmLabel: 'Run now',
+    act: () => send().then(() => `Added a job for ${shownName(schedule)}.`),
+  });
 }

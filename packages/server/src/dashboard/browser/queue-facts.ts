@@ -42,6 +42,7 @@ function limitFacts(limits: QueueLimitsView): Record<keyof QueueLimitsView, unkn
 
 export function describeQueue(queue: QueueSummary, now: number): string[] {
   const { oldestWaitingAt, pausedUntil } = queue;
+  if (queue.bytes === 0) return ['The queue is empty, and is not listed until a program puts a job into it.'];
   return [
     oldestWaitingAt === null
       ? 'No job is waiting'

@@ -1,11 +1,13 @@
 /** The page of one queue, at `#queues/NAME/STATE`, and of one job, at `#queues/NAME/ID`. */
 import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
+import { showActions } from './action-bar.ts';
+import { currentAddress, goTo } from './address.ts';
 import { shownName } from './bytes.ts';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { count, perSecond, pluralize } from './format.ts';
 import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './history.ts';
 import { JobItem } from './job-item.ts';
-import { showActions } from './node-row.ts';
+import type { Page } from './page-loader.ts';
 import { Pager } from './pager.ts';
 import { drawBars } from './panels.ts';
 import { QueueActions } from './queue-actions.ts';
@@ -24,12 +26,7 @@ const JOB_ID_PATTERN = /^\d{1,16}-\d{1,10}$/;
 
 const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
-const pager = new Pager<JobListing>('queue-view', showQueue);
-/**
- * The encoded name of the queue, and the selection: either the job state that is listed, or the id of the
- * single job that is shown.
- */
-let target = { name: '', selection: '' };
+const pager = new Pager<JobListing>('queue-view');
 let jobItems = new Map<string, JobItem>();
 const scheduleItem = new ScheduleItem(null);
 byId('declared-schedule').append(scheduleItem.element);
@@ -37,29 +34,28 @@ byId('declared-schedule').append(scheduleItem.element);
 byId('find-job').addEventListener('submit', (event) => {
   event.preventDefault();
   const input = byId<HTMLInputElement>('job-id');
-  location.hash = queueLink({ encodedName: target.name }, input.value.trim());
+  goTo([...currentAddress().segments.slice(0, 2), input.value.trim()]);
   input.value = '';
 });
 
-/** Loads the page for the queue name and the selection in the URL. */
-export async function loadQueue(name: string, given: string): Promise<void> {
+/** @param given either the job state that is listed, or the id of the single job that is shown. */
+export function openQueue(encodedName: string, given: string): Page {
   const isJob = JOB_ID_PATTERN.test(given);
   const selection = isJob ? given : (STATES.find((state) => state === given) ?? 'waiting');
-  if (name !== target.name || selection !== target.selection) {
-    // The buttons of the previous page must not act while the new page loads.
-    jobItems.clear();
-    byId('jobs').replaceChildren();
-    byId('queue-schedule').hidden = true;
-    for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');
-  }
-  target = { name, selection };
-  await pager.load(`jobs?queue=${name}&${isJob ? 'id' : 'state'}=${selection}&`);
+  setText(byId('queue-title'), shownName({ encodedName }));
+  byId('queue-paused').hidden = true;
+  showActions(byId('queue-actions'), []);
+  showTabs(encodedName, selection, null);
+  jobItems.clear();
+  byId('jobs').replaceChildren();
+  const path = `jobs?queue=${encodedName}&${isJob ? 'id' : 'state'}=${selection}&`;
+  return { name: 'queue', load: async (signal) => showQueue(await pager.load(path, signal), selection) };
 }
 
-function showQueue({ queue, jobs, schedule, time, next }: JobListing): void {
-  const state = STATES.find((each) => each === target.selection);
-  const actions = new QueueActions(queue, () => pager.load());
-  setText(byId('queue-title'), shownName(queue));
+function showQueue(listing: JobListing, selection: string): void {
+  const { queue, jobs, schedule, time, next, nextId } = listing;
+  const state = STATES.find((each) => each === selection);
+  const actions = new QueueActions(queue, nextId);
   byId('queue-paused').hidden = !queue.paused;
   setText(byId('queue-facts'), describeQueue(queue, time).join(' · '));
   showActions(byId('queue-actions'), actions.ofQueue(), 'queue');
@@ -70,17 +66,10 @@ function showQueue({ queue, jobs, schedule, time, next }: JobListing): void {
   byId('queue-schedule').hidden = schedule == null;
   if (schedule != null) scheduleItem.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
-  for (const [each, tab] of tabs) {
-    const size = jobCountIn(queue, each);
-    setText(tab, `${each.charAt(0).toUpperCase()}${each.slice(1)}${size === null ? '' : ` ${count(size)}`}`);
-    tab.href = queueLink(queue, each);
-    tab.ariaCurrent = each === state ? 'page' : null;
-    tab.classList.toggle('problem', each === 'dead' && queue.dead > 0);
-  }
+  showTabs(queue.encodedName, selection, queue);
   showActions(
     byId('jobs-actions'),
     state === undefined ? [] : actions.ofAll(state, jobCountIn(queue, state) ?? 0),
-    '',
   );
   jobItems = new Map(
     jobs.map((job) => {
@@ -93,7 +82,21 @@ function showQueue({ queue, jobs, schedule, time, next }: JobListing): void {
     byId('jobs'),
     [...jobItems.values()].map(({ element }) => element),
   );
-  setText(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(state, next));
+  setText(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(selection, next));
+}
+
+/** @param queue null until it has been loaded. */
+function showTabs(encodedName: string, selection: string, queue: QueueSummary | null): void {
+  for (const [state, tab] of tabs) {
+    const size = queue && jobCountIn(queue, state);
+    setText(
+      tab,
+      `${state.charAt(0).toUpperCase()}${state.slice(1)}${size === null ? '' : ` ${count(size)}`}`,
+    );
+    tab.href = queueLink({ encodedName }, state);
+    tab.ariaCurrent = state === selection ? 'page' : null;
+    tab.classList.toggle('problem', state === 'dead' && Boolean(size));
+  }
 }
 
 /** Returns null for the states whose jobs are not counted. */
@@ -113,8 +116,9 @@ function showThroughput(queue: QueueSummary, time: number): void {
   );
 }
 
-function whyEmpty(state: JobState | undefined, next: string | null): string {
-  if (state === undefined) return `Job ${target.selection} was not found. It may have completed.`;
+function whyEmpty(selection: string, next: string | null): string {
+  const state = STATES.find((each) => each === selection);
+  if (state === undefined) return `Job ${selection} was not found. It may have completed.`;
   if (next !== null) return `This page has no ${state} jobs. The next one may have some.`;
   const kept =
     state === 'completed' || state === 'cancelled' ? ' Only jobs with the option keepResultMs are kept.' : '';

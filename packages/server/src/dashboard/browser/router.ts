@@ -1,65 +1,63 @@
 import type { ClusterView } from '@smalti/node/view';
-import { showKeys } from './data-view.ts';
+import { currentAddress } from './address.ts';
+import { lastClusterView, loadClusterView, openCluster } from './cluster-view.ts';
+import { openData } from './data-view.ts';
 import { byId } from './dom.ts';
-import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
-import { loadQueue } from './queue-view.ts';
-import { loadRows } from './rows-view.ts';
-import { loadService } from './service-view.ts';
-import { loadStoredSchedules } from './stored-schedules-view.ts';
-import { loadTasks, showTaskWarnings } from './tasks-view.ts';
-
-/** A page of the dashboard. */
-export interface Route {
-  /** The page is the element `#NAME-view`. */
-  readonly name: string;
-  /** Loads the page's data again; absent for a page that does not poll by itself. */
-  readonly poll?: () => Promise<void>;
-}
+import { openBatches, openLocks, openQueues, openSchedules } from './list-views.ts';
+import { type Page, showPage } from './page-loader.ts';
+import { openQueue } from './queue-view.ts';
+import { openRows } from './rows-view.ts';
+import { openService } from './service-view.ts';
+import { openStoredSchedules } from './stored-schedules-view.ts';
+import { openTasks, showTaskWarnings } from './tasks-view.ts';
 
 /**
- * Shows the page that the URL selects, and returns it. The state machine decides which pages exist besides
- * the cluster page.
+ * The cluster is loaded first, whatever the address is, because its state machine decides which pages exist.
  */
-export function showCurrentRoute({ machine, isService = false }: ClusterView): Route {
+const FIRST_PAGE: Page = { name: 'cluster', load: (signal) => loadClusterView(signal).then(showCurrentPage) };
+
+/** Opens the page that the address selects. */
+export function showCurrentPage(): void {
+  const view = lastClusterView();
+  showPage(view === null ? FIRST_PAGE : openAddress(view));
+}
+
+function openAddress({ machine, isService = false }: ClusterView): Page {
   const exists = (name: string): boolean =>
     name === 'service' ? isService : name === 'cluster' || machine === undefined;
-  const [section = '', ...rest] = location.hash.slice(1).split('/');
-  const found = resolveRoute(exists(section) ? section : '', rest);
+  const [section = '', ...rest] = currentAddress().segments;
+  const page = openPage(exists(section) ? section : '', rest);
   byId('views').hidden = machine !== undefined && !isService;
-  for (const main of document.querySelectorAll('main')) main.hidden = main !== byId(`${found.name}-view`);
-  const current = found.name === 'cluster' ? '#cluster' : `#${section}`;
+  const current = page.name === 'cluster' ? '#cluster' : `#${section}`;
   for (const link of byId('views').querySelectorAll('a')) {
     link.hidden = !exists(link.hash.slice(1));
     link.ariaCurrent = link.hash === current ? 'page' : null;
+    // The cluster page replaces this title with the cluster's health.
+    if (link.hash === current) document.title = `${link.textContent} – Smalti`;
   }
   // The rows do not poll the warnings about tasks, so their banners would go out of date.
-  if (found.name === 'rows') showTaskWarnings({});
-  if (found.name === 'data') void showKeys();
-  return found;
+  if (page.name === 'rows') showTaskWarnings({});
+  return page;
 }
 
-function resolveRoute(name: string, [subject, ...rest]: readonly string[]): Route {
-  const [selection = '', index = ''] = rest;
-  switch (name) {
+function openPage(section: string, segments: readonly string[]): Page {
+  const [subject, ...rest] = segments;
+  const [selection = ''] = rest;
+  switch (section) {
     case 'queues':
-      if (subject === undefined) return { name, poll: () => queuePager.load('queues?') };
-      return { name: 'queue', poll: () => loadQueue(subject, selection) };
+      return subject === undefined ? openQueues() : openQueue(subject, selection);
     case 'batches':
-      if (subject === undefined) return { name, poll: () => batchPager.load('batches?') };
-      return { name, poll: () => batchPager.load(`batches?batch=${subject}&run=${selection || 0}&`) };
+      return openBatches(subject === undefined ? '' : `batch=${subject}&run=${selection || 0}&`);
     case 'schedules':
-      if (subject !== undefined)
-        return { name: 'stored', poll: () => loadStoredSchedules(subject, selection) };
-      return { name, poll: () => schedulePager.load('schedules?') };
+      return subject === undefined ? openSchedules() : openStoredSchedules(subject, selection);
     case 'locks':
-      return { name, poll: () => lockPager.load('locks?') };
+      return openLocks();
     case 'service':
-      if (subject === 'rows') return { name: subject, poll: () => loadRows(selection, index) };
-      if (subject === 'tasks') return { name: subject, poll: () => loadTasks(rest) };
-      return { name, poll: loadService };
+      if (subject === 'rows') return openRows(rest);
+      return subject === 'tasks' ? openTasks(rest) : openService();
     case 'data':
-      return { name };
+      return openData(segments);
     default:
-      return { name: 'cluster' };
+      return openCluster();
   }
 }

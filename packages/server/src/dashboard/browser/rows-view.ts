@@ -1,13 +1,17 @@
 /**
  * The rows of a service's map are at `#service/rows/MAP`, or at `#service/rows/MAP/INDEX` in an index's
- * order.
+ * order. The filter follows in further segments.
  */
 import type { IndexReport, RowListing } from '@smalti/node/view';
-import { formatName, percentEncode, shownName, toLatin1 } from './bytes.ts';
+import { currentAddress, encode, goTo } from './address.ts';
+import { formatName, shownName, toLatin1 } from './bytes.ts';
 import { button, byId, make, setChildren, setText } from './dom.ts';
+import { FilterForm } from './filter-form.ts';
 import { count } from './format.ts';
+import { isLocked } from './lock.ts';
+import { type Page, showNotices } from './page-loader.ts';
 import { Pager } from './pager.ts';
-import { fetchJson, knownToken } from './requests.ts';
+import { fetchJson } from './requests.ts';
 
 /** A browser takes seconds to lay out a much longer text. */
 const MAX_VALUE_CHARACTERS = 100_000;
@@ -66,36 +70,14 @@ class RowTable {
 }
 
 const indexSelect = byId<HTMLSelectElement>('row-index');
-const prefixInput = byId<HTMLInputElement>('row-prefix');
-const whereInput = byId<HTMLInputElement>('row-where');
-const reverseInput = byId<HTMLInputElement>('row-reverse');
+const filterForm = new FilterForm('find-rows', ['prefix', 'where', 'reverse']);
 const table = new RowTable(byId('rows'));
-const pager = new Pager<RowListing>('rows-list', ({ rows }) => {
-  table.show(rows, shownFields);
-  byId('no-rows').hidden = rows.length > 0;
-});
-
-/** The map and the index are percent-encoded. `filter` has the parameters of the submitted form. */
-let target = { map: '', index: '', filter: '' };
-let shownFields: readonly string[] = [];
+const pager = new Pager<RowListing>('rows-list');
 let shownChoices = '';
 
 indexSelect.addEventListener('change', () => {
-  location.hash = `service/rows/${target.map}/${indexSelect.value}`;
+  goTo([...currentAddress().segments.slice(0, 3), indexSelect.value]);
 });
-
-byId('find-rows').addEventListener('submit', (event) => {
-  event.preventDefault();
-  const where = whereInput.value.trim() === '' ? '' : `where=${encode(whereInput.value)}&`;
-  target.filter =
-    target.index === '' ? `prefix=${encode(prefixInput.value)}&` : `${where}reverse=${reverseInput.checked}&`;
-  // The next poll reports a failure.
-  void loadRows(target.map, target.index).catch(() => {});
-});
-
-export function encode(text: string): string {
-  return percentEncode(toLatin1(text));
-}
 
 export function mapLink(map: string): string {
   return `#service/rows/${encode(map)}`;
@@ -116,29 +98,39 @@ function selectorOf(
   return name === undefined && isHidden ? undefined : encode(name ?? fields.join());
 }
 
-export async function loadRows(map: string, index: string): Promise<void> {
-  const isLocked = knownToken() === null;
-  if (map !== target.map || index !== target.index || isLocked) {
-    target = { map, index, filter: '' };
-    prefixInput.value = '';
-    whereInput.value = '';
-    reverseInput.checked = false;
-    table.show([]);
-  }
+/** @param segments the percent-encoded map and index, and then the filter. */
+export function openRows([map = '', index = '', ...segments]: readonly string[]): Page {
+  const { prefix, where, reverse } = filterForm.open(['service', 'rows', map, index], segments);
+  const path =
+    index === ''
+      ? `admin/rows?map=${map}&prefix=${encode(prefix)}&`
+      : `admin/indexes/rows?map=${map}&index=${index}&${where && `where=${encode(where)}&`}reverse=${reverse !== ''}&`;
   const name = shownName({ encodedName: map });
   setText(byId('rows-title'), `Rows of ${name}`);
-  byId('rows-locked').hidden = !isLocked;
-  byId('rows-list').hidden = isLocked;
-  if (isLocked) return;
-  const asked = target;
-  const { indexes } = await fetchJson<{ indexes: readonly IndexReport[] }>('page/service');
-  if (asked !== target) return;
-  showChoices(indexes.filter((each) => shownName({ encodedName: encode(each.map) }) === name));
-  const path = index === '' ? `admin/rows?map=${map}` : `admin/indexes/rows?map=${map}&index=${index}`;
-  await pager.load(`${path}&${target.filter}`).catch(showRefusal);
+  byId('row-prefix').hidden = index !== '';
+  for (const id of ['row-where', 'row-direction']) byId(id).hidden = index === '';
+  table.show([]);
+  async function load(signal: AbortSignal): Promise<void> {
+    byId('rows-locked').hidden = !isLocked();
+    byId('rows-list').hidden = isLocked();
+    if (isLocked()) return table.show([]);
+    const service = await fetchJson<Pick<RowListing, 'notices'> & { indexes: readonly IndexReport[] }>(
+      'page/service',
+      { signal },
+    );
+    // A node that has no leader cannot read rows, and these notices name that cause.
+    if (service.notices.length > 0) showNotices(byId('rows-list'), service.notices);
+    const indexes = service.indexes.filter((each) => shownName({ encodedName: encode(each.map) }) === name);
+    const fields = showChoices(indexes, index);
+    const { rows } = await pager.load(path, signal);
+    table.show(rows, fields);
+    byId('no-rows').hidden = rows.length > 0;
+  }
+  return { name: 'rows', load };
 }
 
-function showChoices(indexes: readonly IndexReport[]): void {
+/** Offers the orders of a map, and returns the fields of the selected index. */
+function showChoices(indexes: readonly IndexReport[], selected: string): readonly string[] {
   const choices = indexes.flatMap((index) => {
     const [value, fields] = [selectorOf(index, indexes), index.fields.join(', ')];
     const label = index.names.length === 0 ? fields : `${index.names.join(', ')} (${fields})`;
@@ -149,22 +141,9 @@ function showChoices(indexes: readonly IndexReport[]): void {
     const options = [{ value: '', label: 'key' }, ...choices];
     indexSelect.replaceChildren(...options.map(({ value, label }) => make('option', { value }, label)));
   }
-  if (indexSelect.value !== target.index) indexSelect.value = target.index;
-  shownFields = choices.find(({ value }) => value === target.index)?.fields ?? [];
-  byId('row-order').hidden = choices.length === 0 && target.index === '';
-  prefixInput.hidden = target.index !== '';
-  for (const id of ['row-where', 'row-direction']) byId(id).hidden = target.index === '';
-}
-
-/**
- * Replaces the rows with the node's reason, because they would look like the answer to the refused request.
- */
-function showRefusal(error: Error): void {
-  const { code = '' } = (error.cause ?? {}) as { readonly code?: string };
-  if (!['BAD_REQUEST', 'BAD_OPTION', 'REJECTED', 'NOT_FOUND'].includes(code)) throw error;
-  table.show([]);
-  byId('no-rows').hidden = true;
-  pager.showFailure(error.message);
+  if (indexSelect.value !== selected) indexSelect.value = selected;
+  byId('row-order').hidden = choices.length === 0 && selected === '';
+  return choices.find(({ value }) => value === selected)?.fields ?? [];
 }
 
 /** Formats a row's value or a call's result. */
@@ -173,6 +152,11 @@ export function formatValue(value: unknown): string {
   const more = text.length - MAX_VALUE_CHARACTERS;
   if (more <= 0) return text;
   return `${text.slice(0, MAX_VALUE_CHARACTERS)}\n… and ${count(more)} more characters, which the command line prints`;
+}
+
+/** Returns true for an absent value, and for the tag of `undefined`. */
+export function isUndefined(value: unknown): boolean {
+  return value === undefined || JSON.stringify(value) === '{"$undefined":true}';
 }
 
 /** Returns null unless the value is an object with fields. A tag, as of a date, has one key with one `$`. */

@@ -1,11 +1,10 @@
 import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/node/view';
-import type { Action } from './actions.ts';
+import { type Action, showActions } from './action-bar.ts';
 import { shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
 import { count, dateTime, relativeTime } from './format.ts';
 import { excerptBlock } from './job-item.ts';
 import { type Cell, LiveTable } from './live-table.ts';
-import { showActions } from './node-row.ts';
 import { queueLink } from './queue-facts.ts';
 
 /** `encodedName` identifies the row in its table. */

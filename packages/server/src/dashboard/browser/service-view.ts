@@ -4,13 +4,15 @@
  */
 import type { ServiceStats } from '@smalti/core/internal';
 import type { IndexReport, ServiceOutline, TaskListing } from '@smalti/node/view';
-import { CHANGE_TIMEOUT_MS } from './actions.ts';
-import { openDialog } from './confirm-dialog.ts';
+import { confirmChange, runOnce } from './action-bar.ts';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { count, pluralize, relativeTime } from './format.ts';
 import { type Column, LiveTable } from './live-table.ts';
-import { fetchJson, knownToken } from './requests.ts';
-import { formatValue, indexLink, mapLink } from './rows-view.ts';
+import { isLocked, onLockChange } from './lock.ts';
+import { type Page, showNotices } from './page-loader.ts';
+import { askCluster, fetchJson, sendChange } from './requests.ts';
+import { formatValue, indexLink, isUndefined, mapLink } from './rows-view.ts';
+import { WAITING_TEXT } from './status-line.ts';
 import { showTaskWarnings } from './tasks-view.ts';
 
 type Row<List extends 'calls' | 'maps' | 'scheduled' | 'failedTasks'> = ServiceStats[List][number] & {
@@ -93,17 +95,19 @@ const failedTable = new LiveTable<Row<'failedTasks'>>(byId('service-failed'), [
   countColumn('Attempts', ({ attempts }) => attempts),
 ]);
 
-export async function loadService(): Promise<void> {
+export function openService(): Page {
+  return { name: 'service', load: loadService };
+}
+
+async function loadService(signal: AbortSignal): Promise<void> {
   const service = await fetchJson<
     Omit<ServiceStats, 'indexes' | 'unhandledTasks'> &
-      Pick<TaskListing, 'taskHold' | 'unhandledTasks'> &
+      Pick<TaskListing, 'taskHold' | 'unhandledTasks' | 'time' | 'notices'> &
       Partial<ServiceOutline> & {
         readonly indexes: readonly IndexReport[];
-        readonly time: number;
-        readonly online: boolean;
       }
-  >('page/service');
-  const { time, online, calls, maps, scheduled, failedTasks, liveQueries } = service;
+  >('page/service', { signal });
+  const { time, notices, calls, maps, scheduled, failedTasks, liveQueries } = service;
   showTaskWarnings(service);
   showCallForm(service);
   showIndexes(service.indexes);
@@ -113,7 +117,7 @@ export async function loadService(): Promise<void> {
   taskTable.show(tasks.map((row) => ({ ...row, time, encodedName: row.name })));
   failedTable.show(failedTasks.map((row) => ({ ...row, encodedName: row.key })));
   byId('service-failed').hidden = failedTasks.length === 0;
-  byId('service-offline').hidden = online;
+  showNotices(byId('service-view'), notices);
   const pending = pluralize(
     tasks.reduce((sum, row) => sum + row.pending, 0),
     'pending task',
@@ -153,20 +157,21 @@ byId('call-form').addEventListener('submit', (event) => {
   event.preventDefault();
   // The text is sent as it was typed, because parsing it here would round large integers.
   const [path, body] = [nameSelect.value, byId<HTMLTextAreaElement>('call-input').value];
-  if (path.startsWith('queries/')) return void sendCall(path, body);
-  openDialog({
-    title: `Run ${nameSelect.selectedOptions[0]?.text}?`,
-    text: 'The command changes the data on all nodes. It runs without a caller, and is recorded in the audit log.',
-    confirmLabel: 'Run the command',
-    act: () => sendCall(path, body),
-  });
+  const confirm = () =>
+    confirmChange({
+      title: `Run ${nameSelect.selectedOptions[0]?.text}?`,
+      text: 'The command changes the data on all nodes. It runs without a caller, and is recorded in the audit log.',
+      confirmLabel: 'Run the command',
+      act: () => showResult(sendCommand(path, body)).then(() => ''),
+    });
+  void runOnce(submitButton, path.startsWith('queries/') ? () => showResult(sendQuery(path, body)) : confirm);
 });
+nameSelect.addEventListener('change', () => setText(resultBlock, ''));
+onLockChange(() => setText(resultBlock, ''));
 
 function showCallForm({ commands = [], queries = [] }: Partial<ServiceOutline>): void {
-  const isLocked = knownToken() === null;
-  byId('call-form').hidden = isLocked;
-  byId('call-locked').hidden = !isLocked;
-  if (isLocked) setText(resultBlock, '');
+  byId('call-form').hidden = isLocked();
+  byId('call-locked').hidden = !isLocked();
   const names = JSON.stringify([commands, queries]);
   if (names === shownNames) return;
   shownNames = names;
@@ -180,46 +185,30 @@ function showCallForm({ commands = [], queries = [] }: Partial<ServiceOutline>):
 }
 
 /** Shows a failure in place of the result, because the dialog would offer to send the command again. */
-async function sendCall(path: string, body: string): Promise<void> {
-  const isCommand = path.startsWith('commands/');
-  setText(resultBlock, '');
+async function showResult(call: Promise<string>): Promise<void> {
+  const name = nameSelect.value;
+  setText(resultBlock, WAITING_TEXT);
   resultBlock.className = '';
-  submitButton.disabled = true;
-  try {
-    const headers = isCommand ? await openSession() : {};
-    const { result, index } = await fetchJson<{ result: unknown; index: number }>(`admin/${path}`, {
-      method: 'POST',
-      body,
-      headers,
-      timeoutMs: CHANGE_TIMEOUT_MS,
-    });
-    const hasNoResult = isCommand && JSON.stringify(result) === '{"$undefined":true}';
-    setText(resultBlock, hasNoResult ? `The command was applied at index ${index}.` : formatValue(result));
-  } catch (error) {
-    const { message, cause } = error as Error & { cause?: { outcome?: string } };
-    const isUnknown = isCommand && cause?.outcome !== 'not-applied';
+  const text = await call.catch((error: Error) => {
     resultBlock.className = 'problem';
-    setText(
-      resultBlock,
-      isUnknown ? `${message} The command may have been applied: check before you repeat it.` : message,
-    );
-  } finally {
-    submitButton.disabled = false;
-  }
+    return error.message;
+  });
+  if (!isLocked() && name === nameSelect.value) setText(resultBlock, text);
 }
 
-/**
- * Returns the headers with which a command is applied once. A browser resends a request by itself if its
- * connection closes early.
- */
-async function openSession(): Promise<Record<string, string>> {
-  try {
-    const { session } = await fetchJson<{ session: string }>('page/session', {
-      method: 'POST',
-      timeoutMs: CHANGE_TIMEOUT_MS,
-    });
-    return { 'smalti-session': session, 'smalti-number': '1' };
-  } catch (error) {
-    throw new Error((error as Error).message, { cause: { outcome: 'not-applied' } });
-  }
+async function sendQuery(path: string, body: string): Promise<string> {
+  return formatValue(
+    (await askCluster<{ result: unknown }>(`admin/${path}`, { method: 'POST', body })).result,
+  );
+}
+
+async function sendCommand(path: string, body: string): Promise<string> {
+  // In a session, a command is applied once. A browser resends a request if its connection closes early.
+  const { session } = await askCluster<{ session: string }>('page/session', { method: 'POST' });
+  const headers = { 'smalti-session': session, 'smalti-number': '1' };
+  const { result, index } = await sendChange<{ result: unknown; index: number }>(`admin/${path}`, {
+    body,
+    headers,
+  });
+  return isUndefined(result) ? `The command was applied at index ${index}.` : formatValue(result);
 }
