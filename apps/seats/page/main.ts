@@ -1,36 +1,53 @@
-import { connectService } from 'smalti/client';
+import { connectService, SmaltiError } from 'smalti/client';
+import { normalizeName } from '../src/customer-name.ts';
 // The page imports only the type, so its bundle contains no handler.
 import type { seatService } from '../src/service.ts';
 
+const UNAVAILABLE = 'Booking is not available right now.';
 const element = (id: string) => document.getElementById(id) as HTMLElement;
+const listFormat = new Intl.ListFormat('en');
 
 const customer = new URLSearchParams(location.search).get('customer');
-if (customer) {
+if (customer !== null) {
   showMessage('Connecting…');
-  showHall(customer).catch((error: Error) => {
-    element('hall').hidden = true;
-    element('sign-in').hidden = false;
-    showMessage(error.message);
-  });
+  showHall(normalizeName(customer)).catch((error: Error) => showMessage(explain(error)));
 }
 
 async function showHall(name: string): Promise<void> {
-  const client = await connectService<typeof seatService>(await fetchJson<string[]>('/nodes'), {
-    ticket: () => fetchJson<string>(`/ticket?customer=${encodeURIComponent(name)}`),
+  const ticket = () => fetch(`/ticket?customer=${encodeURIComponent(name)}`);
+  const first = await ticket();
+  if (first.status === 400) return showMessage(await first.text());
+  const client = await connectService<typeof seatService>(await (await fetch('/nodes')).json(), {
+    ticket: async () => (await ticket()).json(),
   });
+  element('sign-in').hidden = true;
+  element('hall').hidden = false;
+  showMessage('Choose a free seat to hold it.');
+
+  /** The seats that this customer holds, and may book. */
+  let held: string[] = [];
+  let wasConnected = true;
   function showConnection(): void {
-    element('connection').textContent = `Signed in as ${name} (${client.connection.state})`;
+    const isConnected = client.connection.state === 'connected';
+    element('connection').textContent =
+      `Signed in as ${name} (${isConnected ? 'connected' : 'not connected, so the seats may be out of date'})`;
+    if (isConnected && !wasConnected && element('message').textContent?.startsWith(UNAVAILABLE))
+      showMessage('Booking is available again.');
+    wasConnected = isConnected;
   }
   client.onConnectionChange(showConnection);
   showConnection();
-  showMessage('Choose a free seat to hold it.');
-  element('sign-in').hidden = true;
-  element('hall').hidden = false;
 
-  let held: string[] = [];
   onClick(element('book'), async () => {
-    if (held.length === 0) return 'Hold a seat first.';
-    return `Your booking code is ${await client.commands.book(held)}.`;
+    const seats = held;
+    if (seats.length === 0) return 'Hold a seat first.';
+    const code = await client.commands.book(seats);
+    // The store may report the booking a moment later.
+    held = held.filter((seat) => !seats.includes(seat));
+    // The next message replaces this one, so the code also goes into a list.
+    element('bookings').appendChild(document.createElement('li')).textContent =
+      `${listFormat.format(seats)}: code ${code}`;
+    return `Your booking code is ${code}.`;
   });
 
   function addSeat(seat: string): HTMLElement {
@@ -47,9 +64,20 @@ async function showHall(name: string): Promise<void> {
   const store = client.stores.seats();
   store.subscribe(() => {
     const { data: seats = [], error } = store.getSnapshot();
-    element('failure').textContent = error?.message ?? '';
+    element('failure').textContent = error ? `${UNAVAILABLE} The seats cannot be shown.` : '';
     for (const id of ['seats', 'book']) element(id).style.visibility = error ? 'hidden' : '';
-    held = seats.filter(({ status }) => status === 'held').map(({ seat }) => seat);
+    if (error) return console.warn(error);
+    const seatsThatAre = (...wanted: string[]) =>
+      seats.filter(({ status }) => wanted.includes(status)).map(({ seat }) => seat);
+    const expired = seatsThatAre('free', 'taken').filter((seat) => held.includes(seat));
+    const bookedElsewhere = seatsThatAre('booked').filter((seat) => held.includes(seat));
+    held = seatsThatAre('held');
+    if (expired.length > 0) {
+      const rest =
+        held.length === 0 ? 'Choose a free seat to hold it.' : `You still hold ${listFormat.format(held)}.`;
+      showMessage(`Your hold on ${listFormat.format(expired)} has expired. ${rest}`);
+    } else if (bookedElsewhere.length > 0 && element('book').ariaBusy !== 'true')
+      showMessage(`You have booked ${listFormat.format(bookedElsewhere)}.`);
     for (const { seat, status } of seats) {
       const button = document.getElementById(seat) ?? addSeat(seat);
       button.textContent = `${seat}\n${status}`;
@@ -62,20 +90,25 @@ async function showHall(name: string): Promise<void> {
 
 /** Runs `call` on a click, one call at a time, and shows its text or its error. */
 function onClick(button: HTMLElement, call: () => Promise<string>): void {
-  button.onclick = async () => {
-    if (button.ariaBusy === 'true' || button.ariaDisabled === 'true') return;
+  // A call can end before the second click of a double click.
+  button.onclick = async ({ detail: clicks }) => {
+    if (clicks > 1 || button.ariaBusy === 'true' || button.ariaDisabled === 'true') return;
     button.ariaBusy = 'true';
-    showMessage(await call().catch((error: Error) => error.message));
+    showMessage('One moment…');
+    showMessage(await call().catch(explain));
     button.ariaBusy = 'false';
   };
 }
 
-function showMessage(text: string): void {
-  element('message').textContent = text;
+/** Only the service's rejections are written for customers. All other errors are for operators. */
+function explain(error: Error): string {
+  if (error instanceof SmaltiError && error.code === 'REJECTED') return error.message;
+  console.warn(error);
+  return error instanceof SmaltiError && error.outcome === 'unknown'
+    ? `${UNAVAILABLE} Your request may still go through: check your seats when the connection is back.`
+    : `${UNAVAILABLE} Please try again in a moment.`;
 }
 
-async function fetchJson<Body>(path: string): Promise<Body> {
-  const response = await fetch(path);
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
+function showMessage(text: string): void {
+  element('message').textContent = text;
 }

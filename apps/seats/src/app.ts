@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import express, { type Express } from 'express';
 import { build } from 'rolldown';
 import { issueTicket } from 'smalti';
+import { normalizeName } from './customer-name.ts';
 
 const PAGE_FOLDER = join(import.meta.dirname, '..', 'page');
 
@@ -23,8 +24,9 @@ export async function createApp(nodes: readonly string[], ticketKey: string): Pr
   app.get('/nodes', (_, response) => response.json(nodes));
   app.get('/ticket', async (request, response) => {
     // This example believes any name. A real application takes the subject from its login session.
-    const subject = request.query.customer;
-    if (typeof subject !== 'string' || !/^\P{Cc}{1,40}$/u.test(subject))
+    const { customer } = request.query;
+    const subject = typeof customer === 'string' ? normalizeName(customer) : '';
+    if (!/^\P{Cc}{1,40}$/u.test(subject))
       return response.status(400).send('A name must have 1 to 40 printable characters.');
     const grants = { command: ['hold', 'book'], query: ['seats'] };
     return response

@@ -7,6 +7,7 @@ import { freeBase } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { axeViolations, TestBrowser } from '@smalti/integration-tests/browser';
+import { PHONE_VIEWPORT, PhonePage } from '@smalti/integration-tests/phone-page';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 
 const TIMEOUT_MS = 60_000;
@@ -97,7 +98,9 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   await winner.button('C1 held').waitFor();
   await loser.button('C1 taken').waitFor();
   await expect
-    .poll(() => loser.page.evaluate('messages.toSorted()'), { timeout: TIMEOUT_MS })
+    .poll(() => loser.page.evaluate(`messages.filter((text) => text !== 'One moment…').toSorted()`), {
+      timeout: TIMEOUT_MS,
+    })
     .toEqual(['Seat C1 is taken.', expect.stringContaining('Your booking code')]);
 
   await loser.button('D1 free').click();
@@ -124,6 +127,61 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   expect(await example.exitCode).toBe(0);
   expect(example.matches(/exited with (\S+)/g)).toEqual(['SIGKILL', '0', '0', '0']);
   expect(example.hasData()).toBe(false);
+});
+
+it('a customer books at 390 px with the keyboard alone, and gets current messages', {
+  ...needs('linux', 'chromium'),
+  timeout: 240_000,
+}, async () => {
+  const port = await firstFreePort();
+  await using browser = await TestBrowser.open();
+  const example = startExample(port);
+  await example.untilStarted(3);
+  const url = `http://127.0.0.1:${port}`;
+  const ada = new PhonePage(await browser.page(url, { viewport: PHONE_VIEWPORT }));
+  const message = () => ada.texts('#message');
+  await ada.type('Your name', '  ');
+  await ada.press('Sign in');
+  await message().toEqual(['A name must have 1 to 40 printable characters.']);
+  await ada.type('Your name', 'Ada');
+  await ada.press('Sign in', 'A1 free');
+  await ada.button('A1 held').waitFor();
+  await ada.press('Book held seats');
+  await message().toEqual([expect.stringContaining('Your booking code')]);
+  await ada.page.keyboard.press('Enter');
+  await message().toEqual(['Hold a seat first.']);
+  await ada.press('A2 free');
+  await ada.button('A2 held').waitFor();
+  await ada.button('Book held seats').dblclick({ delay: 200 });
+  await message().toEqual([expect.stringContaining('Your booking code')]);
+  await ada
+    .texts('#bookings li')
+    .toEqual([expect.stringMatching(/^A1: code \S+$/), expect.stringMatching(/^A2: /)]);
+  await ada.press('B1 free');
+  await message().toEqual(['Your hold on B1 has expired. Choose a free seat to hold it.']);
+  await ada.inspect('seats-expired');
+
+  await ada.page.goto(url);
+  await ada.type('Your name', 'Ada ');
+  await ada.press('Sign in', 'B2 free');
+  await ada.texts('#seats :is(.booked, .held)').toEqual(['A1\nbooked', 'A2\nbooked', 'B2\nheld']);
+
+  const frozen = [...new Set(example.matches(/node [12]: \w+ as process (\d+)/g))].map(Number);
+  for (const pid of frozen) process.kill(pid, 'SIGSTOP');
+  try {
+    await ada.texts('#connection').toEqual([expect.stringContaining('may be out of date')]);
+    await ada.press('Book held seats');
+    await message().toEqual(['One moment…']);
+    await message().toEqual([
+      expect.stringMatching(/^Booking is not available right now\. (Please|Your request)/),
+    ]);
+    await ada.inspect('seats-outage');
+  } finally {
+    for (const pid of frozen) process.kill(pid, 'SIGCONT');
+  }
+  await ada.texts('#connection').toEqual(['Signed in as Ada (connected)']);
+  await message().not.toEqual([expect.stringContaining('not available')]);
+  expect(browser.pageErrors).toEqual([]);
 });
 
 it('Ctrl-C stops the nodes and deletes their data', needs('linux'), async () => {
