@@ -26,6 +26,8 @@ async function showHall(name: string): Promise<void> {
 
   /** The seats that this customer holds, and may book. */
   let held: string[] = [];
+  /** The seats that this page has booked. The store may report a booking after its reply. */
+  const booked = new Set<string>();
   let wasConnected = true;
   function showConnection(): void {
     const isConnected = client.connection.state === 'connected';
@@ -42,8 +44,8 @@ async function showHall(name: string): Promise<void> {
     const seats = held;
     if (seats.length === 0) return 'Hold a seat first.';
     const code = await client.commands.book(seats);
-    // The store may report the booking a moment later.
-    held = held.filter((seat) => !seats.includes(seat));
+    for (const seat of seats) booked.add(seat);
+    held = held.filter((seat) => !booked.has(seat));
     // The next message replaces this one, so the code also goes into a list.
     element('bookings').appendChild(document.createElement('li')).textContent =
       `${listFormat.format(seats)}: code ${code}`;
@@ -71,7 +73,7 @@ async function showHall(name: string): Promise<void> {
       seats.filter(({ status }) => wanted.includes(status)).map(({ seat }) => seat);
     const expired = seatsThatAre('free', 'taken').filter((seat) => held.includes(seat));
     const bookedElsewhere = seatsThatAre('booked').filter((seat) => held.includes(seat));
-    held = seatsThatAre('held');
+    held = seatsThatAre('held').filter((seat) => !booked.has(seat));
     if (expired.length > 0) {
       const rest =
         held.length === 0 ? 'Choose a free seat to hold it.' : `You still hold ${listFormat.format(held)}.`;

@@ -56,8 +56,8 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   'sim:model': { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },
   'test:chaos': { build: [CLUSTER_PACKAGE, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },
   'test:soak': { build: [CLUSTER_PACKAGE, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },
-  // From the root, the filter also matches the test of the seat page.
-  'test:dashboard': { ...thoroughTests('test/processes/page'), cwd: '.' },
+  // From the root, the filters also match the test of the seat page.
+  'test:dashboard': { ...thoroughTests('test/processes/page.', 'test/processes/page-'), cwd: '.' },
   'test:deploy': thoroughTests('test/deploy', '--no-file-parallelism'),
   'test:replacement': thoroughTests('test/processes/replacement'),
   site: { build: [], args: ['tooling/docs-site/src/main.ts'] },

@@ -117,6 +117,26 @@ describe('the dashboard with a password, at 390 px and with the keyboard alone',
     await user.inspect('task-input');
   });
 
+  it('does not count the next occurrence of a repeating task, which stays', async () => {
+    const machine = defineService({
+      name: 'example.com/reports',
+      state: {},
+      commands: {
+        report: () => {},
+        plan: (_state, _input: undefined, { schedule }) => schedule('extra', 3_600_000, 'report'),
+      },
+      repeat: { report: '0 7 29 2 *' },
+    });
+    await using node = await openSmalti({ ...OPTIONS, machine });
+    await node.commands.plan();
+    const user = await openDashboard(node.servers.http, '#service/tasks/pending');
+    await user.texts('#tasks li').toHaveLength(2);
+    await user.press('Cancel all');
+    await user.texts('#question-title').toEqual(['Cancel 1 pending task?']);
+    await user.press('Cancel the tasks');
+    await user.texts('#status').toEqual(['Cancelled 1 task.']);
+  });
+
   it('keeps the filter and the page of the rows in the address, and wraps an open row', async () => {
     const { node } = await openShop();
     await node.commands.fill();
@@ -228,6 +248,19 @@ describe('the dashboard with a password, at 390 px and with the keyboard alone',
     await user.texts('#status').toEqual(['Deleted greeting.']);
     await user.texts('dialog, #content, #keys li').toEqual([]);
     expect((await key('greeting')).status).toBe(404);
+  });
+
+  it('refuses to delete a collection that has more entries than the dialog counts', async () => {
+    const { node } = await openNode();
+    const users = node.map<number>('users');
+    await users.set('ada', 1);
+    const user = await openDashboard(node.servers.http, '#data');
+    await user.press(/^users/, 'Delete users');
+    await user.texts('#question-text').toEqual([expect.stringContaining('its 1 entry')]);
+    await users.set('grace', 2);
+    await user.press('Delete key');
+    await user.texts('#question-problem').toEqual([expect.stringContaining('a hash of 2 entries')]);
+    expect(await users.size()).toBe(2);
   });
 
   it('retries a job once, and deletes only the jobs that it has counted', async () => {
