@@ -37,7 +37,7 @@ it.each([
   ['is synchronous', () => undefined as never, []],
 ])('a failed start reports its cause if the close of the transport %s', async (_, close, warnings) => {
   const plugins = { transport: () => ({ ...noTransport(), close }) };
-  expect(await start({ listen: 'n1:1' }, { plugins, memoryStores: failingStores })).toEqual([
+  expect(await start({ listen: 'n1:1', plugins }, { memoryStores: failingStores })).toEqual([
     'STORAGE_FAILED',
     ...warnings,
   ]);
@@ -49,4 +49,8 @@ it('a failed start names a state machine that does not close', async () => {
     'waiting',
     expect.stringMatching(/^close of the state machine .* has not finished after 5000 ms/),
   ]);
+});
+
+it('a start refuses plugins that are not among its settings', async () => {
+  expect(await start({}, { plugins: { transport: noTransport } })).toEqual(['BAD_OPTION']);
 });

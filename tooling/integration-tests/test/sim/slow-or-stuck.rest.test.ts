@@ -1,4 +1,5 @@
 import { type Index, type Logger, silentLogger } from '@smalti/core';
+import { logReplay } from '@smalti/log-replay';
 import {
   type DefinedMachine,
   defineMachine,
@@ -27,7 +28,8 @@ class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedM
   constructor(options: Partial<SimClusterOptions<DefinedMachine>>) {
     const warnings: string[] = [];
     const logger: Logger = { ...silentLogger, warn: (text) => void warnings.push(text), with: () => logger };
-    super({ machine: () => rowsMachine(), sync: () => [snapshotSync()], logger: () => logger, ...options });
+    const sync = () => [options.checkpoints === undefined ? logReplay() : snapshotSync()];
+    super({ machine: () => rowsMachine(), sync, logger: () => logger, ...options });
     this.warnings = warnings;
   }
 
