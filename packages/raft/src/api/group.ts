@@ -273,7 +273,8 @@ export interface JoinOptions<Command, Query, Result> {
   readonly limits?: Partial<Limits>;
   /**
    * Enables checkpoints. By default there are none, so the whole log is kept and replayed at each start.
-   * Strategies such as `snapshotSync` [need them](docs/reference/state-sync.md#strategies-that-need-checkpoints).
+   * Strategies such as `snapshotSync`
+   * [need them](docs/reference/state-sync.md#strategies-that-need-checkpoints).
    */
   readonly checkpoints?: CheckpointOptions;
 }
