@@ -67,6 +67,50 @@ it.each<[string, string, Bug]>([
   expect(await failuresOf(cases)).toHaveLength(1);
 });
 
+it.each<[string, string, string, Bug]>([
+  [
+    'lists only two pages',
+    'pages',
+    'the listing ends after 2000 of 2005 keys',
+    (sound) => ({
+      async *list(prefix, signal) {
+        let keys = 0;
+        for await (const object of sound.list(prefix, signal)) if (keys++ < 2_000) yield object;
+      },
+    }),
+  ],
+  [
+    'deletes by prefix',
+    'similar-keys',
+    'matches keys by prefix',
+    (sound) => ({
+      async delete(key) {
+        for (const each of sound.objects.keys()) if (each.startsWith(key)) sound.objects.delete(each);
+      },
+    }),
+  ],
+  [
+    'lists with LIKE, in which _ is a wildcard',
+    'similar-keys',
+    'as a pattern',
+    (sound) => ({
+      async *list(prefix, signal) {
+        for await (const object of sound.list('', signal))
+          if (new RegExp(`^${prefix.replaceAll('_', '.')}`).test(object.key)) yield object;
+      },
+    }),
+  ],
+  [
+    'cuts objects off at 5 MiB',
+    'large-objects',
+    'cannot hold objects of 8388608 bytes',
+    (sound) => ({ put: (key, bytes, signal) => sound.put(key, bytes.subarray(0, 5 * 2 ** 20), signal) }),
+  ],
+])('the suite names the cause in an archive that %s', async (_, id, cause, bug) => {
+  const [failed] = await failuresOf(suiteWith(bug).filter((each) => each.id.endsWith(`/${id}`)));
+  expect(String(failed?.error)).toContain(cause);
+});
+
 it('the suite rejects an archive that works during an outage', async () => {
   const cases = archiveSuite(async () => ({
     archive: new MemoryArchive(),

@@ -26,6 +26,10 @@ export interface Bugs {
   readonly takesAnything?: boolean;
   /** Ends the bond at the first message. */
   readonly hangsUp?: boolean;
+  /** Drops each message after number 65,535 on a bond. */
+  readonly countsIn16Bits?: boolean;
+  /** Dials in only 64 groups. */
+  readonly limitsGroups?: boolean;
   /** Never emits `writable`. */
   readonly neverWritable?: boolean;
   /** Emits events after the group was closed. */
@@ -87,6 +91,7 @@ const sentBytes = new Map<string, Uint8Array>();
 class BrokenTransport implements Transport {
   readonly #inner: Transport;
   readonly #bugs: Bugs;
+  #groupCount = 0;
 
   constructor(bare: Transport, bugs: Bugs) {
     this.#inner = bare;
@@ -116,11 +121,13 @@ class BrokenTransport implements Transport {
     };
     let held: (() => void) | null = null;
     let count = 0;
+    const mayDial = !bugs.limitsGroups || this.#groupCount++ < 64;
     const group = this.#inner.attach(credentials, {
       bonded: (bond) => events.bonded(wrap(bond)),
       message: (bond, lane, bytes) => {
         count += 1;
         if (bugs.hangsUp) return bond.close('BAD_MESSAGE', 'a planted error');
+        if (bugs.countsIn16Bits && count > 65_535) return;
         if (bugs.loses && count % 50 === 0) return;
         if (bugs.damages && bytes.length > 1000) bytes[500] = (bytes[500] ?? 0) ^ 1;
         const given = bugs.shares ? (sentBytes.get(String(bytes)) ?? bytes) : bytes;
@@ -147,7 +154,7 @@ class BrokenTransport implements Transport {
       get bonds() {
         return group.bonds.map(wrap);
       },
-      dial: (address) => group.dial(address),
+      dial: (address) => (mayDial ? group.dial(address) : undefined),
       undial: (address) => group.undial(address),
       close: () => {
         const [bond] = group.bonds;

@@ -14,10 +14,10 @@ const journal = (bugs: Bugs = {}, more: Partial<SimulatedLogStore> = {}): LogSto
 
 /**
  * Returns the suite without the cases that the journal fails by design: it only grows, and takes any damage
- * for a torn write.
+ * for a torn write. The slow cases of realistic size have their own planted bugs.
  */
 const journalSuite: typeof logStoreSuite = (...args) =>
-  logStoreSuite(...args).filter(({ id }) => !/-frees|damaged-|unreadable-/.test(id));
+  logStoreSuite(...args).filter(({ id }) => !/-frees|damaged-|unreadable-|(many|large)-entries/.test(id));
 
 registerCases({ describe, it }, 'a journal', journalSuite(journal()));
 registerCases(
@@ -60,7 +60,7 @@ describe('the log store suite', () => {
       it: Object.assign(record('run'), { skip: record('skip') }),
     };
     registerCases(runner, 'x', cases);
-    expect(titles).toHaveLength(cases.length);
+    expect(titles).toHaveLength(cases.length + 1);
     expect(titles.filter((title) => title.startsWith('skip')).join()).toContain('(not declared: crash)');
   });
 

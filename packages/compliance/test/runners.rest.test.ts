@@ -4,13 +4,16 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it, vi } from 'vitest';
 import {
   type CaseReport,
+  failuresOf,
   registerCases,
   reportOf,
   type SuiteCase,
   showReport,
   stateMachineSuite,
 } from '../src/index.ts';
-import { skip, skippable } from '../src/suite/skip.ts';
+import { bindCase } from '../src/suite/bind-case.ts';
+import { same } from '../src/suite/expect.ts';
+import { skip } from '../src/suite/skip.ts';
 import { shelves } from './shelves.ts';
 
 /** Runs the suite under node:test, in a process of its own. */
@@ -61,6 +64,9 @@ describe('a report', () => {
     run: () => Promise.reject(why),
   });
 
+  const skipping = (id: string, reason: string, requires: string[] = []): SuiteCase =>
+    bindCase({ name: 'x' }, { id, title: id, requires }, async () => skip(reason));
+
   it('lists the outcome of each case, and the totals', async () => {
     const cases = stateMachineSuite(shelves({ keepsBytes: true }), { seeds: 1 });
     const seen: CaseReport[] = [];
@@ -91,14 +97,38 @@ describe('a report', () => {
   });
 
   it('has the reason of a case that skips itself, as does the test runner', async () => {
-    const cases = [skippable({ ...bad(null), run: async () => skip('no tool') })];
+    const cases = [skipping('a', 'no tool')];
     expect(await reportOf(cases)).toMatchObject({ passed: 0, skipped: 1, cases: [{ reason: 'no tool' }] });
 
     const register = Object.assign(vi.fn(), { skip: vi.fn() });
     registerCases({ describe: (_, body) => body(), it: register }, 'x', cases);
     const context = { skip: vi.fn() };
-    await register.mock.lastCall?.[1](context);
+    await register.mock.calls[0]?.[1](context);
     expect(context.skip).toHaveBeenCalledWith('no tool');
+  });
+
+  it('is not needed to see what was skipped: each run prints that, with the reasons', async () => {
+    const cases = [skipping('a', 'no tool'), skipping('b', '', ['full']), skipping('c', 'no tool')];
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const register = Object.assign(vi.fn(), { skip: vi.fn() });
+    registerCases({ describe: (_, body) => body(), it: register }, 'x', cases);
+    for (const [, test] of register.mock.calls) await test();
+    await failuresOf(cases);
+    const list = `skipped 3 of 3 compliance cases, so their rules are untested:
+- no tool (x/a, x/c)
+- not declared: full (x/b)`;
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([list, list]);
+  });
+
+  it('names the rule of a case that fails with any error, and shows where long values differ', async () => {
+    const failing = (run: () => void) =>
+      bindCase({ name: 'x' }, { id: 'a', title: 'keeps its data' }, async () => run());
+    const [long, other] = ['a', 'b'].map((middle) => `${'.'.repeat(9000)}${middle}${'.'.repeat(9000)}`);
+    const { cases } = await reportOf([failing(() => BigInt(0.5)), failing(() => same(long, other, 'it'))]);
+    expect(cases.map(({ error }) => error?.message)).toEqual([
+      expect.stringMatching(/^x\/a: RangeError: .*\nThe broken rule: keeps its data$/),
+      expect.stringMatching(/^x\/a: it is …\.{100}a\.{299}…, but should be …\.{100}b\.{299}…\n/),
+    ]);
   });
 
   it('records any value that a case throws', async () => {

@@ -49,6 +49,10 @@ export interface Bugs {
   readonly ignoresByteOffset?: boolean;
   /** The count of puts is not in the snapshot. */
   readonly forgetsCount?: boolean;
+  /** The snapshot has only ten bits of the count of puts. */
+  readonly narrowsCount?: boolean;
+  /** The results are random after 1,000 puts. */
+  readonly driftsLate?: boolean;
 }
 
 const OPS = ['put', 'take'] as const;
@@ -133,7 +137,7 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
     if (op === 'take') return this.#take(shelf);
     this.#putCount += 1;
     this.#shelves.set(shelf, bugs.keepsBytes ? bytes : Uint8Array.from(bytes));
-    if (bugs.ownRandomness) return String(Math.random() < 0.5);
+    if (bugs.ownRandomness || (bugs.driftsLate && this.#putCount > 1000)) return String(Math.random() < 0.5);
     if (bugs.wallClock) return String(Math.floor(Date.now() / 86_400_000));
     return bugs.shared ? String(globalApplyCount) : String(this.#putCount);
   }
@@ -158,7 +162,8 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
 
   createSnapshot(_version?: number): Snapshot {
     const items = [...this.#shelves].map(([shelf, value]) => ({ key: textCodec.encode(`s${shelf}`), value }));
-    const count = { key: textCodec.encode('n'), value: new ByteWriter().varint(this.#putCount).finish() };
+    const puts = this.#bugs.narrowsCount ? this.#putCount % 1024 : this.#putCount;
+    const count = { key: textCodec.encode('n'), value: new ByteWriter().varint(puts).finish() };
     const all = this.#bugs.forgetsCount ? items : [count, ...items];
     if (!this.#bugs.leaksOrder) all.sort((a, b) => Buffer.compare(a.key, b.key));
     if (!this.#bugs.snapshotsMove) return new ShelfSnapshot(all);

@@ -91,6 +91,8 @@ describe('the state machine suite', () => {
 
   it.each<[string, Bugs, string]>([
     ['uses its own randomness', { ownRandomness: true }, 'deterministic'],
+    ['uses it only in a large state', { driftsLate: true }, 'long-history'],
+    ['has too few bits in its snapshot', { narrowsCount: true }, 'snapshot-long-history'],
     ['reads the wall clock', { wallClock: true }, 'deterministic'],
     ['shares state between instances', { shared: true }, 'isolated'],
     ['leaks the insertion order', { leaksOrder: true }, 'snapshot-order'],

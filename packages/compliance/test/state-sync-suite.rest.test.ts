@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   failuresOf,
   registerCases,
+  reportOf,
   type StateSyncAbility,
   type StateSyncFactory,
   stateSyncSuite,
@@ -30,6 +31,21 @@ describe('the state sync suite', () => {
     const ids = stateSyncSuite(plainFactory()).map(({ id }) => id);
     expect(ids.length).toBeGreaterThan(40);
     expect(new Set(ids).size).toBe(ids.length);
+  });
+
+  it('runs the install cases for a strategy with installs: true, and otherwise says why not', async () => {
+    const outcomeWith = async (installs: boolean) => {
+      const factory = { abilities: [], create: () => ({ ...plainStrategy({}), installs }) };
+      const { cases } = await reportOf(stateSyncSuite(factory).filter(({ id }) => id.endsWith('/pruned')));
+      return cases[0];
+    };
+    expect(await outcomeWith(false)).toMatchObject({ reason: 'the strategy does not have installs: true' });
+    expect(await outcomeWith(true)).toMatchObject({
+      outcome: 'failed',
+      error: {
+        message: expect.stringContaining('The broken rule: installs a checkpoint when the log was pruned'),
+      },
+    });
   });
 
   const broken: [string, Bugs, string, RegExp][] = [

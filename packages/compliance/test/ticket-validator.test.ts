@@ -23,13 +23,27 @@ it.each<[string, Validate, string[]]>([
   [
     'adds a grant',
     (...given) => ({ ...correct(...given), grants: { all: true } }),
-    ['returns-claims', 'expires'],
+    ['returns-claims', 'many-tickets', 'many-grants', 'expires'],
   ],
   [
     'compares only a prefix',
     (table, ticket, now) =>
       correct(table, [...table.keys()].find((each) => ticket.startsWith(each.slice(0, 8))) ?? '', now),
-    ['denies-changes'],
+    ['many-tickets', 'denies-changes'],
+  ],
+  [
+    'knows only its newest 1,000 tickets',
+    (table, ticket, now) =>
+      correct(table.size > 1000 ? new Map([...table].slice(-1000)) : table, ticket, now),
+    ['many-tickets'],
+  ],
+  [
+    'keeps only 100 granted names',
+    (...given) => {
+      const { grants, ...rest } = correct(...given);
+      return { ...rest, grants: { ...grants, read: (grants.read as string[]).slice(0, 100) } };
+    },
+    ['many-grants'],
   ],
   [
     'throws another error',

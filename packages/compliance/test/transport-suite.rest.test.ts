@@ -31,6 +31,13 @@ describe('the transport suite', () => {
     expect(await failure(bugs, id)).not.toBeNull();
   });
 
+  it('names a limit that shows only at a realistic size', async () => {
+    expect(await failure({ countsIn16Bits: true }, 'many-messages')).toContain('let no counter overflow');
+    expect(await failure({ limitsGroups: true }, 'many-groups')).toMatch(
+      /cannot carry 100 groups.*group 65 /,
+    );
+  });
+
   it('shows why a bond ended, and that messages were refused, when a case times out', async () => {
     expect(await failure({ hangsUp: true }, 'order')).toMatch(
       /timed out.*lost a bond with BAD_MESSAGE: .*a planted error/,

@@ -25,6 +25,8 @@ const defaultSettings: Settings = {
   // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: THOROUGH ? 900_000 : 120_000,
   hookTimeout: 60_000,
+  // Many tests run a compliance suite on a plugin that lacks an ability on purpose.
+  execArgv: ['--disable-warning=SkippedCasesWarning'],
 };
 
 /**

@@ -1,7 +1,8 @@
 import { type CheckpointArchive, compareBytes } from '@smalti/core';
 import { checkDescriptor } from '@smalti/core/internal';
-import { check, failsWith, same } from '../suite/expect.ts';
-import { skip, skippable } from '../suite/skip.ts';
+import { bindCase } from '../suite/bind-case.ts';
+import { blame, check, failsWith, same } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** An empty archive, and control over the storage behind it. */
@@ -9,7 +10,7 @@ export interface ArchiveHarness {
   /** The archive under test. */
   readonly archive: CheckpointArchive;
   /**
-   * The number of keys in one page of a listing. The suite stores more keys than fit in one page. Default:
+   * The number of keys in one page of a listing. The suite stores more keys than fit in two pages. Default:
    * 1,000.
    */
   readonly pageKeys?: number;
@@ -159,15 +160,59 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'pages',
     'lists all pages',
     async ({ archive, pageKeys = 1_000 }) => {
-      const keys = Array.from({ length: pageKeys + 5 }, (_, i) => `a/${String(i).padStart(6, '0')}`);
+      const keys = Array.from({ length: 2 * pageKeys + 5 }, (_, i) => `a/${String(i).padStart(6, '0')}`);
       for (let at = 0; at < keys.length; at += 16) {
         await Promise.all(keys.slice(at, at + 16).map((key) => archive.put(key, sampleBytes(1), signal)));
       }
       const listed = await listObjects(archive, 'a/');
-      same(listed.length, keys.length, 'the number of listed keys');
+      check(
+        listed.length >= keys.length,
+        `the listing ends after ${listed.length} of ${keys.length} keys: follow each page to the end of the listing`,
+      );
       check(
         listed.every((object, i) => object === `${keys[i]}=1`),
         'the listed keys are repeated or out of order',
+      );
+    },
+  ],
+  [
+    'similar-keys',
+    'reads and deletes only the given key, although other keys are similar',
+    async ({ archive }) => {
+      const keys = ['a/log-9', 'a/log-92', 'a/log-9_', 'a/log_9', 'a/logs9'];
+      for (const [i, key] of keys.entries()) await archive.put(key, sampleBytes(i + 1), signal);
+      await archive.delete('a/log-9', signal);
+      await blame('the archive matches keys by prefix or as a pattern: match each key exactly', async () => {
+        same(await archive.get('a/log-9', null, signal), null, 'the deleted object a/log-9');
+        for (const [i, key] of keys.entries())
+          if (i > 0)
+            checkBytes(await archive.get(key, null, signal), sampleBytes(i + 1), `the object ${key}`);
+        same(await listObjects(archive, 'a/log_'), ['a/log_9=4'], 'the listing of a/log_');
+      });
+    },
+  ],
+  [
+    'large-objects',
+    'stores four objects of 8 MiB at once, and reads ranges from their ends',
+    async ({ archive }) => {
+      const bytes = sampleBytes(LARGEST_OBJECT_BYTES + 4);
+      const objects = [0, 1, 2, 3].map(
+        (i) => [`a/${i}`, bytes.subarray(i, i + LARGEST_OBJECT_BYTES)] as const,
+      );
+      await blame(
+        `the archive cannot hold objects of ${LARGEST_OBJECT_BYTES} bytes: split them if your storage limits their size`,
+        async () => {
+          await Promise.all(objects.map(([key, object]) => archive.put(key, object, signal)));
+          for (const [key, object] of objects) {
+            checkBytes(await archive.get(key, null, signal), object, `the object ${key}`);
+            const range = { offset: object.length - 100_000, length: 100_000 };
+            checkBytes(
+              await archive.get(key, range, signal),
+              object.subarray(range.offset),
+              `the end of ${key}`,
+            );
+          }
+        },
       );
     },
   ],
@@ -219,15 +264,9 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
 /** Returns the suite for checkpoint archives. Each case creates its own harness. */
 export function archiveSuite(create: () => Promise<ArchiveHarness>): readonly SuiteCase[] {
   return CASES.map(([id, title, run]) =>
-    skippable({
-      id: `checkpoint-archive/${id}`,
-      title,
-      requires: [],
-      missing: [],
-      run: async () => {
-        const harness = await create();
-        await run(harness).finally(() => harness.dispose());
-      },
+    bindCase({ name: 'checkpoint-archive' }, { id, title }, async () => {
+      const harness = await create();
+      await run(harness).finally(() => harness.dispose());
     }),
   );
 }

@@ -1,6 +1,7 @@
 import type { Discovery } from '@smalti/core';
 import { checkDescriptor } from '@smalti/core/internal';
-import { check, same } from '../suite/expect.ts';
+import { bindCase } from '../suite/bind-case.ts';
+import { blame, check, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** A discovery plugin, and the source that it queries. */
@@ -47,6 +48,18 @@ const CASES: readonly (readonly [string, string, (harness: DiscoveryHarness) => 
     },
   ],
   [
+    'many-addresses',
+    'returns all of 120 addresses',
+    async (harness) => {
+      const addresses = Array.from({ length: 120 }, (_, i) => `127.0.0.1:${9001 + i}`);
+      await harness.publish(addresses);
+      await blame(
+        'the lookup omits addresses: follow each page of the source, and do not accept a truncated answer',
+        () => checkFinds(harness, addresses),
+      );
+    },
+  ],
+  [
     'reports-failure',
     'rejects while its source is unavailable, and recovers',
     async (harness) => {
@@ -70,14 +83,10 @@ const CASES: readonly (readonly [string, string, (harness: DiscoveryHarness) => 
 
 /** Returns the discovery suite. Each case creates its own harness. */
 export function discoverySuite(create: () => Promise<DiscoveryHarness>): readonly SuiteCase[] {
-  return CASES.map(([id, title, run]) => ({
-    id: `discovery/${id}`,
-    title,
-    requires: [],
-    missing: [],
-    run: async () => {
+  return CASES.map(([id, title, run]) =>
+    bindCase({ name: 'discovery' }, { id, title }, async () => {
       const harness = await create();
       await run(harness).finally(() => harness.dispose());
-    },
-  }));
+    }),
+  );
 }

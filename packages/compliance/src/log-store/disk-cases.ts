@@ -1,13 +1,7 @@
 import { cursor } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import {
-  blame,
-  checkSyncErrors,
-  isAcknowledged,
-  MAX_KEPT_SHARE,
-  skipUnopened,
-} from '../suite/disk-checks.ts';
-import { check } from '../suite/expect.ts';
+import { checkSyncErrors, isAcknowledged, MAX_KEPT_SHARE, skipUnopened } from '../suite/disk-checks.ts';
+import { blame, check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { commands, hardState, incompressibleCommands } from './entries.ts';

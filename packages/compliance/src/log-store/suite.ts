@@ -1,7 +1,6 @@
-import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { abilityCase } from '../suite/abilities.ts';
+import { bindCase } from '../suite/bind-case.ts';
 import { DEFAULT_MAX_UNFREED_BYTES } from '../suite/disk-checks.ts';
-import { ComplianceError } from '../suite/expect.ts';
-import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { appendCases } from './append-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
@@ -17,6 +16,7 @@ import { LogStoreFixture } from './fixture.ts';
 import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
 import { recordCases } from './record-cases.ts';
 import { reopenCases } from './reopen-cases.ts';
+import { sizeCases } from './size-cases.ts';
 
 const ABILITIES: readonly LogStoreAbility[] = [
   'reopen',
@@ -69,6 +69,7 @@ export function logStoreSuite(
     ...changeCases,
     ...reopenCases,
     ...boundaryCases,
+    ...sizeCases,
     ...crashCases,
     ...faultCases,
     ...recordCases,
@@ -76,29 +77,17 @@ export function logStoreSuite(
     ...compactionCases(maxUnfreedBytes),
     ...damageCases,
   ];
+  const suite = { name: 'log-store', abilities: factory.abilities, random: { firstSeed, seeds } };
   return [
-    abilityCase('log-store', factory.abilities, ABILITIES),
-    ...cases.map((each) =>
-      skippable({
-        id: `log-store/${each.id}`,
-        title: each.title,
-        requires: each.requires ?? [],
-        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-        run: async () => {
-          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-        },
-      }),
-    ),
+    abilityCase(suite.name, factory.abilities, ABILITIES),
+    ...cases.map((each) => bindCase(suite, each, (seed) => runCase(factory, each, seed))),
   ];
 }
 
-async function runCase(factory: LogStoreFactory, { id, run }: LogStoreCase, seed: number): Promise<void> {
+async function runCase(factory: LogStoreFactory, { run }: LogStoreCase, seed: number): Promise<void> {
   const harness = await factory.create(seed);
   try {
     await run(new LogStoreFixture(restrictToDeclared(harness, factory.abilities), factory.abilities), seed);
-  } catch (error) {
-    throw new ComplianceError(`log-store/${id}, seed ${seed}: ${String(error)}`, { cause: error });
   } finally {
     await harness.dispose();
   }

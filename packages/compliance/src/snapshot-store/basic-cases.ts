@@ -2,7 +2,7 @@ import type { ChunkName } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { checkDescriptor } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
-import { check, failsWith, same } from '../suite/expect.ts';
+import { blame, check, failsWith, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint, randomCheckpoint, SMALL_FORMAT } from './checkpoints.ts';
@@ -20,10 +20,10 @@ export const basicCases: readonly SnapshotStoreCase[] = [
       const { chunks } = checkpoint(1);
       await fixture.put(store, new Map());
       await fixture.put(store, chunks);
-      for (const [name, bytes] of chunks) {
-        check(store.has(name), `chunk ${name} was put, but \`has\` is false`);
-        same([...((await fixture.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
-      }
+      await blame(
+        'the store does not return the bytes that were put: keep each value as binary data, under its whole key',
+        () => fixture.expectChunks(store, chunks),
+      );
       same(
         [store.has(unknownChunk), await fixture.get(store, unknownChunk)],
         [false, null],
@@ -54,8 +54,27 @@ export const basicCases: readonly SnapshotStoreCase[] = [
         memory.set(bytes);
         await fixture.put(store, new Map([[name, memory.subarray(0, bytes.length)]]));
       }
-      for (const [name, bytes] of chunks) {
-        same([...((await fixture.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
+      await blame(
+        "the store keeps the caller's buffer, or writes all of the buffer behind a view: copy exactly the given bytes before the put completes",
+        () => fixture.expectChunks(store, chunks),
+      );
+    },
+  },
+  {
+    id: 'get-stable',
+    title: 'does not change the bytes that it has returned when it reads another chunk',
+    async run(fixture) {
+      const store = await fixture.openForPuts();
+      const { chunks } = checkpoint(1);
+      await fixture.put(store, chunks);
+      const found = await Promise.all([...chunks.keys()].map((name) => fixture.get(store, name)));
+      for (const [i, [name, bytes]] of [...chunks].entries()) {
+        const got = found[i];
+        check(got != null, `chunk ${name} cannot be read`);
+        check(
+          Buffer.from(got).equals(bytes),
+          `the store reuses the buffer of a read: return a copy. Chunk ${name} changed during later reads`,
+        );
       }
     },
   },

@@ -1,5 +1,6 @@
 import type { SnapshotStore } from '@smalti/core';
 import { BOUNDARIES } from '../suite/boundaries.ts';
+import { blame } from '../suite/expect.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint } from './checkpoints.ts';
 import type { SnapshotStoreFixture } from './fixture.ts';
@@ -16,9 +17,13 @@ async function crossBoundaries(
   let store = await fixture.open();
   for (const each of all) await fixture.save(store, each);
   store = await restart(store);
-  fixture.expectManifests(
-    store,
-    all.map(({ manifest }) => manifest),
+  await blame(
+    'the store sorts or truncates indices or terms wrongly: order manifests by number and not as text, and keep every safe integer',
+    async () =>
+      fixture.expectManifests(
+        store,
+        all.map(({ manifest }) => manifest),
+      ),
   );
   for (const each of all.filter((_, i) => i % 2 === 0)) await fixture.drop(store, each);
   store = await restart(store);
@@ -30,8 +35,30 @@ async function crossBoundaries(
   for (const each of kept) await fixture.expectComplete(store, each);
 }
 
-/** Cases for large indices and terms. */
+/** Cases for indices whose keys are easily confused: large ones, and those that start with the same digits. */
 export const boundaryCases: readonly SnapshotStoreCase[] = [
+  {
+    id: 'similar-indices',
+    title: 'drops only the given checkpoint, although the indices of others start with the same digits',
+    requires: ['reopen'],
+    async run(fixture) {
+      let store = await fixture.open();
+      let kept = [1, 9, 92, 920, 9200].map((index) => checkpoint(index, index, 1));
+      for (const each of kept) await fixture.save(store, each);
+      for (const dropped of kept.filter(({ manifest }) => [9, 920].includes(manifest.anchor.index))) {
+        await fixture.drop(store, dropped);
+        kept = kept.filter((each) => each !== dropped);
+        await fixture.close(store);
+        await blame(
+          `the store removes or reads by prefix or by range: match each key exactly. After the drop of checkpoint ${dropped.manifest.anchor.index} and a restart`,
+          async () => {
+            store = await fixture.open();
+            for (const each of kept) await fixture.expectComplete(store, each);
+          },
+        );
+      }
+    },
+  },
   {
     id: 'large-indices',
     title: 'keeps its manifests in order where indices and terms cross powers of ten, 2^16 and 2^32',

@@ -9,6 +9,7 @@ import {
   toGroupId,
 } from '@smalti/core';
 import { CheckpointCutter, type CheckpointFormat, itemSource } from '@smalti/core/checkpoint';
+import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 
 /** A format whose trees have several levels even with few items. */
@@ -53,12 +54,32 @@ export function checkpoint(
  * Builds a checkpoint of about `bytes` incompressible bytes, which shares no chunk with that of another seed.
  */
 export function randomCheckpoint(index: number, bytes: number, seed = index): Checkpoint {
-  const random = new SimRandom(`random checkpoint ${seed}`);
-  const items = Array.from({ length: Math.ceil(bytes / LARGE_ITEM_BYTES) }, (_, i) => ({
-    key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
-    value: random.bytes(Math.min(bytes, LARGE_ITEM_BYTES)),
-  }));
+  const count = Math.ceil(bytes / LARGE_ITEM_BYTES);
+  const items = randomItems(`random checkpoint ${seed}`, count, Math.min(bytes, LARGE_ITEM_BYTES));
   return cutCheckpoint(items, cursor(1, index), LARGE_FORMAT);
+}
+
+/** Builds a checkpoint of at least `count` small chunks. */
+export function manyChunks(index: number, count: number): Checkpoint {
+  return cutCheckpoint(
+    randomItems(`many ${index}`, count, SMALL_FORMAT.maxBytes - 100),
+    cursor(1, index),
+    SMALL_FORMAT,
+  );
+}
+
+/** Builds a checkpoint of `bytes` bytes of large values, which give the largest chunks that a node writes. */
+export function wideChunks(index: number, bytes: number): Checkpoint {
+  const items = randomItems(`wide ${index}`, 4, bytes / 4);
+  return cutCheckpoint(items, cursor(1, index), NODE_CHECKPOINT_FORMAT);
+}
+
+function randomItems(seed: string, count: number, bytes: number): SnapshotItem[] {
+  const random = new SimRandom(seed);
+  return Array.from({ length: count }, (_, i) => ({
+    key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
+    value: random.bytes(bytes),
+  }));
 }
 
 function cutCheckpoint(items: readonly SnapshotItem[], anchor: Cursor, format: CheckpointFormat): Checkpoint {

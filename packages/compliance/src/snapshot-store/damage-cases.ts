@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { SnapshotStore } from '@smalti/core';
-import { blame } from '../suite/disk-checks.ts';
-import { ComplianceError, check } from '../suite/expect.ts';
+import { blame, ComplianceError, check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import { findText, flipAll, type Place, readStoredFiles } from '../suite/stored-files.ts';
 import type { SnapshotStoreCase } from './case-list.ts';

@@ -1,13 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { SnapshotStore, StoreCallback } from '@smalti/core';
-import {
-  blame,
-  checkSyncErrors,
-  isAcknowledged,
-  MAX_KEPT_SHARE,
-  skipUnopened,
-} from '../suite/disk-checks.ts';
-import { check } from '../suite/expect.ts';
+import { checkSyncErrors, isAcknowledged, MAX_KEPT_SHARE, skipUnopened } from '../suite/disk-checks.ts';
+import { blame, check } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import { findBytes, readStoredFiles, type StoredFile } from '../suite/stored-files.ts';
 import type { SnapshotStoreCase } from './case-list.ts';

@@ -122,10 +122,15 @@ export class SnapshotStoreFixture {
   async expectComplete(store: SnapshotStore, { manifest, chunks }: Checkpoint): Promise<void> {
     const shown = store.manifests().find(({ root }) => root === manifest.root);
     check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is missing`);
+    await this.expectChunks(store, chunks, ` of the checkpoint at ${manifest.anchor.index}`);
+  }
+
+  /** Asserts that chunks are stored unchanged. `whose` follows a chunk's name in the message. */
+  async expectChunks(store: SnapshotStore, chunks: Checkpoint['chunks'], whose = ''): Promise<void> {
     for (const [name, bytes] of chunks) {
-      check(store.has(name), `chunk ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
+      check(store.has(name), `chunk ${name}${whose} is missing`);
       const got = await this.get(store, name);
-      check(got !== null, `chunk ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);
+      check(got !== null, `chunk ${name}${whose} cannot be read`);
       check(Buffer.from(got).equals(bytes), `chunk ${name} differs from the bytes that were put`);
     }
   }

@@ -1,6 +1,6 @@
 import type { StoreCallback } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { check, failsWith, same } from '../suite/expect.ts';
+import { blame, check, failsWith, same } from '../suite/expect.ts';
 import { checkRefusalOfDamage } from '../suite/refusal.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
@@ -56,7 +56,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
       }
       check(
         (full as { code?: string } | null)?.code === 'STORAGE_FULL',
-        `a full store failed with ${String(full)}`,
+        `a full store failed with ${String(full)}, but must undo the write and fail with STORAGE_FULL`,
       );
       check(
         (full as { retryable?: boolean }).retryable === true,
@@ -92,7 +92,9 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
     requires: ['lock'],
     async run(fixture) {
       const store = await fixture.open();
-      await failsWith(fixture.open(), 'STORAGE_LOCKED', 'a second opening');
+      await blame('the store does not lock its data: take the lock before the first read', async () => {
+        await failsWith(fixture.open(), 'STORAGE_LOCKED', 'a second opening');
+      });
       await fixture.save(store, checkpoint(1));
       await fixture.close(store);
       await fixture.close(await fixture.open());
@@ -154,15 +156,23 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
     const store = await fixture.open();
     for (const { anchor, root } of store.manifests()) {
       const found = known.get(anchor.index);
-      check(found?.manifest.root === root, `a checkpoint at ${anchor.index} that was never committed`);
+      check(
+        found?.manifest.root === root,
+        `after a crash, the store has a checkpoint at ${anchor.index} that was never committed`,
+      );
       check(
         certain.has(anchor.index) || doubtful.has(anchor.index),
-        `the dropped checkpoint at ${anchor.index}`,
+        `the dropped checkpoint at ${anchor.index} is back after a crash: make a removal durable before it completes`,
       );
       certain.add(anchor.index);
     }
     doubtful.clear();
-    for (const each of certain) await fixture.expectComplete(store, known.get(each) as Checkpoint);
+    await blame(
+      'a crash loses committed data: sync each write before it completes, and write a manifest after its chunks',
+      async () => {
+        for (const each of certain) await fixture.expectComplete(store, known.get(each) as Checkpoint);
+      },
+    );
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
     for (let i = random.below(5); i >= 0; i--, index++) {
       const next = checkpoint(index, random.below(1000), 40);

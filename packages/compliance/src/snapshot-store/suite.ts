@@ -1,8 +1,8 @@
-import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { abilityCase } from '../suite/abilities.ts';
+import { bindCase } from '../suite/bind-case.ts';
 import { DEFAULT_MAX_UNFREED_BYTES } from '../suite/disk-checks.ts';
-import { ComplianceError } from '../suite/expect.ts';
-import { skippable } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
+import { atomicCases } from './atomic-cases.ts';
 import { basicCases } from './basic-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
@@ -14,6 +14,7 @@ import { getNowCases } from './get-now-cases.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { hasTreeCases } from './has-tree-cases.ts';
 import { mediumCases } from './medium-cases.ts';
+import { sizeCases } from './size-cases.ts';
 
 const ABILITIES: readonly SnapshotStoreAbility[] = [
   'reopen',
@@ -60,43 +61,34 @@ export function snapshotStoreSuite(
   options: SnapshotStoreSuiteOptions = {},
 ): readonly SuiteCase[] {
   const { seeds = 25, firstSeed = 1, maxUnfreedBytes = DEFAULT_MAX_UNFREED_BYTES } = options;
+  const suite = { name: 'snapshot-store', abilities: factory.abilities, random: { firstSeed, seeds } };
+  const cases = [
+    ...basicCases,
+    ...mediumCases,
+    ...atomicCases,
+    ...boundaryCases,
+    ...sizeCases,
+    ...getNowCases,
+    ...getManyCases,
+    ...hasTreeCases,
+    ...diskCases,
+    growthCase(maxUnfreedBytes),
+    ...damageCases,
+  ];
   return [
-    abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[
-      ...basicCases,
-      ...mediumCases,
-      ...boundaryCases,
-      ...getNowCases,
-      ...getManyCases,
-      ...hasTreeCases,
-      ...diskCases,
-      growthCase(maxUnfreedBytes),
-      ...damageCases,
-    ].map((each) =>
-      skippable({
-        id: `snapshot-store/${each.id}`,
-        title: each.title,
-        requires: each.requires ?? [],
-        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-        run: async () => {
-          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-        },
-      }),
-    ),
+    abilityCase(suite.name, factory.abilities, ABILITIES),
+    ...cases.map((each) => bindCase(suite, each, (seed) => runCase(factory, each, seed))),
   ];
 }
 
 async function runCase(
   factory: SnapshotStoreFactory,
-  { id, run }: SnapshotStoreCase,
+  { run }: SnapshotStoreCase,
   seed: number,
 ): Promise<void> {
   const harness = await factory.create(seed);
   try {
     await run(new SnapshotStoreFixture(harness, factory.abilities), seed);
-  } catch (error) {
-    throw new ComplianceError(`snapshot-store/${id}, seed ${seed}: ${String(error)}`, { cause: error });
   } finally {
     await harness.dispose();
   }

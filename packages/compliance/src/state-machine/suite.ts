@@ -1,13 +1,13 @@
 import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
 import { CheckedMachine, synchronous } from '@smalti/core/internal';
-import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
-import { ComplianceError } from '../suite/expect.ts';
-import { skippable } from '../suite/skip.ts';
+import { abilityCase } from '../suite/abilities.ts';
+import { bindCase } from '../suite/bind-case.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { basicCases } from './basic-cases.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import type { StateMachineAbility, StateMachineFactory } from './factory.ts';
 import { pagingCases } from './paging-cases.ts';
+import { sizeCases } from './size-cases.ts';
 import { snapshotCases } from './snapshot-cases.ts';
 import { versionCases } from './version-cases.ts';
 
@@ -53,25 +53,16 @@ export function stateMachineSuite<Command, Query, Result>(
   options: StateMachineSuiteOptions = {},
 ): readonly SuiteCase[] {
   const { seeds = 10, firstSeed = 1 } = options;
+  const suite = { name: 'state-machine', abilities: factory.abilities, random: { firstSeed, seeds } };
+  const cases = [...basicCases, ...snapshotCases, ...pagingCases, ...versionCases, ...sizeCases];
   return [
-    abilityCase('state-machine', factory.abilities, ABILITIES),
-    ...[...basicCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) =>
-      skippable({
-        id: `state-machine/${each.id}`,
-        title: each.title,
-        requires: each.requires ?? [],
-        missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
-        run: async () => {
-          const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-          for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
-        },
-      }),
-    ),
+    abilityCase(suite.name, factory.abilities, ABILITIES),
+    ...cases.map((each) => bindCase(suite, each, (seed) => runCase(factory, each, seed))),
   ];
 }
 
 /** Runs a case on machines that are called as the runtime calls them, and closes them. */
-async function runCase(factory: AnyMachineFactory, { id, run }: MachineCase, seed: number): Promise<void> {
+async function runCase(factory: AnyMachineFactory, { run }: MachineCase, seed: number): Promise<void> {
   const machines: AnyCheckedMachine[] = [];
   const errors: unknown[] = [];
   const record = (error: unknown): void => void errors.push(error);
@@ -98,7 +89,5 @@ async function runCase(factory: AnyMachineFactory, { id, run }: MachineCase, see
     record(error);
   }
   for (const machine of machines) await machine.close()?.catch(record);
-  const [cause] = errors;
-  if (errors.length > 0)
-    throw new ComplianceError(`state-machine/${id}, seed ${seed}: ${String(cause)}`, { cause });
+  if (errors.length > 0) throw errors[0];
 }

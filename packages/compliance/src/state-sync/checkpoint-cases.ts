@@ -1,12 +1,13 @@
-import { check } from '../suite/expect.ts';
+import { blame, check } from '../suite/expect.ts';
+import { skip } from '../suite/skip.ts';
 import type { SyncCase } from './case-list.ts';
-import type { Scenario, SyncFixture } from './fixture.ts';
-
-const requires = ['checkpoints'] as const;
+import type { GapOptions, Scenario, SyncFixture } from './fixture.ts';
 
 /** Creates a scenario in which the lagging node is missing entries that every peer has pruned. */
-async function prunedScenario(fixture: SyncFixture): Promise<Scenario> {
-  const scenario = await fixture.withGap({ checkpoints: true, entries: 300, bytes: 400 });
+async function prunedScenario(fixture: SyncFixture, gap: GapOptions = {}): Promise<Scenario> {
+  if (!fixture.has('checkpoints') && fixture.factory.create('n1').installs !== true)
+    skip('the strategy does not have installs: true');
+  const scenario = await fixture.withGap({ checkpoints: true, entries: 300, bytes: 400, ...gap });
   const { cluster } = scenario;
   const last = cluster.member(scenario.joiner).logs[0]?.last.index ?? 0;
   await cluster.until("logs are pruned beyond the node's last entry", () =>
@@ -25,7 +26,6 @@ export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned',
     title: 'installs a checkpoint when the log was pruned, and continues with the later entries',
-    requires,
     async run(fixture) {
       const scenario = await prunedScenario(fixture);
       await scenario.boot();
@@ -38,7 +38,6 @@ export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned-wiped',
     title: 'installs a checkpoint on a node that has lost its disk',
-    requires,
     async run(fixture) {
       const scenario = await prunedScenario(fixture);
       scenario.cluster.wipe(scenario.joiner);
@@ -50,7 +49,6 @@ export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned-killed',
     title: 'catches up although the node is killed repeatedly, at any point',
-    requires,
     async run(fixture) {
       const scenario = await prunedScenario(fixture);
       const { cluster, joiner } = scenario;
@@ -67,7 +65,6 @@ export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned-providers',
     title: 'catches up although its providers and the leader are killed one after the other',
-    requires,
     async run(fixture) {
       const scenario = await prunedScenario(fixture);
       const { cluster } = scenario;
@@ -80,6 +77,19 @@ export const checkpointCases: readonly SyncCase[] = [
         await cluster.boot(who);
       }
       await scenario.checkConverges();
+      checkInstalled(scenario);
+    },
+  },
+  {
+    id: 'pruned-large',
+    title: 'installs a checkpoint of 3 MB, which has more than 1,000 chunks and fills hundreds of messages',
+    async run(fixture) {
+      const scenario = await prunedScenario(fixture, { size: 3, entries: 300, bytes: 10_000 });
+      await scenario.boot();
+      await blame(
+        'the strategy cannot install a large checkpoint: split requests and replies so that each fits into maxMessageBytes, and go on until no chunk is missing',
+        () => scenario.checkConverges(),
+      );
       checkInstalled(scenario);
     },
   },

@@ -13,7 +13,7 @@ import type { AnyStateMachine, StateSync } from '@smalti/core';
  *   election timeout;
  * - `reports`: a session reports its progress;
  * - `checkpoints`: the strategy installs a checkpoint if the log was compacted, and allows compaction once a
- *   checkpoint exists.
+ *   checkpoint exists. A strategy with `installs: true` is tested for this without declaring it.
  */
 export type StateSyncAbility =
   | 'tolerant'

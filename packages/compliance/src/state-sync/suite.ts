@@ -1,5 +1,7 @@
-import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
+import { abilityCase } from '../suite/abilities.ts';
+import { bindCase } from '../suite/bind-case.ts';
 import { ComplianceError } from '../suite/expect.ts';
+import { CaseSkipped } from '../suite/skip.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { basicCases } from './basic-cases.ts';
 import { checkpointCases } from './checkpoint-cases.ts';
@@ -51,15 +53,10 @@ export function stateSyncSuite<Message>(factory: StateSyncFactory<Message>): rea
     ...lifecycleCases,
     ...checkpointCases,
   ];
+  const suite = { name: 'state-sync', abilities };
   return [
-    abilityCase('state-sync', abilities, ABILITIES),
-    ...cases.map(({ id, title, requires = [], run }) => ({
-      id: `state-sync/${id}`,
-      title,
-      requires,
-      missing: undeclaredAbilities(requires, abilities),
-      run: () => runCase(new SyncFixture(factory), run),
-    })),
+    abilityCase(suite.name, abilities, ABILITIES),
+    ...cases.map((each) => bindCase(suite, each, () => runCase(new SyncFixture(factory), each.run))),
   ];
 }
 
@@ -69,7 +66,7 @@ async function runCase(fixture: SyncFixture, run: (fixture: SyncFixture) => Prom
     await fixture.checkInvariants();
   } catch (error) {
     const { lines } = fixture.causes;
-    if (lines.length === 0) throw error;
+    if (lines.length === 0 || error instanceof CaseSkipped) throw error;
     const failure = error instanceof ComplianceError ? error.message : String(error);
     const heading = 'Errors and warnings during the case, including any that its injected faults caused:';
     throw new ComplianceError([failure, heading, ...lines.map((line) => `- ${line}`)].join('\n'), {

@@ -48,12 +48,3 @@ export function isAcknowledged(work: Promise<unknown>): Promise<boolean> {
     (error: unknown) => (error instanceof ComplianceError ? Promise.reject(error) : false),
   );
 }
-
-/** Puts the likely bug in front of the error of `work`. */
-export async function blame(bug: string, work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    throw new ComplianceError(`${bug}: ${error instanceof Error ? error.message : error}`, { cause: error });
-  }
-}

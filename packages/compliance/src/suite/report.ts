@@ -1,5 +1,5 @@
 import type { Clock, PluginDescriptor } from '@smalti/core';
-import type { SuiteCase } from './suite-case.ts';
+import { type SuiteCase, skipReasonOf } from './suite-case.ts';
 
 /** The result of one case. */
 export interface CaseReport {
@@ -91,18 +91,14 @@ export function showReport(report: ComplianceReport): string {
   return `${JSON.stringify(report, null, 2)}\n`;
 }
 
-async function runCase(
-  { id, title, missing, run, skipReason }: SuiteCase,
-  clock?: Pick<Clock, 'now'>,
-): Promise<CaseReport> {
-  const skipped = { id, title, outcome: 'skipped', missing, error: null, ms: null } as const;
-  if (missing.length > 0) return { ...skipped, reason: `not declared: ${missing.join(', ')}` };
+async function runCase(each: SuiteCase, clock?: Pick<Clock, 'now'>): Promise<CaseReport> {
+  const { id, title, missing, run } = each;
   const began = clock?.now() ?? 0;
   const took = (): number | null => (clock === undefined ? null : Math.round(clock.now() - began));
   try {
-    await run();
-    const reason = skipReason?.() ?? null;
-    if (reason !== null) return { ...skipped, reason };
+    if (missing.length === 0) await run();
+    const reason = skipReasonOf(each);
+    if (reason !== null) return { id, title, outcome: 'skipped', missing, error: null, ms: null, reason };
     return { id, title, outcome: 'passed', missing, error: null, ms: took() };
   } catch (error) {
     const { name, message } = error instanceof Error ? error : new Error(String(error));

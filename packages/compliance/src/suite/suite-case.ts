@@ -31,8 +31,8 @@ export interface Runner {
 
 /**
  * Registers the cases with a test runner under one name. A case that cannot run is shown as skipped, with its
- * reason. Jest cannot skip a test that has started. Under Jest, if a case finds out only after its start that
- * it cannot run, the reason is therefore printed as a warning.
+ * reason. A last test prints all skipped cases and their reasons as one warning. Jest cannot skip a test that
+ * has started, so it counts a case as passed if that case finds out only then that it cannot run.
  *
  * @example
  * ```ts
@@ -46,24 +46,39 @@ export interface Runner {
 export function registerCases({ describe, it }: Runner, name: string, cases: readonly SuiteCase[]): void {
   describe(name, () => {
     for (const each of cases) {
-      const { title, missing, run } = each;
-      if (missing.length === 0) it(title, testOf(each));
-      else it.skip(`${title} (not declared: ${missing.join(', ')})`, run);
+      if (each.missing.length === 0) it(each.title, testOf(each));
+      else it.skip(`${each.title} (${skipReasonOf(each)})`, each.run);
     }
+    it('lists the cases that were skipped', async () => warnOfSkipped(cases));
   });
+}
+
+/** Returns the reason why a case cannot run, or why its last run made no check. Otherwise returns null. */
+export function skipReasonOf({ missing, skipReason }: SuiteCase): string | null {
+  return missing.length > 0 ? `not declared: ${missing.join(', ')}` : (skipReason?.() ?? null);
+}
+
+/** Prints the skipped cases, by their reason. Most test runners show only their number. */
+function warnOfSkipped(cases: readonly SuiteCase[]): void {
+  const skipped = cases.filter((each) => skipReasonOf(each) !== null);
+  if (skipped.length === 0) return;
+  const lines = [...new Set(skipped.map(skipReasonOf))].map((reason) => {
+    const ids = skipped.filter((each) => skipReasonOf(each) === reason).map(({ id }) => id);
+    return `- ${reason} (${ids.join(', ')})`;
+  });
+  const heading = `skipped ${skipped.length} of ${cases.length} compliance cases, so their rules are untested:`;
+  process.emitWarning([heading, ...lines].join('\n'), 'SkippedCasesWarning');
 }
 
 /** Vitest and node:test pass a test's context as an argument, and Mocha passes it as `this`. */
 type TestContext = { skip?(reason: string): void } | undefined;
 
-function testOf({ title, run, skipReason }: SuiteCase): () => Promise<void> {
+function testOf({ run, skipReason }: SuiteCase): () => Promise<void> {
   // Jest and Mocha would take a declared parameter for a `done` callback.
   return async function (this: TestContext, ...args: TestContext[]) {
     await run();
     const reason = skipReason?.() ?? null;
-    if (reason === null) return;
-    if (args[0]?.skip === undefined) process.emitWarning(`skipped "${title}": ${reason}`);
-    (args[0] ?? this)?.skip?.(reason);
+    if (reason !== null) (args[0] ?? this)?.skip?.(reason);
   };
 }
 
@@ -75,18 +90,18 @@ export interface CaseFailure {
 
 /**
  * Runs the applicable cases sequentially, and returns the failures. Use it in scripts, or to check that a
- * planted bug is detected.
+ * planted bug is detected. It prints the skipped cases and their reasons as one warning.
  */
 export async function failuresOf(cases: readonly SuiteCase[]): Promise<readonly CaseFailure[]> {
   const failures: CaseFailure[] = [];
-  for (const { id, missing, run, skipReason } of cases) {
+  for (const { id, missing, run } of cases) {
     if (missing.length > 0) continue;
     try {
       await run();
-      if (skipReason?.()) process.emitWarning(`skipped ${id}: ${skipReason()}`);
     } catch (error) {
       failures.push({ id, error });
     }
   }
+  warnOfSkipped(cases);
   return failures;
 }

@@ -1,6 +1,7 @@
 import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
 import { checkDescriptor } from '@smalti/core/internal';
-import { check, same } from '../suite/expect.ts';
+import { bindCase } from '../suite/bind-case.ts';
+import { blame, check, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** A ticket validator, and the issuer of its tickets. */
@@ -73,6 +74,34 @@ const CASES: readonly (readonly [id: string, title: string, run: CaseBody])[] = 
     },
   ],
   [
+    'many-tickets',
+    'keeps the tickets of 1,100 holders apart',
+    async (harness, now) => {
+      const holders = Array.from({ length: 1_100 }, (_, i) => sampleClaims(`holder-${i}`, now));
+      const tickets: string[] = [];
+      for (const claims of holders) tickets.push(await harness.issue(claims));
+      await blame(
+        'the validator confuses or forgets tickets once there are many: key a cache by the whole ticket, and verify a ticket that it lacks',
+        async () => {
+          for (const [i, claims] of [...holders.entries(), ...holders.slice(0, 10).entries()])
+            await accepts(harness.validator, tickets[i] as string, now, claims);
+        },
+      );
+    },
+  ],
+  [
+    'many-grants',
+    'returns all of 120 granted names',
+    async (harness, now) => {
+      const read = Array.from({ length: 120 }, (_, i) => `room:${i}:*`);
+      const claims = { ...sampleClaims('ada', now), grants: { read } };
+      const ticket = await harness.issue(claims);
+      await blame('the validator limits a ticket or its grants: accept tickets of 8,192 characters', () =>
+        accepts(harness.validator, ticket, now, claims),
+      );
+    },
+  ],
+  [
     'expires',
     'denies a ticket from its expiry on, by the time that it is given',
     async (harness, now) => {
@@ -113,14 +142,10 @@ const CASES: readonly (readonly [id: string, title: string, run: CaseBody])[] = 
 
 /** Returns the ticket validator suite. Each case creates its own harness. */
 export function ticketValidatorSuite(create: () => Promise<TicketValidatorHarness>): readonly SuiteCase[] {
-  return CASES.map(([id, title, run]) => ({
-    id: `ticket-validator/${id}`,
-    title,
-    requires: [],
-    missing: [],
-    run: async () => {
+  return CASES.map(([id, title, run]) =>
+    bindCase({ name: 'ticket-validator' }, { id, title }, async () => {
       const harness = await create();
       await run(harness, Date.now()).finally(() => harness.dispose?.());
-    },
-  }));
+    }),
+  );
 }

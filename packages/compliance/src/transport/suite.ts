@@ -1,5 +1,5 @@
-import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
-import { skippable } from '../suite/skip.ts';
+import { abilityCase } from '../suite/abilities.ts';
+import { bindCase } from '../suite/bind-case.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { bondCases } from './bond-cases.ts';
 import { declaredCases } from './declared-cases.ts';
@@ -7,6 +7,7 @@ import { TransportFixture } from './fixture.ts';
 import type { TransportAbility, TransportFactory } from './harness.ts';
 import { messageCases } from './message-cases.ts';
 import { refusalCases } from './refusal-cases.ts';
+import { sizeCases } from './size-cases.ts';
 import { socketCases } from './socket-cases.ts';
 
 const ABILITIES: readonly TransportAbility[] = ['kill', 'break'];
@@ -24,25 +25,26 @@ const ABILITIES: readonly TransportAbility[] = ['kill', 'break'];
  * ```
  */
 export function transportSuite(factory: TransportFactory): readonly SuiteCase[] {
-  const cases = [...declaredCases, ...bondCases, ...refusalCases, ...messageCases, ...socketCases];
+  const cases = [
+    ...declaredCases,
+    ...bondCases,
+    ...refusalCases,
+    ...messageCases,
+    ...sizeCases,
+    ...socketCases,
+  ];
+  const suite = { name: 'transport', abilities: factory.abilities };
   return [
-    abilityCase('transport', factory.abilities, ABILITIES),
-    ...cases.map(({ id, title, requires = [], run }) =>
-      skippable({
-        id: `transport/${id}`,
-        title,
-        requires,
-        missing: undeclaredAbilities(requires, factory.abilities),
-        run: async () => {
-          const harness = await factory.create();
-          const fixture = new TransportFixture(harness, factory.abilities);
-          try {
-            await run(fixture);
-            fixture.checkInvariants();
-          } finally {
-            await fixture.dispose();
-          }
-        },
+    abilityCase(suite.name, factory.abilities, ABILITIES),
+    ...cases.map((each) =>
+      bindCase(suite, each, async () => {
+        const fixture = new TransportFixture(await factory.create(), factory.abilities);
+        try {
+          await each.run(fixture);
+          fixture.checkInvariants();
+        } finally {
+          await fixture.dispose();
+        }
       }),
     ),
   ];

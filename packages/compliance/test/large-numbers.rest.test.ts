@@ -10,11 +10,23 @@ import { type LogChange, type LogHead, type LogMedium, outlineOf, storeOver } fr
 import { describe, expect, it } from 'vitest';
 import { failuresOf, logStoreSuite, simulatedLogStore } from '../src/index.ts';
 
+/** The limits of a database that a medium overlooks. */
+interface Limits {
+  readonly loadedRows?: number;
+  readonly writtenRows?: number;
+  readonly removedRows?: number;
+  readonly valueBytes?: number;
+}
+
 /**
  * Returns a medium that keeps entries under sorted keys, as LevelDB does, and passes the terms of its hard
  * states through `termOf`.
  */
-function sortedMedium(keyOf: (index: number) => string, termOf: (term: number) => number): LogMedium {
+function sortedMedium(
+  keyOf: (index: number) => string,
+  termOf: (term: number) => number,
+  limits: Limits,
+): LogMedium {
   let identity: StoreIdentity | null = null;
   const heads = new Map<GroupId, LogHead>();
   const tables = new Map<GroupId, Map<string, Entry>>();
@@ -27,9 +39,18 @@ function sortedMedium(keyOf: (index: number) => string, termOf: (term: number) =
     if (!('group' in change)) return;
     const { group } = change;
     const head = heads.get(group) as LogHead;
-    const keep = (isKept: (key: string) => boolean) => tables.set(group, new Map(rows(group, isKept)));
+    const keep = (isKept: (key: string) => boolean) => {
+      for (const [key] of rows(group, (each) => !isKept(each)).slice(0, limits.removedRows))
+        tables.get(group)?.delete(key);
+      if (!tables.has(group)) tables.set(group, new Map());
+    };
     if (change.kind === 'append') {
-      for (const entry of change.entries) tables.get(group)?.set(keyOf(entry.index), entry);
+      if (change.entries.length > (limits.writtenRows ?? Number.POSITIVE_INFINITY))
+        throw new Error('too many variables');
+      for (const entry of change.entries)
+        tables
+          .get(group)
+          ?.set(keyOf(entry.index), { ...entry, frame: entry.frame.subarray(0, limits.valueBytes) });
     } else if (change.kind === 'truncate') keep((key) => key < keyOf(change.from));
     else if (change.kind === 'hard-state') {
       heads.set(group, {
@@ -45,7 +66,9 @@ function sortedMedium(keyOf: (index: number) => string, termOf: (term: number) =
   return {
     location: 'the table',
     async load() {
-      const logs = [...heads.values()].map((head) => outlineOf(head, entries(head.group)));
+      const logs = [...heads.values()].map((head) =>
+        outlineOf(head, entries(head.group).slice(0, limits.loadedRows)),
+      );
       return identity && { identity, record: new Uint8Array(0), logs };
     },
     commit: async (changes) => changes.forEach(apply),
@@ -58,9 +81,9 @@ function sortedMedium(keyOf: (index: number) => string, termOf: (term: number) =
 async function failure(
   id: string,
   keyOf: (index: number) => string,
-  { termOf = (term: number) => term, maxLogs = Number.POSITIVE_INFINITY } = {},
+  { termOf = (term: number) => term, maxLogs = Number.POSITIVE_INFINITY, limits = {} as Limits } = {},
 ) {
-  const medium = sortedMedium(keyOf, termOf);
+  const medium = sortedMedium(keyOf, termOf, limits);
   const plugin = { name: 'sorted', version: '1.0.0' };
   const factory = simulatedLogStore({
     async open(ports, node) {
@@ -106,6 +129,16 @@ describe('the log store suite', () => {
     expect(await failure('large-indices', decimalKey(16), { maxLogs: 2 })).toBeNull();
     expect(await failure('large-terms', decimalKey(16), { maxLogs: 2 })).toBeNull();
     expect(await failure('large-indices', decimalKey(15), { maxLogs: 2 })).toContain(`index ${10 ** 15}:`);
+  });
+
+  it.each<[Limits, string, string]>([
+    [{ loadedRows: 10_000 }, 'many-entries', 'beyond one page of a query. After a restart'],
+    [{ writtenRows: 999 }, 'many-entries', 'cannot write or read 16384 entries at once'],
+    [{ removedRows: 1000 }, 'many-entries', 'cannot truncate thousands of entries at once'],
+    [{ removedRows: 10_000 }, 'many-entries', 'cannot compact thousands of entries at once'],
+    [{ valueBytes: 2 ** 20 }, 'large-entries', 'cannot hold an entry of 4194304 bytes'],
+  ])('names the cause in a store with the limit %j', async (limits, id, cause) => {
+    expect(await failure(id, decimalKey(16), { limits })).toContain(cause);
   });
 
   it.each([16, 32])('detects a store that keeps %d bits of a term', async (count) => {
