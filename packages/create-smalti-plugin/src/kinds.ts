@@ -85,7 +85,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   'checkpoint-store': {
     title: 'where a node keeps its checkpoints',
     example: 'chunk-files',
-    oldestCore: '0.1.6',
+    oldestCore: '0.1.7',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/checkpoint-stores.md',

@@ -17,6 +17,11 @@ export function oneIn<T>(count: number, all: readonly T[]): readonly T[] {
   return THOROUGH ? all : all.filter((_, i) => i % count === 0);
 }
 
+/** Returns the cases of a compliance suite, and those of realistic size only in a thorough run. */
+export function quickCases<Case extends { readonly id: string }>(all: readonly Case[]): readonly Case[] {
+  return all.filter(({ id }) => THOROUGH || !/\/(many-|large-(entries|objects|put))|long-history/.test(id));
+}
+
 /**
  * Returns the seeds of a randomized test: `usual`, and in a thorough run also `freshCount` seeds from
  * {@link FIRST_SEED} on.

@@ -1,4 +1,5 @@
 import { registerCases, type TransportFactory, transportSuite } from '@smalti/compliance';
+import { quickCases } from '@smalti/config/thorough';
 import { silentLogger, type Transport } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, it } from 'vitest';
@@ -37,4 +38,4 @@ const factory: TransportFactory = {
   },
 };
 
-registerCases({ describe, it }, 'the local transport', transportSuite(factory));
+registerCases({ describe, it }, 'the local transport', quickCases(transportSuite(factory)));

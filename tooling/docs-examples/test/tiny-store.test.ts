@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
-import { THOROUGH } from '@smalti/config/thorough';
+import { quickCases, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { openTinyStore } from '../src/tiny-store.ts';
 
 const open = simulatedLogStore({ open: (ports, node) => openTinyStore(ports.disk, { ...ports, node }) });
-registerCases({ describe, it }, 'the tiny store', logStoreSuite(open, { seeds: 10 }));
+registerCases({ describe, it }, 'the tiny store', quickCases(logStoreSuite(open, { seeds: 10 })));
 
 const killed = childProcessLogStore({ program: new URL('./tiny-process.ts', import.meta.url) });
 const crashes = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => id.includes('crash-completed'));

@@ -11,7 +11,8 @@ import { RealDisk } from './real-disk.ts';
 
 /** The length of one step in milliseconds. A disk write takes a few dozen steps. */
 const STEP_MS = 0.1;
-const CALLBACK_TIMEOUT_MS = 120_000;
+/** A store that syncs each of 5,000 chunks can need minutes for one put. */
+const CALLBACK_TIMEOUT_MS = 600_000;
 
 /** The options that the factories of both kinds of store have. */
 interface ChildProgram {

@@ -36,6 +36,12 @@ const ABILITIES: readonly SnapshotStoreAbility[] = [
   'files',
 ];
 
+/**
+ * One put of 5,000 chunks can take hours of virtual time, because the clock jumps to the next timer whenever
+ * a store awaits many promises without I/O.
+ */
+const CALL_LIMIT_MS = 24 * 3_600_000;
+
 /** Creates a factory that runs each store on a simulated node, with virtual time and an exact crash model. */
 export function simulatedSnapshotStore(store: SimulatedSnapshotStore): SnapshotStoreFactory {
   return {
@@ -53,7 +59,7 @@ function createHarness(
   const node = sim.node('n1', disk === undefined ? {} : { disk });
   return {
     open: () => open(node.ports),
-    drive: (work) => sim.complete(work),
+    drive: (work) => sim.complete(work, CALL_LIMIT_MS),
     async pass(steps) {
       for (let i = 0; i < steps; i++) {
         sim.step();

@@ -218,7 +218,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   STORAGE_FOREIGN: {
     about: 'storage',
-    meaning: 'The data directory belongs to another node, group or cluster. The message names both.',
+    meaning:
+      'The data directory or the checkpoint store belongs to another node, group or cluster. The message names both.',
     advice:
       'Give the node its own directory. If `smalti recover` replaced its cluster, use the new directory from the message.',
   },

@@ -1,5 +1,6 @@
 import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { registerCases, ticketValidatorSuite } from '@smalti/compliance';
+import { quickCases } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { issueTicket, signTicket } from '../../src/tickets/issue-ticket.ts';
 import { JwtValidator } from '../../src/tickets/jwt-validator.ts';
@@ -25,11 +26,13 @@ function handmade(payload: object, secret = SECRET, alg = 'HS256'): string {
 registerCases(
   { describe, it },
   'the JWT validator',
-  ticketValidatorSuite(async () => ({
-    validator: new JwtValidator().accept(SECRET),
-    issue: (given) => signTicket(signingKeyIn(SECRET), given),
-    forge: (given) => signTicket(signingKeyIn(OTHER), given),
-  })),
+  quickCases(
+    ticketValidatorSuite(async () => ({
+      validator: new JwtValidator().accept(SECRET),
+      issue: (given) => signTicket(signingKeyIn(SECRET), given),
+      forge: (given) => signTicket(signingKeyIn(OTHER), given),
+    })),
+  ),
 );
 
 describe('the keys', () => {

@@ -308,7 +308,17 @@ const TOOLKIT_API: Part = {
       file: 'storage.md',
       title: 'Log stores and checkpoint stores',
       guides: { Storage: 'toolkit/storage.md', 'Checkpoint stores': 'toolkit/checkpoint-stores.md' },
-      main: ['LogStore', 'GroupLog', 'storeOver', 'LogMedium', 'SnapshotStore', 'openWal', 'openChunks'],
+      main: [
+        'LogStore',
+        'GroupLog',
+        'storeOver',
+        'LogMedium',
+        'SnapshotStore',
+        'snapshotStoreOver',
+        'CheckpointMedium',
+        'openWal',
+        'openChunks',
+      ],
       sources: [
         'core/contracts/storage/',
         'core/building-blocks/storage/',

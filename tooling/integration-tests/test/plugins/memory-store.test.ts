@@ -1,4 +1,5 @@
 import { type LogStoreFactory, logStoreSuite, registerCases } from '@smalti/compliance';
+import { quickCases } from '@smalti/config/thorough';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { type MemoryData, type MemoryStore, memoryStore } from '@smalti/storage-memory';
 import { describe, it } from 'vitest';
@@ -44,4 +45,4 @@ const inMemory: LogStoreFactory = {
   },
 };
 
-registerCases({ describe, it }, 'the memory store', logStoreSuite(inMemory));
+registerCases({ describe, it }, 'the memory store', quickCases(logStoreSuite(inMemory)));

@@ -12,13 +12,14 @@ import { simHasher } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import {
   CHECKPOINT_TEMPLATE,
-  CHECKPOINT_TEMPLATE_BUGS,
   type Edit,
   expectFailure,
   plant,
   STORE_OPTIONS,
   STORE_TEMPLATE,
   STORE_TEMPLATE_BUGS,
+  WHOLE_STORE,
+  WHOLE_STORE_BUGS,
 } from './planted-plugins.ts';
 
 // The case `write-errors` takes many seconds to expose its bug, which `short-writes` exposes too.
@@ -31,27 +32,25 @@ it.for(STORE_TEMPLATE_BUGS.filter(([, id]) => THOROUGH || id !== 'write-errors')
   },
 );
 
-async function checkpointCases(edits: readonly Edit[]) {
-  const { openStore } = await import(join(plant(CHECKPOINT_TEMPLATE, edits), 'index.ts'));
+async function checkpointCases(edits: readonly Edit[], folder = WHOLE_STORE) {
+  const { openStore } = await import(join(plant(folder, edits), 'index.ts'));
   return snapshotStoreSuite(simulatedSnapshotStore({ open: openStore }), STORE_OPTIONS);
 }
 
-it.for(CHECKPOINT_TEMPLATE_BUGS)(
-  'a simulated disk exposes a checkpoint store template that %s',
+it.for(WHOLE_STORE_BUGS)(
+  'a simulated disk exposes a checkpoint store that %s',
   async ([, id, message, ...edits]) => expectFailure(await checkpointCases(edits), id, message),
 );
 
-it('a simulated disk exposes a checkpoint store template that does not sync a drop', async () => {
-  const edit: Edit = ['medium.ts', 'await unlink(key);\n      await syncDirectory();', 'await unlink(key);'];
-  await expectFailure(await checkpointCases([edit]), 'syncs-drop', 'without a sync');
-});
-
-it('a simulated disk passes the checkpoint store template, and skips only optional methods', async () => {
-  const { cases } = await reportOf(await checkpointCases([]));
-  expect(
-    cases.filter(({ outcome, reason }) => outcome !== 'passed' && !reason?.startsWith('the store has no ')),
-  ).toEqual([]);
-});
+it.for([CHECKPOINT_TEMPLATE, WHOLE_STORE])(
+  'a simulated disk passes %s, and skips only optional methods',
+  async (folder) => {
+    const { cases } = await reportOf(await checkpointCases([], folder));
+    expect(
+      cases.filter(({ outcome, reason }) => outcome !== 'passed' && !reason?.startsWith('the store has no ')),
+    ).toEqual([]);
+  },
+);
 
 // A read reports no errors, so it would swallow that of a failed change.
 it('the checkpoint store template changes no file when it reads a damaged chunk, but collects it', async () => {

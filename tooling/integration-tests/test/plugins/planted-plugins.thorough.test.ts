@@ -20,7 +20,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   applyEdit,
   CHECKPOINT_TEMPLATE,
-  CHECKPOINT_TEMPLATE_BUGS,
   type Edit,
   expectFailure,
   type PlantedBug,
@@ -28,6 +27,8 @@ import {
   STORE_OPTIONS,
   STORE_TEMPLATE,
   STORE_TEMPLATE_BUGS,
+  WHOLE_STORE,
+  WHOLE_STORE_BUGS,
 } from './planted-plugins.ts';
 
 const SQLITE = 'storage-sqlite/src';
@@ -130,7 +131,7 @@ describe('a checkpoint store on a real disk', { ...needs('strace'), timeout: 900
     });
 
   it.for<PlantedBug>([
-    ...CHECKPOINT_TEMPLATE_BUGS,
+    ...WHOLE_STORE_BUGS,
     [
       'calls back synchronously',
       'put-get',
@@ -140,7 +141,7 @@ describe('a checkpoint store on a real disk', { ...needs('strace'), timeout: 900
     [
       'keeps the buffers of a put',
       'put-reused',
-      'should be',
+      "keeps the caller's buffer",
       ['index.ts', 'this.#chunks.add(name);', 'this.#chunks.add(name); this[name] = bytes;'],
       ['index.ts', 'const bytes = await', 'const bytes = this[name] ?? await'],
     ],
@@ -161,12 +162,8 @@ describe('a checkpoint store on a real disk', { ...needs('strace'), timeout: 900
       'the end of its lease',
       ['index.ts', 'lease.untilMs <= clock.now()', 'false'],
     ],
-  ])('fails if it is the template and %s', ([, id, message, ...edits]) =>
-    expectFailure(
-      snapshotStoreSuite(factoryOf(CHECKPOINT_TEMPLATE, 'openStore', edits), STORE_OPTIONS),
-      id,
-      message,
-    ),
+  ])('fails if it %s', ([, id, message, ...edits]) =>
+    expectFailure(snapshotStoreSuite(factoryOf(WHOLE_STORE, 'openStore', edits), STORE_OPTIONS), id, message),
   );
 
   it.for([

@@ -84,6 +84,8 @@ export const STORE_TEMPLATE_BUGS: readonly PlantedBug[] = [
 ];
 
 export const CHECKPOINT_TEMPLATE = 'create-smalti-plugin/templates/checkpoint-store/src';
+/** The checkpoint store that release 0.8.0 generated, which implements the whole contract itself. */
+export const WHOLE_STORE = '../tooling/integration-tests/test/plugins/store-of-0.8.0';
 
 const NO_FILE_SYNC: Edit = ['medium.ts', 'file.writeAndSync(', 'file.writeAt('];
 const NO_NAME_SYNC: Edit = ['medium.ts', "disk.syncDirectory('', done)", "disk.list('', done)"];
@@ -99,7 +101,7 @@ const SKIP_MANIFEST: Edit = [
   'const { manifest, checksum } = await medium.read(key).then((bytes) => savedCodec.decode(bytes)).catch(() => ({})); if (!manifest) continue;',
 ];
 
-export const CHECKPOINT_TEMPLATE_BUGS: readonly PlantedBug[] = [
+export const WHOLE_STORE_BUGS: readonly PlantedBug[] = [
   ['never syncs', 'syncs-commit', 'without a sync', NO_FILE_SYNC, NO_NAME_SYNC],
   [
     'syncs its manifests but not its chunks',

@@ -1,4 +1,5 @@
 import { registerCases, type TransportFactory, transportSuite } from '@smalti/compliance';
+import { quickCases } from '@smalti/config/thorough';
 import type { BondLimits, Transport } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { memoryHub } from '@smalti/transport-memory';
@@ -44,7 +45,7 @@ const factory: TransportFactory = {
   create: () => setUp(1).factory.create(),
 };
 
-registerCases({ describe, it }, 'memory transport in a simulation', transportSuite(factory));
+registerCases({ describe, it }, 'memory transport in a simulation', quickCases(transportSuite(factory)));
 
 test('is the same in every run with one seed', async () => {
   const run = async (seed: number): Promise<string> => {

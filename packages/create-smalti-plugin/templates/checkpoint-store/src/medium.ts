@@ -7,28 +7,7 @@ import {
   type OpenMode,
   SmaltiError,
 } from '@smalti/core';
-
-/**
- * A map from keys to bytes, which holds the chunks and the manifests. Implement it on your own storage. The
- * store makes one call at a time. A failed change stops the node, unless the error is a `DiskError` with the
- * code `full`. Throw that one only if the call has changed nothing.
- */
-export interface Medium {
-  /** Names the storage in error messages. */
-  readonly location: string;
-  /**
-   * Returns all keys. The store calls it once, when it opens, and relies on the result being durable: sync
-   * the writes that a killed process has left unsynced.
-   */
-  keys(): Promise<readonly string[]>;
-  /** Returns the value of a stored key, in an array that the caller owns. */
-  read(key: string): Promise<Uint8Array>;
-  /** Adds or replaces a value atomically. The value must be durable when the promise resolves. */
-  write(key: string, bytes: Uint8Array): Promise<void>;
-  /** Removes stored keys durably, and frees their space. */
-  remove(keys: readonly string[]): Promise<void>;
-  close(): Promise<void>;
-}
+import type { CheckpointMedium } from '@smalti/core/storage';
 
 /**
  * The options that this medium uses, out of those that a node passes to `plugins.checkpointStore`. A database
@@ -38,44 +17,67 @@ export interface MediumOptions {
   readonly disk: Disk;
 }
 
-/** A value is written under this name first, so that a crash leaves no partial value under a key. */
+/** A value is written under a name with this prefix first, so that a crash leaves no partial value. */
 const UNFINISHED = 'new';
 
 /**
- * Opens a medium that keeps each value in a file. Each write costs two syncs, which is slow for a large
- * state.
+ * Opens a medium that keeps each value in a file. Replace it with one on your own storage. Each file costs a
+ * sync, which is slow for a large state: a database writes a batch in one transaction.
  */
-export async function openMedium({ disk }: MediumOptions): Promise<Medium> {
+export async function openMedium({ disk }: MediumOptions): Promise<CheckpointMedium> {
   // Lock first: a second process must not even read the data.
   const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch(({ message }: Error) => {
     throw new SmaltiError('STORAGE_LOCKED', `${disk.location}: ${message}`);
   });
+  // Once names have changed, even a full disk is fatal.
+  const fatal = ({ message }: Error) => Promise.reject(new DiskError('io', disk.location, message));
+  const syncDirectory = () => ask<void>((done) => disk.syncDirectory('', done)).catch(fatal);
   const unlink = (name: string) => ask<void>((done) => disk.unlink(name, done));
-  // The names have changed already, so even a full disk is fatal here.
-  const syncDirectory = () =>
-    ask<void>((done) => disk.syncDirectory('', done)).catch(({ message }: Error) => {
-      throw new DiskError('io', disk.location, message);
-    });
+  /** The files that a crash or a failed write may have left. */
+  let unfinished: string[] = [];
+
+  async function removeUnfinished(): Promise<void> {
+    for (const name of unfinished)
+      await unlink(name).catch((error: DiskError) => error.code === 'missing' || Promise.reject(error));
+    unfinished = [];
+  }
+
+  async function writeMany(values: ReadonlyMap<string, Uint8Array>, onProgress = () => {}): Promise<void> {
+    await removeUnfinished();
+    try {
+      for (const [key, bytes] of values) {
+        unfinished.push(`${UNFINISHED}-${key}`);
+        await withFile(disk, `${UNFINISHED}-${key}`, 'create', (file) =>
+          ask<void>((done) => file.writeAndSync(0, bytes, done)),
+        );
+        onProgress();
+      }
+    } catch (error) {
+      await removeUnfinished();
+      throw error;
+    }
+    unfinished = [];
+    for (const key of values.keys())
+      await ask<void>((done) => disk.rename(`${UNFINISHED}-${key}`, key, done)).catch(fatal);
+    await syncDirectory();
+  }
+
   return {
     location: disk.location,
     async keys() {
       // A killed process may have left names that are not durable yet.
       await syncDirectory();
-      return await ask<readonly string[]>((done) => disk.list('', done));
+      const names = await ask<readonly string[]>((done) => disk.list('', done));
+      unfinished = names.filter((name) => name.startsWith(UNFINISHED));
+      return names;
     },
     read: (key) =>
       withFile(disk, key, 'existing', async (file) => {
         const size = await ask<number>((done) => file.size(done));
         return await ask<Uint8Array>((done) => file.readAt(0, size, done));
       }),
-    async write(key, bytes) {
-      await unlink(UNFINISHED).catch((error: DiskError) => error.code === 'missing' || Promise.reject(error));
-      await withFile(disk, UNFINISHED, 'create', (file) =>
-        ask<void>((done) => file.writeAndSync(0, bytes, done)),
-      );
-      await ask<void>((done) => disk.rename(UNFINISHED, key, done));
-      await syncDirectory();
-    },
+    write: (key, bytes) => writeMany(new Map([[key, bytes]])),
+    writeMany,
     async remove(keys) {
       for (const key of keys) await unlink(key);
       await syncDirectory();

@@ -50,7 +50,7 @@ export function isOutOfSpace(error: unknown): boolean {
 }
 
 /** Closes a medium. Everything acknowledged is already durable, so an error can be ignored. */
-export function closeQuietly(medium: LogMedium): Promise<void> {
+export function closeQuietly(medium: Pick<LogMedium, 'close'>): Promise<void> {
   try {
     return Promise.resolve(medium.close()).catch(() => {});
   } catch {
