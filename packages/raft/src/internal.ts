@@ -2,6 +2,7 @@
 
 export { DEFAULT_ACTION_DRAIN_MS } from './api/defaults.ts';
 export { withDescendants } from './catch-up/strategy-codecs.ts';
+export { refuseUsedCheckpointStore } from './bootstrap/earlier-checkpoints.ts';
 export { leadChangeOf } from './engine/log/records.ts';
 export {
   ancestryOf,

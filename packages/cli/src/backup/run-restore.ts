@@ -6,7 +6,6 @@ import { decodeMachineVersion, versionsOf } from '@smalti/core/internal';
 import type { TaskSummary } from '@smalti/machine/offline';
 import {
   auditCreation,
-  beginRestore,
   declaredMachine,
   deriveGroupIds,
   finishRestore,
@@ -97,9 +96,8 @@ export async function runRestore(
       checkKey(settings, old, warn);
     },
     async createNode() {
-      const directory = await beginRestore(data, settings.usual?.allowUnlockedDirectory);
+      const { node, directory } = await NewNode.begin(settings, keys, warn);
       held.push(directory);
-      const node = await NewNode.make(directory.log, settings, keys, warn);
       begun.push(node);
       return node;
     },

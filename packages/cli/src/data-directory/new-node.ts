@@ -11,6 +11,7 @@ import {
 } from '@smalti/core';
 import type { ClusterOrigin } from '@smalti/core/internal';
 import {
+  beginRestore,
   DirectoryStores,
   declaredMachine,
   deriveGroupIds,
@@ -18,10 +19,11 @@ import {
   RestoreMarker,
   recordMachine,
   storeId,
+  type UnfinishedRestore,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
-import { appendOrigin, type LogAdditions } from '@smalti/raft/internal';
+import { appendOrigin, type LogAdditions, refuseUsedCheckpointStore } from '@smalti/raft/internal';
 import type { NodeConfig } from '../settings/config-module.ts';
 import type { ConfiguredSettings } from '../settings/new-node-flags.ts';
 import { awaitStore } from './await-store.ts';
@@ -55,6 +57,24 @@ export class NewNode {
   }
 
   /**
+   * Locks the data directory, and creates the node in it. If that fails, it removes what it has created.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  static async begin(
+    settings: NewNodeSettings,
+    keys: readonly Uint8Array[],
+    warn: (message: string) => void,
+  ): Promise<{ readonly node: NewNode; readonly directory: UnfinishedRestore }> {
+    const directory = await beginRestore(settings.data, settings.usual?.allowUnlockedDirectory);
+    try {
+      return { node: await NewNode.make(directory.log, settings, keys, warn), directory };
+    } catch (error) {
+      await directory.discard().catch((cause) => warn(`cannot empty ${settings.data}: ${cause}`));
+      throw error;
+    }
+  }
+
+  /**
    * @param folder the folder for the log.
    * @throws SmaltiError `STORAGE_*`.
    */
@@ -81,16 +101,17 @@ export class NewNode {
       folder,
     );
     const { incarnation } = log.identity;
-    let store: SnapshotStore;
+    let store: SnapshotStore | undefined;
     try {
       store = await stores.openCheckpoints(platform, { ...log.identity, group });
       const lost = [log, store].find(({ durable }) => durable === false);
       if (lost !== undefined) {
-        await awaitStore((done) => store.close(done));
         const message = `${lost.descriptor.name} keeps nothing after this command exits; configure a durable store`;
         throw new SmaltiError('BAD_OPTION', message);
       }
+      refuseUsedCheckpointStore(store);
     } catch (error) {
+      if (store !== undefined) await awaitStore(store.close.bind(store));
       await awaitStore((done) => log.close(done));
       await stores.release();
       throw error;

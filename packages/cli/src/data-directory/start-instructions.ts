@@ -105,6 +105,9 @@ function nodeInstructions(node: CreatedNode): string {
     'or start the node with this command, and add its usual flags for addresses, TLS, passwords and the admin token:\n' +
     `  ${showCommand(['smalti', 'node', ...own])}\n` +
     'then start each other node with an empty directory and those flags, and replace the words in capitals:\n' +
-    `  ${showCommand(['smalti', 'node', ...others])}\n`
+    `  ${showCommand(['smalti', 'node', ...others])}\n` +
+    (config === undefined
+      ? ''
+      : 'a checkpoint store that keeps its data outside the directory needs a new, empty location on each of them\n')
   );
 }

@@ -2,7 +2,6 @@ import { isAbsolute, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import {
   auditCreation,
-  beginRestore,
   declaredMachine,
   finishRestore,
   type GroupKeys,
@@ -120,9 +119,8 @@ async function makeNode(
   warn: (message: string) => void,
 ): Promise<NewNode> {
   const { data: from, id } = settings;
-  const { log: folder, release } = await beginRestore(data, settings.usual?.allowUnlockedDirectory);
+  const { node, directory } = await NewNode.begin({ ...settings, data, address }, keys, warn);
   try {
-    const node = await NewNode.make(folder, { ...settings, data, address }, keys, warn);
     try {
       const origin = { cluster: survivor.cluster, index: survivor.last.index, history: null };
       await node.writeLog(origin, survivor.time, async (log) => {
@@ -150,7 +148,7 @@ async function makeNode(
     await auditCreation(data, id, { order: 'recover', detail });
     return node;
   } finally {
-    await release();
+    await directory.release();
   }
 }
 

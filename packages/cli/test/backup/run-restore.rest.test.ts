@@ -336,3 +336,11 @@ it('prints the warning about a slow method of the new store', async () => {
   await runRestore({ ...settings, plugins: { ...rewriting, logStore } }, KEYS, output);
   expect(errors).toEqual(['warning: close has not finished\n']);
 });
+
+it('refuses a checkpoint store that has checkpoints, keeps them, and leaves no directory', async () => {
+  const used = new TestCheckpoints();
+  const manifest = await used.keep(filledMachine(1), 42);
+  const plugins = { checkpointStore: () => ({ ...used.store, durable: true }) };
+  await expect(restore({ plugins })).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
+  expect([used.store.manifests(), existsSync(settings.data)]).toEqual([[manifest], false]);
+});

@@ -1,5 +1,6 @@
 import {
   closeSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   openSync,
@@ -30,7 +31,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { encodeGenesis, Framer } from '@smalti/core/internal';
-import { promisify } from '@smalti/fixtures/checkpoints';
+import { filledMachine, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   deriveGroupIds,
   KEYSPACE_SIGNATURE,
@@ -426,6 +427,22 @@ describe.runIf(THOROUGH)('with store plugins that derive an outside location fro
     expect((await recover({ plugins: { checkpointStore } })).code).toBe(0);
     expect(directories).toEqual([settings.data, join(dir, 'new')].map((each) => join(each, 'checkpoints')));
   });
+});
+
+it('refuses a new checkpoint store that has checkpoints, keeps them, and leaves no directory', async () => {
+  const used = new TestCheckpoints();
+  const manifest = await used.keep(filledMachine(1), 42);
+  const plugins = { checkpointStore: () => ({ ...used.store, durable: true }) };
+  const before = readOldFiles();
+  await expect(recover({ plugins })).rejects.toMatchObject({
+    code: 'STORAGE_FOREIGN',
+    message: expect.stringMatching(/It may be the only copy .* keep this one/),
+  });
+  expect([used.store.manifests(), existsSync(join(dir, 'new')), readOldFiles()]).toEqual([
+    [manifest],
+    false,
+    before,
+  ]);
 });
 
 it('prints the warnings about a slow method of the old and of the new store', async () => {

@@ -33,6 +33,7 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { isListableAddress } from '../members/members.ts';
 import { type BootstrapCheck, runBootstrapCheck } from './bootstrap-check.ts';
 import { type BootstrapDecision, type ConnectedPeer, decideBootstrap } from './bootstrap-decision.ts';
+import { type EarlierCheckpoint, judgeEarlierCheckpoints } from './earlier-checkpoints.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
 export interface GenesisEntry {
@@ -56,6 +57,8 @@ export interface BootstrapDeps {
   readonly mayBootstrap: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
   readonly machineVersion: number;
+  /** The checkpoints that this node's store had when the group opened. */
+  readonly earlierCheckpoints: readonly EarlierCheckpoint[];
   /** Returns the activation with which such a cluster would begin now, or 0. */
   activation(): number;
   /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
@@ -141,7 +144,14 @@ export class Bootstrap {
     const members = this.#decideMembers();
     if (members === null) return;
     const { checkBootstrap } = this.#options;
-    if (/* mark: bootstrap-is-checked */ checkBootstrap) void this.#createClusterIfPermitted(checkBootstrap);
+    // This precedes `checkBootstrap`, which may use up an operator's confirmation.
+    const refusal = /* mark: founder-judges-checkpoints */ judgeEarlierCheckpoints(
+      this.#deps.earlierCheckpoints,
+      null,
+    );
+    if (refusal !== null) this.#context.fail(refusal);
+    else if (/* mark: bootstrap-is-checked */ checkBootstrap)
+      void this.#createClusterIfPermitted(checkBootstrap);
     else this.#createCluster(members);
   }
 
@@ -280,6 +290,14 @@ export class Bootstrap {
           if (!this.#isWriting && !this.#deps.isEnded()) this.#handleNotListed(sender, genesis.cluster);
         });
       } else this.#handleNotListed(sender, genesis.cluster);
+      return;
+    }
+    const refusal = /* mark: joiner-judges-checkpoints */ judgeEarlierCheckpoints(
+      this.#deps.earlierCheckpoints,
+      genesis.cluster,
+    );
+    if (refusal !== null) {
+      this.#context.fail(refusal);
       return;
     }
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {

@@ -20,6 +20,7 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import { Bootstrap, findGenesisEntryInLog, type GenesisEntry } from './bootstrap.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
+import type { EarlierCheckpoint } from './earlier-checkpoints.ts';
 import { ForeignPeers } from './foreign-peers.ts';
 import { Invitations, type InvitationsDeps } from './invitations.ts';
 
@@ -160,13 +161,14 @@ export class OwnCluster {
    * Called once, before any peer connection exists.
    *
    * @param restored the genesis entry if it was found outside the log, or null.
+   * @param earlierCheckpoints the checkpoints in the store of a node whose log is empty.
    * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the
    * log belongs to another cluster.
    */
-  start(restored: GenesisEntry | null): void {
+  start(restored: GenesisEntry | null, earlierCheckpoints: readonly EarlierCheckpoint[] = []): void {
     const { log, bootstrap } = this.#options;
     if (log.last.index === 0) {
-      this.#bootstrap = this.#createBootstrap();
+      this.#bootstrap = this.#createBootstrap(earlierCheckpoints);
       return;
     }
     const genesisEntry = restored ?? findGenesisEntryInLog(this.#options);
@@ -303,12 +305,13 @@ export class OwnCluster {
     this.#deps.begin(genesisEntry);
   }
 
-  #createBootstrap(): Bootstrap {
+  #createBootstrap(earlierCheckpoints: readonly EarlierCheckpoint[]): Bootstrap {
     const { bonds, oldestVersion, initialMembersListedBy } = this.#deps;
     return new Bootstrap(this.#options, this.#context, {
       mayBootstrap: this.#mayBootstrap || this.#discoveryBootstrap !== null,
       discoveryDecision: () => this.#discoveryBootstrap?.decideBootstrap() ?? null,
       machineVersion: oldestVersion,
+      earlierCheckpoints,
       // With discovery, the connected nodes that are not initial members join right afterwards.
       activation: () =>
         bonds.entries().some(([, bond]) => /* mark: founders-protocol */ bond.protocol < NEWEST_ACTIVATION)

@@ -247,7 +247,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       this.presences.announce({ stalled: true, loading: true });
     }
     this.presences.setActivation(checkpointOf(restored)?.root.activation ?? 0);
-    this.ownCluster.start(genesisEntryOf(restored));
+    this.ownCluster.start(genesisEntryOf(restored), restored.type === 'log' ? restored.earlier : []);
     this.transportGroup = this.options.transport.attach(
       this.ownCluster.credentials(),
       new MessageRouter(this),

@@ -14,6 +14,7 @@ import {
 import { openRoot } from '@smalti/core/checkpoint';
 import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { refuseUsedCheckpointStore } from '../bootstrap/earlier-checkpoints.ts';
 import { continueFromCheckpoint, createGenesisEntry, type Founder } from './from-checkpoint.ts';
 import { type GroupStores, reachableChunks } from './group-stores.ts';
 import type { SurvivingReplica } from './surviving-replica.ts';
@@ -34,7 +35,7 @@ const COPY_BATCH_BYTES = 1024 * 1024;
  * @param survivor the result of `inspectSurvivor` for `from`.
  * @param to empty stores, including a snapshot store if `from` has one.
  * @throws SmaltiError `STORAGE_CORRUPT` if an entry or the checkpoint is damaged, `STORAGE_VERSION` if this
- *   release does not know an entry's kind, or the stores' errors.
+ *   release does not know an entry's kind, `STORAGE_FOREIGN` if `to` has a checkpoint, or the stores' errors.
  */
 export async function bootstrapFromSurvivor(
   from: GroupStores,
@@ -43,6 +44,7 @@ export async function bootstrapFromSurvivor(
   to: GroupStores,
   hasher: Hasher,
 ): Promise<void> {
+  if (to.checkpoints !== null) refuseUsedCheckpointStore(to.checkpoints);
   const { checkpoint, last, term } = survivor;
   const hardState = (commit: Index): HardState => ({ term, vote: null, commit, doubt: false });
   const start =

@@ -53,6 +53,7 @@ function createUninitializedNode(
     {
       mayBootstrap: true,
       machineVersion: 1,
+      earlierCheckpoints: [],
       discoveryDecision: () => null,
       activation: () => 0,
       connectedPeers: () =>

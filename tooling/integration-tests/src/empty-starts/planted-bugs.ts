@@ -1,11 +1,15 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
+import type { CHECKPOINT_SCENARIOS } from './earlier-checkpoints.ts';
 import type { ScenarioName } from './scenarios.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
   (await import('./scenarios.ts')).SCENARIOS[name](seed);
+const checkpointScenario = (name: keyof typeof CHECKPOINT_SCENARIOS) => async (seed: number) =>
+  (await import('./earlier-checkpoints.ts')).CHECKPOINT_SCENARIOS[name](seed);
+const HAS_ENTERED = /has entered a cluster with checkpoints of another/;
 const SERVES_EMPTY_STATE = /an empty cluster has started/;
 
-/** Bugs in the check for earlier backups, by the scenario that must find them. */
+/** Bugs in the checks for earlier backups and checkpoints, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
   ...bugsFor(
     scenario('nodes that have lost all disks need a new confirmation for each empty cluster'),
@@ -33,4 +37,24 @@ export const BUGS: readonly Bug[] = [
       marks: { 'refusal-is-current': 'true' },
     },
   }),
+  ...bugsFor(
+    checkpointScenario('a node creates no cluster over earlier checkpoints, at any start'),
+    HAS_ENTERED,
+    {
+      'founder-ignores-checkpoints': {
+        what: 'A node creates a cluster without looking at its checkpoint store',
+        marks: { 'founder-judges-checkpoints': 'null' },
+      },
+    },
+  ),
+  ...bugsFor(
+    checkpointScenario("a node joins no cluster with another's checkpoints, but does with an empty store"),
+    HAS_ENTERED,
+    {
+      'joiner-ignores-checkpoints': {
+        what: 'A node joins a cluster without looking at its checkpoint store',
+        marks: { 'joiner-judges-checkpoints': 'null' },
+      },
+    },
+  ),
 ];

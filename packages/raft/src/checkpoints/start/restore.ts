@@ -15,6 +15,7 @@ import { CheckpointCutter, itemSource, StateSection } from '@smalti/core/checkpo
 import { checkStoreSupports, membersOf, NEWEST_CHECKPOINT_VERSION, versionsOf } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../../bootstrap/bootstrap.ts';
+import type { EarlierCheckpoint } from '../../bootstrap/earlier-checkpoints.ts';
 import { decodeEntryConfiguration } from '../../engine/log/log.ts';
 import { discardState } from '../../machine/machine-calls.ts';
 import { CheckpointReader } from '../checkpoint-reader.ts';
@@ -39,7 +40,11 @@ const MIN_DEFERRED_BYTES = 8 * 1024 * 1024;
 /** The state from which a replica starts. */
 export type StartState =
   /** The log is complete, and the state machine starts empty. */
-  | { readonly type: 'log' }
+  | {
+      readonly type: 'log';
+      /** The checkpoints in the store, if the log is empty. Bootstrap judges them. */
+      readonly earlier?: readonly EarlierCheckpoint[];
+    }
   /** A checkpoint, and the log after it. */
   | { readonly type: 'checkpoint'; readonly loaded: LoadedCheckpoint }
   /**
@@ -118,8 +123,7 @@ export function restore(deps: RestoreDeps, done: StoreCallback<Restored>): void 
 
 function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   const { log, store } = deps;
-  // Before bootstrap a node cannot have a checkpoint.
-  if (log.last.index === 0) return { type: 'log' };
+  if (log.last.index === 0) return { type: 'log', earlier: yield* readEarlierCheckpoints(deps) };
   const manifests = store.manifests().filter(({ anchor }) => anchor.index >= log.base.index);
   const metadata = yield* readIfDeferrable(
     deps,
@@ -129,6 +133,22 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   const state = yield* loadNewestState(deps, manifests);
   if (state.type === 'checkpoint') yield* alignLogWithCheckpoint(log, state.loaded);
   return state;
+}
+
+/** Reads the cluster of each checkpoint in the store. */
+function* readEarlierCheckpoints(deps: RestoreDeps): Steps<EarlierCheckpoint[]> {
+  const found: EarlierCheckpoint[] = [];
+  for (const manifest of deps.store.manifests()) {
+    const reader = createReader(deps, anchorOf(manifest));
+    try {
+      found.push({ at: manifest.anchor, cluster: (yield* reader.root()).cluster });
+    } catch (thrown) {
+      const error = reader.toCallerError(thrown);
+      if (!isDamage(error) && !isUnsupported(error)) throw error;
+      found.push({ at: manifest.anchor, cluster: error as SmaltiError });
+    }
+  }
+  return found;
 }
 
 /**
