@@ -1,8 +1,8 @@
 /** These exports exist for Smalti's own packages, and may change in any release. */
 
 export { DEFAULT_ACTION_DRAIN_MS } from './api/defaults.ts';
-export { withDescendants } from './catch-up/strategy-codecs.ts';
 export { refuseUsedCheckpointStore } from './bootstrap/earlier-checkpoints.ts';
+export { withDescendants } from './catch-up/strategy-codecs.ts';
 export { leadChangeOf } from './engine/log/records.ts';
 export {
   ancestryOf,
