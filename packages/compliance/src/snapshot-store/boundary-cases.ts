@@ -35,7 +35,7 @@ async function crossBoundaries(
   for (const each of kept) await fixture.expectComplete(store, each);
 }
 
-/** Cases for indices whose keys are easily confused: large ones, and those that start with the same digits. */
+/** Cases for indices whose keys are easily confused: large ones, and those with equal first digits. */
 export const boundaryCases: readonly SnapshotStoreCase[] = [
   {
     id: 'similar-indices',
