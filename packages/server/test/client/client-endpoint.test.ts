@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { encodeClientFrame, PROTOCOL_VERSION } from '@smalti/client/internal';
+import { encodeClientFrame, FRAME_BYTES, PROTOCOL_VERSION } from '@smalti/client/internal';
 import { silentLogger } from '@smalti/core';
 import { processHeap } from '@smalti/node/internal';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
@@ -16,14 +16,14 @@ afterEach(() => vi.restoreAllMocks());
 
 const KIB = 1024;
 
-async function serve() {
+async function serve(maxCommandBytes = 1024 * KIB) {
   const { access, group } = testEndpoint();
   const endpoint = new ClientEndpoint(
     member,
     group,
     access,
     new Shares(processClock),
-    1024 * KIB,
+    maxCommandBytes,
     silentLogger,
   );
   const sockets: Socket[] = [];
@@ -49,6 +49,7 @@ async function serve() {
       await once(socket, 'message');
     }
     return {
+      socket,
       served,
       /** Sends the beginning of a frame, which the node has to keep. */
       async hold(bytes: number) {
@@ -86,4 +87,17 @@ it.each([
   vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(8 * 400 * KIB);
   for (const [at, client] of clients.entries()) await client.hold((sizes[at] as number) * KIB);
   expect(clients.map(({ served }) => served.destroyed)).toEqual(dropped);
+});
+
+it('takes the largest command in fragments of 128 bytes, and limits the number of fragments', async () => {
+  const maxCommandBytes = 4_096 * KIB;
+  const { connect } = await serve(maxCommandBytes);
+  const { socket } = await connect({ password: PASSWORD });
+  const sendFragments = (count: number) => {
+    for (let i = 0; i < count; i++) socket.send(Uint8Array.of(0), { fin: false });
+    socket.ping();
+    return Promise.race(['pong', 'close'].map((event) => once(socket, event).then(() => event)));
+  };
+  expect(await sendFragments(maxCommandBytes / 128)).toBe('pong');
+  expect(await sendFragments((2 * FRAME_BYTES) / 128 + 1)).toBe('close');
 });
