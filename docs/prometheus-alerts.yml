@@ -1,4 +1,5 @@
 # Prometheus alerting rules for Smalti; see reference/metrics.md. Add this file to `rule_files` in prometheus.yml.
+# With OpenTelemetry, a gauge's series that has ended has the value -1, which the filters `>= 0` leave out.
 # A cluster is the set of targets that share the labels `job` and, if they have one, `namespace`.
 groups:
   - name: smalti
@@ -87,7 +88,7 @@ groups:
             The member is falling behind, and will need state sync to catch up.
       - alert: SmaltiMemoryNearlyFull
         expr: >-
-          smalti_memory_used_bytes / smalti_memory_limit_bytes > 0.9
+          (smalti_memory_used_bytes >= 0) / smalti_memory_limit_bytes > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -119,7 +120,7 @@ groups:
           unless max by (job, namespace, queue) (smalti_queue_outcomes_total{outcome="dead"})
           == max by (job, namespace, queue) (last_over_time(smalti_queue_outcomes_total{outcome="dead"}[1h] offset 5m)))
           or max by (job, namespace, queue) (smalti_queue_jobs{queue="(other)",state="dead"})
-          > max by (job, namespace, queue) (smalti_queue_jobs{queue="(other)",state="dead"} offset 10m)
+          > max by (job, namespace, queue) (smalti_queue_jobs{queue="(other)",state="dead"} offset 10m >= 0)
         labels: { severity: warning }
         annotations:
           summary: >-
@@ -151,7 +152,7 @@ groups:
       # During a rolling deploy, some nodes lack a handler that others have. So all nodes must report such tasks.
       - alert: SmaltiTasksUnhandled
         expr: >-
-          min by (job, namespace) (smalti_service_scheduled_tasks{name="(other)", state="pending"} unless on (job, namespace, instance, node) smalti_node_online == 0) > 0
+          min by (job, namespace) (smalti_service_scheduled_tasks{name="(other)", state="pending"} >= 0 unless on (job, namespace, instance, node) smalti_node_online == 0) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -184,7 +185,7 @@ groups:
       - alert: SmaltiNoRecentBackup
         expr: >-
           count by (job, namespace) (last_over_time(smalti_node_leading[1h]))
-          unless on (job, namespace) min_over_time(smalti_archive_age_seconds[5m]) <= 3600
+          unless on (job, namespace) (min_over_time(smalti_archive_age_seconds[5m]) >= 0) <= 3600
           unless on (job, namespace) max by (job, namespace) (max_over_time(smalti_archive_configured[1d])) == 0
         for: 10m
         labels: { severity: critical }
@@ -224,7 +225,7 @@ groups:
             A Lua script exceeded a limit, so a queue that depends on it may stand still. The leader's log names the script and the setting.
       - alert: SmaltiCertificateExpiring
         expr: >-
-          smalti_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+          (smalti_tls_certificate_expiry_timestamp_seconds >= 0) - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
           summary: >-

@@ -1,3 +1,4 @@
+import { performance } from '@smalti/platform-node/internal';
 import type { Distribution } from '../metrics/distribution.ts';
 import type { Measured, Metric } from '../metrics/metric.ts';
 import { ignoringFailure } from './ignoring-failure.ts';
@@ -12,10 +13,18 @@ export interface MetricsSource {
 }
 
 /**
+ * A gauge's series ends with this value. It must be finite: most versions of the OTLP exporter for JSON write
+ * `NaN` as null, for which a collector refuses all metrics of the request.
+ */
+const ENDED = -1;
+/** A former leader's series of this gauge goes on, because the last backup that it knows keeps aging. */
+const BACKUP_AGE = 'smalti.archive.age';
+
+/**
  * Reports the measurements that `collectSources` returns whenever the `Meter` is collected.
  *
  * With cumulative temporality, the SDK repeats the last value of a series that is no longer observed. A
- * gauge's series therefore ends with `NaN`, on which no alert acts.
+ * gauge's series therefore ends with -1, which the supplied alerts ignore.
  *
  * @returns a function that stops reporting.
  */
@@ -44,6 +53,7 @@ export function reportMetrics(
   let collect: typeof collectSources | null = collectSources;
   const observe: Parameters<OpenTelemetryMeter['addBatchObservableCallback']>[0] = (result) => {
     const current = new Map<string, Series>();
+    const now = performance.now();
     const report = (source: OpenTelemetryAttributes, measured: readonly Measured[]): void => {
       for (const { metric, samples, distribution } of measured) {
         if (distribution !== null) histograms.get(metric)?.record(distribution, source);
@@ -52,14 +62,20 @@ export function reportMetrics(
         for (const { value, labels } of samples) {
           const attributes = { ...source, ...labels };
           result.observe(instrument, value, attributes);
-          if (metric.kind === 'gauge')
-            current.set(JSON.stringify([metric.name, attributes]), { instrument, attributes });
+          if (metric.kind !== 'gauge') continue;
+          const backupAt = metric.name === BACKUP_AGE ? now - value * 1_000 : null;
+          current.set(JSON.stringify([metric.name, attributes]), { instrument, attributes, backupAt });
         }
       }
     };
     const endOtherSeries = (): void => {
-      for (const [key, { instrument, attributes }] of reported ?? [])
-        if (!current.has(key)) result.observe(instrument, Number.NaN, attributes);
+      for (const [key, series] of reported ?? []) {
+        if (current.has(key)) continue;
+        const { instrument, attributes, backupAt } = series;
+        const isAging = backupAt !== null && collect !== null;
+        if (isAging) current.set(key, series);
+        result.observe(instrument, isAging ? (now - backupAt) / 1_000 : ENDED, attributes);
+      }
       reported = current;
       if (collect === null && current.size === 0) remove();
     };
@@ -83,6 +99,8 @@ export function reportMetrics(
 interface Series {
   readonly instrument: object;
   readonly attributes: OpenTelemetryAttributes;
+  /** The time of the backup whose age the series reports; null for all other gauges. */
+  readonly backupAt: number | null;
 }
 
 /** The maximum number of observations recorded per collection, because each takes about a microsecond. */

@@ -81,6 +81,12 @@ const FOLLOWER: Series = {
   smalti_tls_certificate_expiry_timestamp_seconds: 30 * 86_400,
 };
 const LEADER: Series = { smalti_node_leading: 1, [AGE]: 10, [LAG]: 0 };
+/** OpenTelemetry reports these gauges for a node that has closed, while its process goes on. */
+const CLOSED: Series = Object.fromEntries(
+  Object.keys({ ...FOLLOWER, ...LEADER })
+    .filter((name) => !/^up$|_total|_bucket/.test(name))
+    .map((name) => [name, -1]),
+);
 const NO_ARCHIVE: Series = {
   smalti_archive_configured: 0,
   smalti_archive_failing: null,
@@ -192,28 +198,31 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'a job of an unlabelled queue dies', all: { [OTHER_DEAD]: from(20, 2, 3) }, fires: ['JobsDead'] },
   { name: 'there is a backlog', all: { [BACKLOG]: 55 }, fires: ['QueueBacklog'] },
   {
-    name: 'there is a backlog, and OpenTelemetry repeats NaN for a destroyed queue',
-    all: { [BACKLOG]: 55, 'smalti_queue_memory_bytes{queue="old"}': Number.NaN },
+    name: 'there is a backlog, and OpenTelemetry repeats -1 for a destroyed queue',
+    all: { [BACKLOG]: 55, 'smalti_queue_memory_bytes{queue="old"}': -1 },
     fires: ['QueueBacklog'],
   },
   {
-    name: 'two nodes lead, and OpenTelemetry repeats NaN for a closed node',
-    nodes: { n2: LEADER, n3: { smalti_node_leading: Number.NaN } },
+    name: 'two nodes lead, and OpenTelemetry repeats -1 for a closed node',
+    nodes: { n2: LEADER, n3: CLOSED },
     fires: ['SeveralLeaders'],
   },
   {
-    name: 'backups fail, and OpenTelemetry repeats NaN for a former leader and a removed member',
+    name: 'backups fail, and OpenTelemetry reports a former leader and a closed one',
     nodes: {
       n1: { [AGE]: 7_200, smalti_archive_failing: 1 },
-      n2: {
-        [AGE]: Number.NaN,
-        [LAG]: Number.NaN,
-        [REACHABLE]: Number.NaN,
-        smalti_archive_failing: Number.NaN,
-      },
+      n2: { [AGE]: 9_000, [LAG]: -1, [REACHABLE]: -1 },
+      n3: CLOSED,
     },
     fires: ['NoRecentBackup', 'BackupsFailing'],
   },
+  {
+    name: 'tasks have no handler, and OpenTelemetry repeats -1 for a closed node',
+    all: { [UNHANDLED]: 3 },
+    nodes: { n3: CLOSED },
+    fires: ['TasksUnhandled'],
+  },
+  { name: 'OpenTelemetry resumes a series of dead jobs', all: { [OTHER_DEAD]: from(20, -1, 0) }, fires: [] },
   { name: 'a schedule is late', all: { [DELAY]: 400 }, fires: ['ScheduleLate'] },
   {
     name: 'a task fails',

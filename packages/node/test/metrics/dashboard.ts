@@ -18,10 +18,11 @@ interface Panel {
 
 const rate = (metric: string, by: string): string => `sum by (${by}) (rate(${metric}[$__rate_interval]))`;
 /** Every node reports the same queues, so their series must not be added up. */
-const queueQuery = (metric: string): string => `max by (queue) (${metric})`;
+const queueQuery = (metric: string): string => `max by (queue) (${metric} >= 0)`;
 const quantile = (share: number, histogram: string): string =>
   `histogram_quantile(${share}, ${rate(`${histogram}_bucket`, 'le, node')})`;
 
+/** With OpenTelemetry, a gauge's series that has ended has the value -1, which `>= 0` leaves out. */
 const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   Cluster: [
     {
@@ -56,7 +57,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Elections',
       description: 'The Raft term increases with each election.',
       unit: 'none',
-      queries: [['max(smalti_term)', 'term']],
+      queries: [['max(smalti_term >= 0)', 'term']],
       width: 6,
     },
   ],
@@ -95,13 +96,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Commands in flight',
       description: 'The share of the limit in use. At 100 %, commands fail with OVERLOADED.',
       unit: 'percentunit',
-      queries: [['smalti_pending_size_bytes / smalti_pending_limit_bytes', '{{node}}']],
+      queries: [['(smalti_pending_size_bytes >= 0) / smalti_pending_limit_bytes', '{{node}}']],
     },
     {
       title: 'Replication lag',
       description: 'Entries not yet known to be durable on a member.',
       unit: 'short',
-      queries: [['smalti_member_lag', '{{member}}']],
+      queries: [['smalti_member_lag >= 0', '{{member}}']],
     },
     {
       title: 'Traffic between members',
@@ -134,27 +135,27 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       description: 'Checkpoints allow the log to be compacted.',
       unit: 'bytes',
       queries: [
-        ['smalti_log_size_bytes', '{{node}} log'],
-        ['smalti_checkpoint_size_bytes', '{{node}} checkpoint'],
+        ['smalti_log_size_bytes >= 0', '{{node}} log'],
+        ['smalti_checkpoint_size_bytes >= 0', '{{node}} checkpoint'],
       ],
     },
     {
       title: 'Free disk space',
       description: "The free share of the data directory's file system.",
       unit: 'percentunit',
-      queries: [['smalti_disk_free_bytes / smalti_disk_capacity_bytes', '{{node}}']],
+      queries: [['(smalti_disk_free_bytes >= 0) / smalti_disk_capacity_bytes', '{{node}}']],
     },
     {
       title: 'Memory',
       description: 'The share of the limit in use. At 100 %, writes that grow the state are refused.',
       unit: 'percentunit',
-      queries: [['smalti_memory_used_bytes / smalti_memory_limit_bytes', '{{node}}']],
+      queries: [['(smalti_memory_used_bytes >= 0) / smalti_memory_limit_bytes', '{{node}}']],
     },
     {
       title: 'Age of the newest checkpoint',
       description: 'By default, a checkpoint is due after an hour or after 64 MiB of log.',
       unit: 's',
-      queries: [['smalti_checkpoint_age_seconds', '{{node}}']],
+      queries: [['smalti_checkpoint_age_seconds >= 0', '{{node}}']],
     },
     {
       title: 'Catching up',
@@ -204,8 +205,8 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       description: 'Holders of locks, and the processes that wait for one.',
       unit: 'short',
       queries: [
-        ['max(smalti_lock_holders)', 'holders'],
-        ['max(smalti_lock_waiters)', 'waiters'],
+        ['max(smalti_lock_holders >= 0)', 'holders'],
+        ['max(smalti_lock_waiters >= 0)', 'waiters'],
       ],
     },
   ],
@@ -214,7 +215,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Connections',
       description: 'Open client connections.',
       unit: 'short',
-      queries: [['smalti_server_connections', '{{node}} {{protocol}}']],
+      queries: [['smalti_server_connections >= 0', '{{node}} {{protocol}}']],
     },
     {
       title: 'Requests',
@@ -232,7 +233,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Event loop',
       description: 'The 99th percentile of event loop delay.',
       unit: 's',
-      queries: [['smalti_process_eventloop_delay_seconds', '{{node}}']],
+      queries: [['smalti_process_eventloop_delay_seconds >= 0', '{{node}}']],
     },
   ],
 };
