@@ -133,6 +133,22 @@ describe.runIf(process.platform === 'linux').each([
     expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('held');
   });
 
+  it.runIf(lockFile.endsWith('.flock')).each([
+    ['cannot be started', `throw Object.assign(new Error('spawn EAGAIN'), { code: 'EAGAIN' })`],
+    ['is killed', `return spawn('sh', ['-c', 'kill -9 $$'], options)`],
+  ])('keeps out another container whose flock %s', async (_, failure) => {
+    const held = await lock();
+    readFileSync(join(folder, '.smalti-lock'));
+    const setUp = `${IN_CONTAINER};
+      const { default: processes } = await import('node:child_process');
+      const { spawn } = processes;
+      processes.spawn = (program, args, options) => { ${failure} };
+      (await import('node:module')).syncBuiltinESMExports()`;
+    expect((await lockElsewhere([], setUp)).answer).toBe('full');
+    expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('locked');
+    await new Promise((resolve) => held.release(resolve));
+  });
+
   it('is free once a holder in another container is killed', async () => {
     const { child } = await lockElsewhere([], IN_CONTAINER);
     child.kill('SIGKILL');

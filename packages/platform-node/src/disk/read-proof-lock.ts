@@ -4,6 +4,7 @@ import { constants, existsSync } from 'node:fs';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { isResourceError } from './disk-errors.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { isListening, lockAddress, type SocketLock } from './socket-lock.ts';
 
@@ -27,7 +28,7 @@ const heldFiles = new Set<FileHandle>();
  * Takes the lock that accompanies the POSIX lock on `path`, and returns null if another process holds it. The
  * caller must hold the POSIX lock, which keeps two new holders apart. The lock's files are removed with it.
  *
- * @throws the system's error if the lock's file cannot be opened.
+ * @throws the system's error if the lock's file cannot be opened, or `flock` fails for a passing reason.
  */
 export async function lockAgainstReads(path: string): Promise<SocketLock | null> {
   if (process.platform !== 'linux') return NO_LOCK;
@@ -52,7 +53,12 @@ async function lockWithFlock(path: string): Promise<SocketLock | null | 'unavail
     if (code === 'ENOSPC' || code === 'EDQUOT') return NO_LOCK;
     throw error;
   }
-  const result = await runFlock(file).catch(() => 'unavailable' as const);
+  const result = await runFlock(file).catch(async (error: Error) => {
+    if (!isResourceError(error)) return 'unavailable' as const;
+    // This host has `flock`, so another process may hold the file, and a socket would not reveal that.
+    await file.close();
+    throw error;
+  });
   // A holder that released the lock meanwhile has removed the file, which no later process would open.
   if (result === 'held' && (await file.stat()).nlink > 0) {
     heldFiles.add(file);
@@ -73,6 +79,8 @@ async function lockWithFlock(path: string): Promise<SocketLock | null | 'unavail
 async function runFlock(file: FileHandle): Promise<'held' | 'taken' | 'unavailable'> {
   const child = spawn('flock', ['-n', '0'], { stdio: [file.fd, 'ignore', 'pipe'] });
   const [[code], complaint] = await Promise.all([once(child, 'close'), child.stderr && text(child.stderr)]);
+  if (code === null)
+    throw Object.assign(new Error('a signal has ended the program flock'), { code: 'EINTR' });
   // BusyBox also exits with 1 after an error, but then prints it.
   return code === 0 ? 'held' : code === 1 && complaint === '' ? 'taken' : 'unavailable';
 }
