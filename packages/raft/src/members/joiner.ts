@@ -180,9 +180,14 @@ export class Joiner {
     const { view } = this.#context.consensus;
     // This node's log has caught up in the meantime.
     if (view === null || this.#addressToRequest(view) === null) return true;
+    // A lagging member whose address has changed asks before its log shows why it was removed. Its leader
+    // sends either those entries or a removal notice.
+    const { self } = this.#context;
+    const isListed = membersOf(view.configuration).some((member) => keyOf(member) === self);
+    if (isListed && view.leader !== null && view.wasEverMember(self)) return true;
     // An addition in this node's log may have been committed and undone in entries that the leader has
     // compacted.
-    const mayHaveBeenMember = this.#memberAsOf > 0 || view.wasEverMember(this.#context.self, asOf);
+    const mayHaveBeenMember = this.#memberAsOf > 0 || view.wasEverMember(self, asOf);
     if (reason === 'removed' || mayHaveBeenMember) {
       if (asOf > this.#memberAsOf) this.#hooks.removed(asOf);
       return true;

@@ -185,6 +185,15 @@ describe('a node that wants to be added', () => {
     },
   );
 
+  it('waits until its log shows the removal, if it has asked only because its address has changed', async () => {
+    const refusals = Array<Refusal>(20).fill({ reason: 'removed', asOf: 30 });
+    const world = new World(refusals, { address: 'd:2' });
+    world.lists('d:1', 1);
+    await world.run(5 * EVERY_MS);
+    expect(world.requestedAddresses).toContain('d:2');
+    expect(world.removed).toEqual([]);
+  });
+
   it('does not end on a refused ticket if it never was a member, or its replacement is uncommitted', async () => {
     const create = () => new World([{ reason: 'ticket' }], { known: true });
     for (const world of [create(), create().showsRemoval(30, true)])

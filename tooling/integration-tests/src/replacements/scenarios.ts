@@ -36,14 +36,19 @@ class ReplacingCluster extends KvCluster {
   }
 
   /** Starts a node that is down from an image, or from empty disks. */
-  async startFrom(id: string, image: Image | null, join: Parameters<KvCluster['boot']>[1] = {}) {
+  async startFrom(
+    id: string,
+    image: Image | null,
+    join: Parameters<KvCluster['boot']>[1] = {},
+    address = id,
+  ) {
     this.member(id).sim.disk.format();
     this.chunkDisk(id).format();
     if (image !== null) {
       this.restoreDisk(id, image.log);
       this.chunkDisk(id).putBack(image.chunks);
     }
-    return await this.boot(id, join);
+    return await this.boot(id, join, address);
   }
 
   /** Returns true if the leader lists this process's incarnation as a voter. */
@@ -102,7 +107,8 @@ async function restoreEarlierImage(seed: number, compacts: 'never' | 'others', h
   await cluster.writeEach(singleWrites(items(10, 10)));
   if (compacts === 'others') await cluster.compactLogs();
   const newer = await cluster.takeImage(id);
-  const restored = await cluster.startFrom(id, earlier);
+  // In every third seed, the image runs on a machine with another address.
+  const restored = await cluster.startFrom(id, earlier, {}, seed % 3 === 0 ? `${id}-moved` : id);
   const isSettled = () => restored.group.status().removed || cluster.votes(restored);
   const hasSettled = await cluster.runUntil(isSettled, 30_000);
   check(hasSettled, `the node neither votes nor stops: ${restored.group.status().trouble}`);

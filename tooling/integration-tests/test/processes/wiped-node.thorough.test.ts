@@ -1,3 +1,4 @@
+import { cpSync } from 'node:fs';
 import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
@@ -50,4 +51,24 @@ it('H5: a node that lost its disk returns as a new incarnation, catches up, and 
   other.launch();
   await Promise.all([leader.ready(), other.ready()]);
   expect(await auditCluster(cluster, writes)).toEqual([]);
+});
+
+it('a node that starts from an image of its earlier disk fails, and names the newer directory', {
+  timeout: 60_000,
+}, async () => {
+  await using cluster = await Cluster.start({ flags: ['--promote-after', '200'] });
+  const node = cluster.others(await cluster.leader())[0] ?? cluster.node('n1');
+  const { data } = node.location;
+  await node.kill();
+  cpSync(data, `${data}-image`, { recursive: true });
+  node.wipe();
+  node.launch();
+  await node.ready();
+  const { incarnation } = await node.status();
+  await node.kill();
+  node.wipe();
+  cpSync(`${data}-image`, data, { recursive: true });
+  node.launch();
+  expect(await node.ended).toEqual({ code: 1, signal: null });
+  expect(node.output).toContain(`another data directory (incarnation ${incarnation})`);
 });
