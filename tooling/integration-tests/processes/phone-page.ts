@@ -47,10 +47,13 @@ export class PhonePage {
 
   /** Holds back the matching requests until the returned function is called. */
   async delayRequests(pattern: RegExp): Promise<() => void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
+    let release = (): void => {};
+    const promise = new Promise<void>((resolve) => {
+      release = resolve;
+    });
     // The page may have aborted the request by then.
     await this.page.route(pattern, (route: Route) => promise.then(() => route.continue()).catch(() => {}));
-    return resolve;
+    return release;
   }
 
   /** Expects the page to be accessible and to fit a desktop and a phone, and saves a screenshot of each. */
