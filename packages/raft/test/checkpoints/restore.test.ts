@@ -238,7 +238,7 @@ describe('a restart', () => {
     expect(world.notes).toEqual([]);
   });
 
-  it('ignores an unagreed checkpoint, and any checkpoint of an uninitialized log', async () => {
+  it('ignores an unagreed checkpoint, and only lists those of an uninitialized log', async () => {
     const world = await World.make();
     world.store.list = world.store.list.map((manifest, i) => ({ ...manifest, agreed: i === 0 }));
     expect(world.restore()).toMatchObject({ loaded: { anchor: { at: { index: 302 } } } });
@@ -246,7 +246,8 @@ describe('a restart', () => {
     expect(world.restore()).toEqual({ type: 'log' });
     world.store.list = world.store.list.map((manifest) => ({ ...manifest, agreed: true }));
     world.write([]);
-    expect(world.restore()).toEqual({ type: 'log' });
+    const earlier = world.store.list.map(({ anchor }) => ({ at: anchor, cluster: 'c'.repeat(32) }));
+    expect(world.restore()).toEqual({ type: 'log', earlier });
   });
 
   it('defers a large load only if the log holds the checkpoint’s marker as committed', async () => {
