@@ -132,6 +132,21 @@ describe('a read of an index', () => {
     fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
   });
 
+  it('equals a scan after each write of a command that has sorted the map', () => {
+    const changes = fc.array(change, { minLength: 8, maxLength: 24 });
+    const property = fc.property(changes, first, fc.boolean(), (later, a, reverse) => {
+      const earlier: Change = ['k', { a: 1, b: { c: 1 } }];
+      const before = new IndexedReplica(cardService());
+      before.write(earlier);
+      const call = service.command('writeAndRead', [later, ['byAB', [a], 'list', { reverse }]]);
+      const [lists] = before.successor(service).round(call) as [string][][][];
+      expect(lists?.map((rows) => rows.map(([each]) => each))).toEqual(
+        later.map((_, at) => scan([earlier, ...later.slice(0, at + 1)], a, { reverse })),
+      );
+    });
+    fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
+  });
+
   it('sees the earlier writes of its own command', () => {
     const replica = withRanks(2);
     const calls = [

@@ -1,9 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { AWAITS_INDEX } from '../src/calls/failures.ts';
 import { encodeWrites } from '../src/formats/service-codecs.ts';
-import { mapOf } from '../src/index.ts';
+import { defineService, type MapDeclaration, mapOf } from '../src/index.ts';
+import { encodeIndexCall } from '../src/indexes/index-calls.ts';
 import { CATALOG_KEY, checkCatalogRow, isRebuiltKey, stampCommand } from '../src/offline.ts';
+import { encodeTaskCall } from '../src/tasks/task-calls.ts';
+import type { TaskRef } from '../src/tasks/tasks.ts';
 import { encodeStored, valueCodec } from '../src/values/value-codec.ts';
 import { type Change, cardService, IndexedReplica } from './indexed-replica.ts';
+import { ServiceReplica } from './service-replica.ts';
 
 /** A map of this size is too large to be sorted for a read. */
 const LARGE = 2_001;
@@ -289,6 +294,60 @@ describe('a backfill', () => {
     replica.settle();
     await flush();
     expect(await tasks()).toEqual([]);
+  });
+});
+
+describe('a handler that sorts small maps', () => {
+  const ROWS = 100;
+  const MAPS = ['a', 'b', 'c'] as const;
+  /** Each access to the state takes 1 ms, so the time limit of 250 ms allows two sorts. */
+  function startBuild(): ServiceReplica {
+    const before = new ServiceReplica(lookups(mapOf()), { maxCommandBytes: 1e6 });
+    before.round(indexed.command('fill', undefined));
+    let now = 0;
+    const clock = { now: () => now++, wallNow: () => 0, setTimer: () => ({ cancel() {} }) };
+    const replica = new ServiceReplica(indexed, { maxCommandBytes: 1e6, cluster: () => 'a', clock });
+    replica.apply(before.log);
+    replica.term += 1;
+    return replica;
+  }
+  const count = (state: object, names: string[]) =>
+    names.map((name) => Reflect.get(state, name).by.byRank.where(7).count());
+  const lookups = (map: MapDeclaration<{ rank: number }>) =>
+    defineService({
+      name: 'test/lookups',
+      state: { a: map, b: map, c: map },
+      commands: {
+        fill(state) {
+          for (const name of MAPS)
+            for (let rank = 0; rank < ROWS; rank++) state[name].set(`r${rank}`, { rank });
+        },
+        plan: (_, names: string[], { schedule }) => schedule('task', 0, 'count', names),
+        count,
+      },
+      queries: { count },
+    });
+  const indexed = lookups(mapOf<{ rank: number }>().index('byRank', ['rank']));
+
+  /** Fires a new task until a run has an outcome, and returns that. */
+  function fire(replica: ServiceReplica, names: readonly string[]): unknown {
+    replica.round(indexed.command('plan', [...names]));
+    const [task] = replica.machine.query(encodeTaskCall('@list', {})) as TaskRef[];
+    for (;;) for (const outcome of replica.round(encodeTaskCall('@fire', task as TaskRef))) return outcome;
+  }
+
+  it('sorts each map once in a call', () => {
+    const [replica, names] = [startBuild(), Array(20).fill('a')];
+    expect(replica.ask(indexed.query('count', names)).settle()).toEqual([Array(20).fill(1)]);
+    expect(replica.round(indexed.command('count', names))).toEqual([Array(20).fill(1)]);
+    expect(fire(replica, names)).toBe(true);
+  });
+
+  it('leaves its task waiting if it times out, but only until the indexes are ready', () => {
+    expect(fire(startBuild(), MAPS)).toBe(AWAITS_INDEX);
+    const replica = startBuild();
+    while (replica.round(encodeIndexCall('step'))[0] === 'done');
+    expect([fire(replica, MAPS), fire(replica, Array(300).fill('a'))]).toEqual([true, 'time-limit']);
   });
 });
 

@@ -1,7 +1,13 @@
 import { type Cursor, RejectCommand, SmaltiError } from '@smalti/core';
 import type { ServiceHost } from '@smalti/core/internal';
 import { encodeWrites } from '../src/formats/service-codecs.ts';
-import { defineService, type IndexableMap, type MapDeclaration, mapOf } from '../src/index.ts';
+import {
+  defineService,
+  type IndexableMap,
+  type MachineMap,
+  type MapDeclaration,
+  mapOf,
+} from '../src/index.ts';
 import { encodeIndexCall } from '../src/indexes/index-calls.ts';
 import { encodeStored, valueCodec } from '../src/values/value-codec.ts';
 import { ServiceReplica } from './service-replica.ts';
@@ -24,6 +30,12 @@ function read({ cards }: { cards: object }, [name, values, method, given]: Read)
     [method](given);
 }
 
+function change(cards: MachineMap<unknown>, given: Change): void {
+  if (given === null) cards.clear();
+  else if (given.length === 1) cards.delete(given[0]);
+  else cards.set(given[0], given[1]);
+}
+
 /** Defines a service with a map of cards, on which `declare` puts indexes. */
 export function cardService(
   declare: Declare = (map) => map,
@@ -38,12 +50,14 @@ export function cardService(
     state: { cards: declare(mapOf()), notes },
     commands: {
       write({ cards }, changes: Change[]) {
-        for (const change of changes) {
-          if (change === null) cards.clear();
-          else if (change.length === 1) cards.delete(change[0]);
-          else cards.set(change[0], change[1]);
-        }
+        for (const each of changes) change(cards, each);
       },
+      /** Returns the result of the read after each change. */
+      writeAndRead: (state, [changes, input]: [Change[], Read]) =>
+        changes.map((each) => {
+          change(state.cards, each);
+          return read(state, input);
+        }),
       read,
       readLater: (_, input: Read, { schedule }) => {
         for (let i = 0; i < 20; i++) schedule(`task ${i}`, 0, 'read', input);

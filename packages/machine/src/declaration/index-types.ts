@@ -83,8 +83,8 @@ export interface IndexableMap<V, Indexes = unknown> extends MapDeclaration<V> {
 /**
  * An index of a map, as a handler sees it. It orders the rows by its fields, and then by their keys.
  *
- * While Smalti builds the index, each read sorts the map instead. If the map has more than 2,000 rows, the
- * call is then rejected with the reason `index-not-ready`.
+ * While Smalti builds the index, a call that reads it sorts the map instead. If the map has more than 2,000
+ * rows, the call is rejected with the reason `index-not-ready`.
  */
 export interface MapIndex<V, Values> {
   /**

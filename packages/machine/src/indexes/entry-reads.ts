@@ -1,5 +1,5 @@
 // This file finds the rows between two positions of an index. An unusable index never answers: a small map is
-// sorted instead, and the read of a large one is rejected.
+// sorted instead, once for each run of a handler, and the read of a large one is rejected.
 import { OwnRejection } from '../calls/failures.ts';
 import { type HandlerScope, PREFIX_END } from '../maps/machine-map.ts';
 import { PagedState } from '../store/paged-state.ts';
@@ -8,12 +8,14 @@ import { countKeys, describeIndex, type Index, type Layout } from './catalog.ts'
 import { encodeParts } from './entry-keys.ts';
 
 const MAX_SORTED_ROWS = 2_000;
-/** Reading more from a disk could exceed the time limit, which would fail a scheduled command for good. */
+/** Reading more from a disk could exceed the time limit. */
 const MAX_SORTED_PAGED_BYTES = 8 * 1024 * 1024;
 
 /** One run of a handler reads indexes through this interface. */
 export interface IndexAccess {
   readonly scope: HandlerScope;
+  /** The entries that this run has computed for unusable indexes, by the identities of those indexes. */
+  readonly computed: Map<string, SortedEntries>;
   findUsable(layout: Layout): Index | undefined;
   /** Ends the run with this rejection. */
   rejectWith(rejection: OwnRejection): never;
@@ -31,6 +33,43 @@ export interface Entry {
   readonly rowKey: string;
 }
 
+/** Holds the entries of an unusable index in memory, in the order of their positions. */
+export class SortedEntries {
+  readonly #entries: Entry[];
+
+  constructor(entries: Entry[]) {
+    this.#entries = entries.sort((a, b) => (a.position < b.position ? -1 : 1));
+  }
+
+  read({ low, high }: PositionRange, reverse: boolean, limit: number): Entry[] {
+    const [from, to] = [this.#rankOf(low), this.#rankOf(high)];
+    const count = Math.min(to - from, limit);
+    return reverse ? this.#entries.slice(to - count, to).reverse() : this.#entries.slice(from, from + count);
+  }
+
+  count({ low, high }: PositionRange): number {
+    return this.#rankOf(high) - this.#rankOf(low);
+  }
+
+  /** Follows a write to a row, which had the parts `before` and has `after`. A missing row has none. */
+  move(rowKey: string, before: string | undefined, after: string | undefined): void {
+    if (before !== undefined) this.#entries.splice(this.#rankOf(before + rowKey), 1);
+    if (after !== undefined)
+      this.#entries.splice(this.#rankOf(after + rowKey), 0, { position: after + rowKey, rowKey });
+  }
+
+  /** Returns the number of entries before a position. */
+  #rankOf(position: string): number {
+    let [low, high] = [0, this.#entries.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#entries[middle] as Entry).position < position) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
 /** Returns the first entries of a range, in the given direction. */
 export function readEntries(
   access: IndexAccess,
@@ -41,12 +80,7 @@ export function readEntries(
 ): Entry[] {
   if (low >= high || limit === 0) return [];
   const index = access.findUsable(layout);
-  if (index === undefined) {
-    const selected = computeEntries(access, layout).filter(
-      ({ position }) => position >= low && position < high,
-    );
-    return selected.sort((a, b) => (a.position < b.position !== reverse ? -1 : 1)).slice(0, limit);
-  }
+  if (index === undefined) return sortedEntriesOf(access, layout).read({ low, high }, reverse, limit);
   const { scope } = access;
   const { prefix } = index;
   let [from, to] = [prefix + low, prefix + high];
@@ -68,7 +102,7 @@ export function readEntries(
 export function countEntries(access: IndexAccess, layout: Layout, range: PositionRange): number {
   if (range.low >= range.high) return 0;
   const index = access.findUsable(layout);
-  if (index === undefined) return readEntries(access, layout, range, false, Number.POSITIVE_INFINITY).length;
+  if (index === undefined) return sortedEntriesOf(access, layout).count(range);
   const [from, to] = [index.prefix + range.low, index.prefix + range.high];
   access.scope.reads?.addRange(from, to);
   return access.scope.store.count(from, to);
@@ -83,8 +117,18 @@ export function partsOf({ position, rowKey }: Entry): string {
   return position.slice(0, position.length - rowKey.length);
 }
 
+function sortedEntriesOf(access: IndexAccess, layout: Layout): SortedEntries {
+  // This throws if the handler has returned, or has run out of time.
+  void access.scope.store;
+  const sorted =
+    /* mark: sorts-once */ access.computed.get(layout.identity) ??
+    new SortedEntries(computeEntries(access, layout));
+  access.computed.set(layout.identity, sorted);
+  return sorted;
+}
+
 /** Computes the entries of a small map from its rows, in the order of their keys. */
-export function computeEntries(access: IndexAccess, layout: Layout): Entry[] {
+function computeEntries(access: IndexAccess, layout: Layout): Entry[] {
   const { scope } = access;
   const { mapPrefix, parsedFields } = layout;
   const refuse = (size: string): never => {

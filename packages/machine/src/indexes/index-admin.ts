@@ -17,6 +17,7 @@ const MAX_SHOWN_KEY_LENGTH = 200;
 export function readOnlyAccess(replica: ReplicaIndexes, scope: HandlerScope): IndexAccess {
   return {
     scope,
+    computed: new Map(),
     findUsable: (layout) => replica.findUsable(scope, layout),
     rejectWith(rejection) {
       throw rejection;

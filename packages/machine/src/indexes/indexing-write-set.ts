@@ -8,12 +8,15 @@ import { PREFIX_END } from '../maps/machine-map.ts';
 import { encodeStored } from '../values/value-codec.ts';
 import { CATALOG_KEY, type Catalog, countKeys, type Index, type Layout, STAMP_KEY } from './catalog.ts';
 import { encodeParts, hasAllValues } from './entry-keys.ts';
-import { computeEntries, type IndexAccess, partsOf } from './entry-reads.ts';
+import { countEntries, type IndexAccess, type SortedEntries } from './entry-reads.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
 /** Gives one run of a command access to the leader's fork, and keeps the indexes of that fork. */
 export class IndexingWriteSet extends WriteSet implements IndexAccess {
   readonly replica: ReplicaIndexes;
+  readonly computed = new Map<string, SortedEntries>();
+  /** True once the run has needed an index that is not ready. */
+  lacksIndex = false;
   readonly #stamp: string;
   /** Null until the run first needs the catalog. */
   #catalog: Catalog | null = null;
@@ -63,7 +66,9 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
 
   findUsable(layout: Layout): Index | undefined {
     const index = this.openCatalog().find(layout);
-    return index?.phase === 'building' ? undefined : index;
+    if (index !== undefined && index.phase !== 'building') return index;
+    this.lacksIndex = true;
+    return undefined;
   }
 
   override write(key: string, value: string | undefined): boolean {
@@ -91,6 +96,7 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
       if (/* mark: clears-entries */ index.mapPrefix !== from) continue;
       super.clear(index.prefix, index.prefix + PREFIX_END);
       this.#claims.delete(index);
+      this.computed.delete(index.identity);
     }
     super.clear(from, to);
     this.#unfinishedUpdates -= 1;
@@ -118,6 +124,7 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     if (before === after) return;
     if (before !== undefined) super.write(prefix + before + rowKey, undefined);
     if (after !== undefined) super.write(prefix + after + rowKey, encodeStored(after.length));
+    /* mark: sorted-follows-writes */ this.computed.get(index.identity)?.move(rowKey, before, after);
     if (!(/* mark: enforces-flag */ index.isUnique)) return;
     const claims = this.#claims.get(index) ?? new Map<string, string>();
     this.#claims.set(index, claims);
@@ -129,9 +136,6 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
   #counterOf(index: Index): (parts: string) => number {
     if (/* mark: unique-while-building */ index.phase !== 'building')
       return (parts) => countKeys(this.store, index.prefix + parts);
-    const counts = new Map<string, number>();
-    for (const parts of computeEntries(this, index).map(partsOf))
-      counts.set(parts, (counts.get(parts) ?? 0) + 1);
-    return (parts) => counts.get(parts) ?? 0;
+    return (parts) => countEntries(this, index, { low: parts, high: parts + PREFIX_END });
   }
 }

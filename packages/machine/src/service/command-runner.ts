@@ -154,7 +154,7 @@ export class CommandRunner implements Batch<Uint8Array> {
 
   fail({ name, builtIn }: Call, failure: Failure): Uint8Array {
     const { message } = failure;
-    const reason = builtIn === undefined ? failure.reason : builtInReasonOf(failure);
+    const reason = builtIn === undefined ? failure.reason : builtInReasonOf(failure, this.#lastScope);
     let command = encodeRejection(name, reason, joinIssues(message, failure.issues));
     for (
       let length = command.length >> 1;
@@ -309,10 +309,16 @@ function encodeBuiltIn(name: string, result: unknown, scope: WriteSet): Uint8Arr
   return command;
 }
 
-/** The task runner defers a task that was not run, or that must wait for an index. */
-function builtInReasonOf({ reason, isBarred, awaitsIndex }: Failure): string {
+/**
+ * The task runner defers a task that was not run, or that must wait for an index. A run that has sorted maps
+ * in place of their indexes may have timed out for that reason alone, so its task waits too.
+ * @param scope belongs to the failed run, unless the call was barred.
+ */
+function builtInReasonOf({ reason, isBarred, awaitsIndex }: Failure, scope: WriteSet | null): string {
   if (awaitsIndex) return AWAITS_INDEX;
-  return isBarred ? ServiceReason.notRun : reason;
+  if (isBarred) return ServiceReason.notRun;
+  const lacksIndex = scope instanceof IndexingWriteSet && scope.lacksIndex;
+  return reason === ServiceReason.timeLimit && /* mark: slow-sort-waits */ lacksIndex ? AWAITS_INDEX : reason;
 }
 
 function decodeCall(command: Uint8Array): Call {

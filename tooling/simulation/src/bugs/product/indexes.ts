@@ -146,6 +146,22 @@ export const INDEX_BUGS: readonly Bug[] = [
       marks: { 'stamps-at-once': 'indexes.stampFor(host.applied().term)' },
     },
   }),
+  ...bugsFor(UPKEEP_TEST, /a handler that sorts small maps/, {
+    'each-read-sorts': {
+      what: 'Each read of an unusable index sorts its map again, until the handler times out',
+      marks: { 'sorts-once': 'undefined' },
+    },
+    'slow-sort-fails-task': {
+      what: 'A task fails for good if its sorts exceed the time limit',
+      marks: { 'slow-sort-waits': 'false' },
+    },
+  }),
+  ...bugsFor(READS_TEST, /after each write of a command that has sorted/, {
+    'sorted-map-misses-writes': {
+      what: 'A command that has sorted a map does not see its own later writes',
+      marks: { 'sorted-follows-writes': 'undefined' },
+    },
+  }),
   ...bugsFor(READS_TEST, /selects no row outside its range/, {
     'cursor-widens-range': {
       what: 'A cursor replaces the start of a range, so a forged one reads the rows before it',
