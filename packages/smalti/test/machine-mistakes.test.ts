@@ -36,6 +36,25 @@ describe('a machine that cannot work', () => {
   });
 });
 
+it.each<[string, () => unknown]>([
+  ['is NaN', () => Number.NaN],
+  ['threw an exception', () => JSON.parse('')],
+])('a node goes on, and reports no size of its state, once memory %s', async (problem, read) => {
+  const error = vi.fn();
+  const machine = () => {
+    const inner = names();
+    const get = () => (inner.query(null, undefined as never) === 0 ? 5 : read());
+    return Object.defineProperty(inner, 'memory', { get });
+  };
+  await using node = await openSmalti({ machine, logger: { ...silentLogger, error } });
+  const reported = () => node.group.status().members[0]?.memory;
+  expect(reported()).toMatchObject({ state: 5 });
+  await node.group.execute('a');
+  await vi.waitFor(() => expect(reported()).toEqual({ used: expect.any(Number), limit: expect.any(Number) }));
+  expect(await node.group.execute('b')).toMatchObject({ result: 2 });
+  expect(error.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(problem)]);
+});
+
 describe('a restart with a checkpoint of three items', () => {
   const saved = join(home, 'saved');
   let copies = 0;

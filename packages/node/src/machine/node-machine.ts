@@ -9,7 +9,7 @@ import type { Group } from '@smalti/raft';
 export interface NodeMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /**
    * An estimate of the state's memory use, in bytes. Without an estimate, the node measures only its heap and
-   * its process memory.
+   * its process memory. It does the same, and logs an error, while the value is invalid or its getter throws.
    */
   readonly memory?: number;
   /**

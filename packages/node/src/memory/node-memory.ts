@@ -48,10 +48,10 @@ export interface NodeMemoryDeps {
   /** The state machine. Its `memory` counts both heap and off-heap bytes. */
   readonly state: Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'>;
   /**
-   * True if `state.memory` is the size of the whole state. It is not for a paged machine, or for one without
-   * an estimate.
+   * Returns true if `state.memory` is the size of the whole state. It is not for a paged machine, or for one
+   * without a valid estimate.
    */
-  readonly knowsStateSize?: boolean;
+  readonly knowsStateSize?: () => boolean;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
   /** `maxMemoryBytes`, or null if it is not set. */
@@ -277,7 +277,7 @@ export class NodeMemory implements KvMemory {
    */
   #useToReport(): MemoryUse {
     const { state, knowsStateSize } = this.#deps;
-    const size = knowsStateSize ? { state: Math.max(0, Math.round(state.memory)) } : {};
+    const size = knowsStateSize?.() ? { state: Math.max(0, Math.round(state.memory)) } : {};
     const uses = this.#usagePerLimit().map((use) => ({ ...use, ...size }));
     const filled = uses.filter((use) => use.used >= use.limit && !isCrowded(use));
     return tightestOf(filled.length > 0 ? filled : uses);

@@ -39,6 +39,7 @@ import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { findBacklog } from '../memory/backlog.ts';
+import { MachineEstimate } from '../memory/machine-estimate.ts';
 import { NodeMemory } from '../memory/node-memory.ts';
 import type { NodeMetrics } from '../metrics/node-metrics.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
@@ -505,10 +506,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #watchMemory(settings: AllSettings, { clock, logger }: Platform, heap: Heap): NodeMemory {
     const [limit, limitName] = [settings.maxMemoryBytes ?? null, settingName(settings, 'maxMemoryBytes')];
     const { machine } = this;
+    const estimate = new MachineEstimate(machine, logger);
     const memory = new NodeMemory({
       heap,
-      state: memoryView(machine),
-      knowsStateSize: !settings.paging && 'memory' in machine && typeof machine.memory === 'number',
+      state: isKeyspace(machine) ? machine : estimate,
+      knowsStateSize: () => !settings.paging && estimate.hasEstimate,
       scanBacklog: isKeyspace(machine) ? () => findBacklog(machine) : undefined,
       clock,
       logger,
@@ -559,21 +561,4 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     // Leaving is not a failure, so `removed` stays pending after `leave`.
     this.removed = removed.then((why) => (this.#shutdown.isLeaving ? new Promise(() => {}) : why));
   }
-}
-
-/**
- * Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory.
- */
-function memoryView(
-  machine: AnyStateMachine,
-): Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'> {
-  if (isKeyspace(machine)) return machine;
-  return {
-    get memory() {
-      return 'memory' in machine && typeof machine.memory === 'number' ? machine.memory : 0;
-    },
-    writtenBytes: 0,
-    gainedBytes: 0,
-    allowHeap() {},
-  };
 }

@@ -297,7 +297,7 @@ describe('the memory of a node', () => {
   describe('that knows the size of its state', () => {
     beforeEach(() => {
       const logger: Logger = { ...silentLogger, warn: (text) => warned.push(text) };
-      memory = new NodeMemory({ heap, state, clock, logger, limit: null, knowsStateSize: true });
+      memory = new NodeMemory({ heap, state, clock, logger, limit: null, knowsStateSize: () => true });
       memory.serve(group());
       Object.assign(heap, { resident: 75_000, allocated: 75_000 });
       state.memory = 10.4;
