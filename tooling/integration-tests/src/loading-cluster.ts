@@ -1,3 +1,4 @@
+import { promisify } from 'node:util';
 import { type ChunkName, type Logger, type SnapshotStore, silentLogger } from '@smalti/core';
 import { openRoot, StateSection } from '@smalti/core/checkpoint';
 import { logReplay } from '@smalti/log-replay';
@@ -21,6 +22,12 @@ export class SlowStart {
   readonly progress: LoadProgress[] = [];
   /** The reads of the state that are held back; null after `resume`. */
   #heldReads: (() => void)[] | null = [];
+  readonly #isDeferred: boolean;
+
+  /** @param options.isDeferred is false for a load that precedes the node's connections. */
+  constructor({ isDeferred = true } = {}) {
+    this.#isDeferred = isDeferred;
+  }
 
   /** Lets all loads go on. */
   resume(): void {
@@ -33,13 +40,28 @@ export class SlowStart {
   slowDown(store: SnapshotStore, chunk: ChunkName): void {
     const [get, manifests] = [store.get.bind(store), store.manifests.bind(store)];
     store.manifests = () =>
-      this.outcome === null ? manifests().map((each) => ({ ...each, bytes: LARGE_BYTES })) : manifests();
+      this.outcome === null && this.#isDeferred
+        ? manifests().map((each) => ({ ...each, bytes: LARGE_BYTES }))
+        : manifests();
     store.get = (name, done) => {
       if (name === chunk && this.outcome === null) this.attempts += 1;
       if (name === chunk && this.#heldReads !== null) this.#heldReads.push(() => get(name, done));
       else get(name, done);
     };
   }
+
+  /** Makes the store hold back the state of its newest checkpoint. The caller must advance the time. */
+  async slowDownNewest(store: SnapshotStore): Promise<void> {
+    const root = store.manifests().at(-1)?.root;
+    check(root !== undefined, 'the store has no checkpoint');
+    const bytes = await promisify(store.get.bind(store))(root);
+    this.slowDown(store, stateChunkOf(root, bytes as Uint8Array));
+  }
+}
+
+function stateChunkOf(root: ChunkName, bytes: Uint8Array): ChunkName {
+  const { sections } = openRoot(root, bytes, nodeHasher);
+  return sections.find((section) => section.name === StateSection.machine)?.top as ChunkName;
 }
 
 /** A cluster that compacts its log at each checkpoint, and whose nodes can start with a slow load. */
@@ -89,8 +111,7 @@ export class LoadingCluster extends SimCluster<string, string, number, TallyMach
     const name = manifests.at(position)?.root;
     const bytes = name && parts.get(name);
     check(name !== undefined && bytes !== undefined, `${id} has no such checkpoint`);
-    const { sections } = openRoot(name, bytes, nodeHasher);
-    return sections.find((section) => section.name === StateSection.machine)?.top as ChunkName;
+    return stateChunkOf(name, bytes);
   }
 
   override joinOptions(id: string): JoinOptions<string, string, number> {

@@ -1,4 +1,11 @@
-import { type Bond, type Configuration, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
+import {
+  type Bond,
+  type BootNonce,
+  type Configuration,
+  type MemberKey,
+  type PeerId,
+  SmaltiError,
+} from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { Memory } from '@smalti/wire';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
@@ -30,9 +37,11 @@ const MIN_STATE_CHANGE_BYTES = 256 * 1024;
 /** A peer's memory report. */
 interface PeerReport {
   readonly use: MemoryUse;
+  /** Identifies the process that has sent the report. */
+  readonly boot: BootNonce;
   /** The voters that this peer knows to be at their memory limit. */
   readonly full: readonly string[];
-  /** Null while the peer is connected. */
+  /** Null until the connection that has carried this report ends. */
   readonly disconnected: {
     readonly at: number;
     /** The memory that the peer would have needed after a restart at that time. */
@@ -146,29 +155,41 @@ export class MemberMemory implements GroupMemory {
 
   /** Handles a new connection, and sends this node's report to the peer. */
   bonded(bond: Bond): void {
+    const key = keyOfBond(bond);
+    // The connection of a restarted peer may replace one whose end is never reported.
+    if (this.#peerReports.get(key)?.boot !== bond.peer.boot) this.#endReport(key);
     if (this.#ownUse !== null && !this.#send(bond, this.#buildReport(this.#ownUse))) this.#lastSent = null;
     this.#assess();
   }
 
   receive(bond: Bond, { used, limit, state, full }: Memory): void {
     const use = { used, limit, ...(state ? { state } : {}) };
-    this.#peerReports.set(keyOfBond(bond), { use, full, disconnected: null });
+    this.#peerReports.set(keyOfBond(bond), { use, boot: bond.peer.boot, full, disconnected: null });
     this.update();
   }
 
   /** Handles the end of a peer's connection. */
   unbonded(key: MemberKey): void {
-    const use = this.useOf(key);
-    if (use !== null) {
+    this.#endReport(key);
+    this.update();
+  }
+
+  /**
+   * Marks a peer's report as disconnected. A peer reports only once it has loaded its state, so the report may
+   * be that of an earlier connection, and marked already.
+   */
+  #endReport(key: MemberKey): void {
+    const report = this.#peerReports.get(key);
+    if (report !== undefined && /* mark: report-ends-once */ report.disconnected === null) {
+      const { use } = report;
       const stateBytes = this.#stateBytes(key);
       // The memory of an application ends with its process, but the state must still fit after a restart.
       const neededBytes = /* mark: leak-ends-with-process */ this.#isCrowded(key) ? stateBytes : use.used;
       const at = this.#context.platform.clock.now();
       const disconnected = { at, neededBytes, stateBytes, ownUse: this.#ownUse };
       // The disconnected peer's information about other members is now stale.
-      this.#peerReports.set(key, { use, full: [], disconnected });
+      this.#peerReports.set(key, { ...report, full: [], disconnected });
     }
-    this.update();
   }
 
   /**

@@ -326,6 +326,29 @@ describe('a voter whose application takes its memory', () => {
     expect(nodes.of('n1').full).toEqual(['n3']);
   });
 
+  it('is not charged with its leak again if it dies before its next report', () => {
+    const nodes = withLeak();
+    nodes.cut('n1', 'n3');
+    nodes.of('n1').report(use(100, 20, 1_000));
+    nodes.now += 9 * MINUTE;
+    nodes.of('n1').unbonded(keyOf('n3'));
+    expect(nodes.of('n1').tightest).toMatchObject({ voter: 'n3', bytes: 20 * MIB });
+    nodes.now += 2 * MINUTE;
+    nodes.of('n1').update();
+    expect(nodes.of('n1').useOf(keyOf('n3'))).toBeNull();
+  });
+
+  it.each([
+    ['its next process', 'next', []],
+    ['the same process', undefined, ['n3']],
+  ])('is judged anew only after a restart, when %s replaces its connection', (_, boot, full) => {
+    const nodes = withLeak();
+    nodes.cut('n1', 'n2');
+    nodes.stuck.add('n3');
+    nodes.of('n1').bonded({ peer: { ...member('n3'), boot }, protocol: 2 } as unknown as Bond);
+    expect(nodes.of('n1').full).toEqual(full);
+  });
+
   it('is not a healthy voter with a small state, which keeps its whole report when it disconnects', () => {
     const nodes = new Nodes();
     for (const name of NAMES) nodes.of(name).report(use(2, 20, name === 'n3' ? 120 : 1_000));

@@ -18,6 +18,12 @@ export const BUGS: readonly Bug[] = [
       marks: { 'leak-ends-with-process': 'false' },
     },
   }),
+  ...bugsFor(scenario('a follower leaks, and dies again and again during its load'), /refuses a write/, {
+    'leak-returns-after-a-load': {
+      what: 'A voter that dies during its load is charged with the leak of its earlier process',
+      marks: { 'report-ends-once': 'null' },
+    },
+  }),
   ...bugsFor(scenario('a leader that leaks outside its heap hands over'), /the crowded node still leads/, {
     'crowded-leader-stays': {
       what: 'A leader that is about to run out of memory keeps leading',

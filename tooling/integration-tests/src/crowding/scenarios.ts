@@ -5,6 +5,7 @@ import { defineMachine, defineService, mapOf } from '@smalti/machine';
 import { TestHosts } from 'smalti/internal';
 import { DiskNode } from '../fault-matrix/disk-node.ts';
 import type { SimHeap } from '../fault-matrix/sim-heap.ts';
+import { SlowStart } from '../loading-cluster.ts';
 
 const MIB = 2 ** 20;
 const SMALL_HEAP_BYTES = 32 * MIB;
@@ -58,6 +59,15 @@ class Cluster {
 
   boot(node: DiskNode): Promise<void> {
     return node.boot(this.#machine?.signature);
+  }
+
+  /** Starts a node, and returns once the first node sees it load its checkpoint. */
+  async bootSlowly(node: DiskNode): Promise<SlowStart> {
+    const start = new SlowStart();
+    void node.boot(this.#machine?.signature, start);
+    for (let i = 0; !this.first.status.members.some(({ loading }) => loading); i++, await this.sleep(10))
+      assert.ok(i < 3_000, `${node.id} does not connect during its load`);
+    return start;
   }
 
   async makeLeader(node: DiskNode): Promise<void> {
@@ -152,6 +162,27 @@ export const SCENARIOS = {
     heapOf(small).setApplication({});
     await cluster.sleep(1_000);
     assert.equal(small.status.trouble, null);
+  }),
+
+  'a follower leaks, and dies again and again during its load': scenario(3, async (cluster) => {
+    const { nodes, first, small } = cluster;
+    await cluster.assertAcceptsWrites(0.2);
+    await Promise.all(nodes.map(({ member }) => member.group.checkpoints.take()));
+    await cluster.sleep(6_000);
+    leak(small);
+    await cluster.assertAcceptsWrites(0.5);
+    for (let deaths = 0; deaths < 3; deaths++) {
+      small.crash();
+      heapOf(small).setApplication({});
+      await cluster.sleep(5_000 * first.host.ports.random.next());
+      await cluster.assertAcceptsWrites(0.3);
+      const start = await cluster.bootSlowly(small);
+      await cluster.assertAcceptsWrites(0.3);
+      if (deaths === 2) start.resume();
+    }
+    await cluster.sleep(5_000);
+    assert.equal(small.status.trouble, null);
+    await cluster.assertAcceptsWrites(0.3);
   }),
 
   'a leader that leaks outside its heap hands over': scenario(3, async (cluster) => {

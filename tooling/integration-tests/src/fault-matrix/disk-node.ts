@@ -13,6 +13,7 @@ import type { SimNode } from '@smalti/simulator';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { type TestHosts, TestNode, type TestNodeConfig } from 'smalti/internal';
+import type { SlowStart } from '../loading-cluster.ts';
 import { SimHeap } from './sim-heap.ts';
 
 const NETWORK = 'faults';
@@ -59,8 +60,9 @@ export class DiskNode extends TestNode {
   /**
    * Opens the stores and starts the node.
    * @param signature the signature of a custom state machine.
+   * @param slowStart holds back the load of the node's newest checkpoint.
    */
-  async boot(signature?: string): Promise<void> {
+  async boot(signature?: string, slowStart?: SlowStart): Promise<void> {
     this.failure = null;
     for (const volume of Object.values(this.volumes)) volume.restart();
     const portsOf = (store: StoreName) => ({
@@ -81,9 +83,11 @@ export class DiskNode extends TestNode {
       owner,
       options: { packBytes: 64 * 1024 },
     });
+    await slowStart?.slowDownNewest(checkpoints);
     // A test node needs memory stores only to crash them, which the restart of the volumes does here.
     this.#stores = { log, checkpoints } as unknown as Stores;
     await this.start();
+    if (slowStart !== undefined) slowStart.outcome = 'joined';
     void this.member.failed.then((error) => {
       this.failure = error;
     });
