@@ -39,6 +39,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'slow-hosts',
       'stalls',
       'topics',
+      'two-groups',
       'unordered-store',
     ],
   },

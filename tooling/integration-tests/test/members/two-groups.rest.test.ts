@@ -1,0 +1,11 @@
+import { seeds } from '@smalti/config/thorough';
+import { describe, expect, it } from 'vitest';
+import { SCENARIOS } from '../../src/two-groups/scenarios.ts';
+
+const SEEDS = seeds([1, 2], 20);
+
+describe('with two groups on each node', { timeout: 120_000 }, () => {
+  it.each(Object.entries(SCENARIOS))('%s', async (_, scenario) => {
+    for (const seed of SEEDS) await expect(scenario(seed), `seed ${seed}`).resolves.toBeUndefined();
+  });
+});
