@@ -116,8 +116,8 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
 }
 
 /**
- * Deletes the newest batch if every checkpoint is complete without it, and returns false otherwise. A download
- * that has filled the disk leaves such a batch. Only an open store can collect the rest of that download.
+ * Deletes the newest batch if every checkpoint is complete without it, and returns false otherwise. A
+ * download that has filled the disk leaves such a batch. Only an open store can collect the rest of it.
  */
 function* discardIfUnneeded(
   env: Environment,

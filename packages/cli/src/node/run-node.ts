@@ -137,8 +137,8 @@ async function runNode(
   const waiting = setInterval(() => reportWaitReason(node), OFFLINE_REPORT_MS);
   const end = await Promise.race([signals.stop, node.failed, node.removed]);
   clearInterval(waiting);
-  // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member. A node on a
-  // replaced directory fails too, because the group still counts on it.
+  // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member. A node on
+  // a replaced directory fails too, because the group still counts on it.
   if (typeof end !== 'string' && (end.code !== 'REMOVED' || settings.ephemeral || end.details?.isReplaced)) {
     const code = reportFailure(end, output);
     await closeInTime(node, logger, STOP_TIMEOUT_MS);

@@ -28,7 +28,7 @@ export class DownloadLeases {
   #leases: HeldLease[] = [];
   /** The checkpoint that the leader had announced when the newest session began, and since when. */
   #wanted: { readonly root: ChunkName | null; readonly since: number };
-  /** The newest chunk that a session has stored. Its absence shows that the store has deleted the download. */
+  /** The newest chunk that a session has stored. If it is missing, the store has deleted the download. */
   #newestChunk: ChunkName | null = null;
   #storedAt: number;
   /** The checkpoint whose download began after the store had deleted the previous download. */

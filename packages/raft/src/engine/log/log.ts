@@ -93,8 +93,8 @@ export class EngineLog {
   /**
    * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base
    * always count as committed. Older configurations are lost with compaction. A removed member receives no
-   * further entries, unless another incarnation has its id. It may then forget its removal, and join like a new
-   * node. That is safe, because it catches up first, and a quorum without it has committed the removal.
+   * further entries, unless another incarnation has its id. It may then forget its removal, and join like a
+   * new node. That is safe, because it catches up first, and a quorum without it has committed the removal.
    */
   wasEverMember(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
