@@ -165,7 +165,13 @@ export class PackFiles {
    */
   *truncate(pack: Pack, at: number): Steps<void> {
     this.seal(pack);
-    yield* truncate(pack.file, at);
+    // The pack's own file may be parked, and then allows only reads.
+    const file = yield* open(this.#env.disk, packPath(pack.number), 'existing');
+    try {
+      yield* truncate(file, at);
+    } finally {
+      yield* abandon(file);
+    }
     pack.end = at;
     pack.allocated = at;
   }
