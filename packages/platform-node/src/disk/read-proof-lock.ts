@@ -14,9 +14,9 @@ import { isListening, lockAddress, type SocketLock } from './socket-lock.ts';
  * directory. Only Linux has such containers, and there this lock closes the gap.
  *
  * A lock of flock(2) belongs to one open file, so no other descriptor affects it. Node.js lacks that call, so
- * the program `flock` locks a descriptor that it inherits, and exits. The lock lasts until this process closes
- * the file or ends. A host without that program listens on a socket file instead. That is the second choice,
- * because it does not reach other hosts, and `fs.cp` refuses a directory that contains a socket.
+ * the program `flock` locks a descriptor that it inherits, and exits. The lock lasts until this process
+ * closes the file or ends. A host without that program listens on a socket file instead. That is the second
+ * choice, because it does not reach other hosts, and `fs.cp` refuses a directory that contains a socket.
  */
 
 const NO_LOCK: SocketLock = { release: async () => {} };
