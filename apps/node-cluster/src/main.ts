@@ -22,14 +22,17 @@ await runCommand({
 
     // The node runs exactly the strategies that this function returns.
     sync({ choice, archive, strategies }) {
+      type Strategy = (typeof strategies)[number];
+
       // `strategies` is `plugins.strategies` of the config module. An item with the name of one of the
       // strategies below replaces it, which is how an operator sets its options.
-      const tuned = (usual: (typeof strategies)[number]) =>
-        strategies.find(({ name }) => name === usual.name) ?? usual;
+      const tuned = (usual: Strategy) => strategies.find(({ name }) => name === usual.name) ?? usual;
 
-      // A lagging node replays the missing entries, or fetches the changed chunks of a checkpoint. It also
-      // fetches chunks from the archive, if --archive has given it one.
-      const children = [logReplay(), snapshotSync({ archive })].map(tuned);
+      // With --archive, a strategy that can do so also fetches chunks from the archive.
+      const withArchive = (each: Strategy) => (archive && each.withArchive?.(archive)) ?? each;
+
+      // A lagging node replays the missing entries, or fetches the changed chunks of a checkpoint.
+      const children = [logReplay(), snapshotSync()].map(withArchive).map(tuned);
 
       // `choice` is the flag --sync. With `auto`, autoSync picks the cheaper child for each catch-up.
       // Otherwise it takes the first one that is possible.

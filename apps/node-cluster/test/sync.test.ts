@@ -39,10 +39,14 @@ it.each([
   expect(spies.autoSync).toHaveBeenLastCalledWith(expect.anything(), { choose });
 });
 
-it('gives snapshot sync the archive', () => {
+it('gives the archive to any strategy in its list of children', () => {
   const archive = { location: 'the archive' } as unknown as ChunkArchive;
-  sync({ choice: 'auto', archive, strategies: [] });
-  expect(spies.snapshotSync).toHaveBeenLastCalledWith({ archive });
+  const fetching = snapshotSync();
+  const withArchive = vi.fn(() => fetching);
+  spies.snapshotSync.mockReturnValueOnce({ ...snapshotSync(), withArchive });
+  const [combined] = sync({ choice: 'auto', archive, strategies: [] });
+  expect(withArchive).toHaveBeenCalledExactlyOnceWith(archive);
+  expect(combined?.children?.[1]).toBe(fetching);
 });
 
 it('puts further strategies first, and lets an item replace the strategy with its name', () => {

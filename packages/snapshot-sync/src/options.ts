@@ -1,4 +1,3 @@
-import type { ChunkArchive } from '@smalti/core';
 import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
 
 /**
@@ -6,12 +5,6 @@ import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@sma
  * the nodes of a group.
  */
 export interface SnapshotSyncOptions {
-  /**
-   * An archive to fetch chunks from, in addition to the peers. A function in `plugins.sync` passes on the
-   * archive that it receives. A strategy in a list gets its node's archive without this option. Default:
-   * none.
-   */
-  readonly archive?: ChunkArchive | null;
   /**
    * The memory limit in bytes for chunks and their names on their way to the store, and later for entries on
    * their way to the log. Requests pause while the bytes that are received but not yet durable reach a
@@ -67,7 +60,7 @@ export interface SnapshotSyncOptions {
   readonly leasedBytes?: number;
 }
 
-export interface Settings extends Limits {
+export interface Settings extends Required<SnapshotSyncOptions> {
   /** True if `leasedBytes` has its default, which grows with the state. */
   readonly scalesLeasedBytes: boolean;
 }
@@ -76,9 +69,7 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const GIB = 1024 * MIB;
 
-type Limits = Required<Omit<SnapshotSyncOptions, 'archive'>>;
-
-const BOUNDS: OptionBounds<Limits> = {
+const BOUNDS: OptionBounds<Required<SnapshotSyncOptions>> = {
   windowBytes: [32 * MIB, 64 * KIB, GIB],
   batchBytes: [MIB, 4 * KIB, 16 * MIB],
   requestsPerPeer: [4, 1, 64],
@@ -93,7 +84,7 @@ const BOUNDS: OptionBounds<Limits> = {
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
 export function resolveSettings(options: SnapshotSyncOptions): Settings {
-  const checked = checkIntegerOptions<Limits>('snapshotSync', BOUNDS, options);
+  const checked = checkIntegerOptions('snapshotSync', BOUNDS, options);
   return { ...checked, scalesLeasedBytes: options.leasedBytes === undefined };
 }
 

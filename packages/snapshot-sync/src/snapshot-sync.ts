@@ -26,7 +26,7 @@ import { SnapshotSyncSession } from './session.ts';
 export function snapshotSync(
   options: SnapshotSyncOptions = {},
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
-  return createStrategy(resolveSettings(options), options.archive ?? null);
+  return createStrategy(resolveSettings(options), null);
 }
 
 function createStrategy(

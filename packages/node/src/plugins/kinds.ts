@@ -48,7 +48,10 @@ export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 export interface SyncSettings {
   /** The value of the flag `--sync`. Default: `auto`. */
   readonly choice: SyncChoice;
-  /** The node's archive, from which a strategy may fetch chunks; null if the node has none. */
+  /**
+   * The node's archive, or null if it has none. The function passes it to `withArchive` of the strategies
+   * that it creates, so that they fetch chunks from it.
+   */
   readonly archive: ChunkArchive | null;
   /** The items of `plugins.strategies`. Each has already got the archive. */
   readonly strategies: readonly AnyStateSync[];
@@ -91,8 +94,8 @@ export const PLUGIN_KINDS = {
    *
    * A function applies those settings itself. The node calls it once at its start, with a
    * {@link SyncSettings}, and runs nothing but its result. The start fails with `BAD_OPTION` if the function
-   * does not read `choice` or `strategies` although that setting was given, or returns no strategy of the
-   * chosen kind.
+   * does not read `choice` or `strategies` although that setting was given, does not read an `archive` that
+   * one of its strategies could use, or returns no strategy of the chosen kind.
    *
    * The strategies do not affect the group id, but two nodes share an `autoSync` only if it has the same
    * children on both. A group without `snapshotSync` or a similar strategy never compacts its log.

@@ -27,10 +27,7 @@ export function strategies(
   archive: ChunkArchive | null = null,
 ): readonly AnyStateSync[] {
   const { sync = defaultSync, strategies: further = [] } = plugins.given;
-  const prepare = (list: typeof further): AnyStateSync[] =>
-    createStrategies(list).map((strategy) =>
-      archive === null ? strategy : attachArchive(strategy, archive),
-    );
+  const prepare = (list: typeof further) => createStrategies(list).map((each) => withArchive(each, archive));
   const settings = { choice, archive, strategies: prepare(further) };
   const all = typeof sync === 'function' ? fromFactory(sync, settings) : fromList(prepare(sync), settings);
   // The children of `autoSync` stand for it.
@@ -44,7 +41,7 @@ export function strategies(
 /** The default of `plugins.sync`. The reference app spells out the same function. */
 function defaultSync({ choice, archive, strategies }: SyncSettings): AnyStateSync[] {
   const tuned = (usual: AnyStateSync) => strategies.find(({ name }) => name === usual.name) ?? usual;
-  const children = [logReplay(), snapshotSync({ archive })].map(tuned);
+  const children = [logReplay(), snapshotSync()].map((each) => tuned(withArchive(each, archive)));
   if (choice === 'snapshot') children.reverse();
   const combined = tuned(autoSync(children, { choose: choice === 'auto' ? 'cheapest' : 'first' }));
   return [...strategies.filter((each) => each !== combined && !children.includes(each)), combined];
@@ -87,12 +84,28 @@ function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly Any
     throw new UsageError('--sync', settings.choice, ignored('choice'));
   if (settings.strategies.length > 0 && unread.has('strategies'))
     throw new UsageError('plugins.strategies', settings.strategies[0]?.name, ignored('strategies'));
+  if (settings.archive !== null && unread.has('archive')) refuseLostArchive(all, settings.strategies);
   if (!offers(all, settings.choice)) {
     const rule =
       'needs a strategy of that kind, which the result of plugins.sync lacks: add one, or use auto';
     throw new UsageError('--sync', settings.choice, rule);
   }
   return all;
+}
+
+/**
+ * Checks the result of a function that has not read the node's archive.
+ * @param further the strategies that have the archive already.
+ */
+function refuseLostArchive(all: readonly AnyStateSync[], further: readonly AnyStateSync[]): void {
+  const served = withDescendants(further);
+  const unserved = withDescendants(all).find(
+    (each) => !each.children && Reflect.get(each, 'withArchive') !== undefined && !served.includes(each),
+  );
+  if (unserved === undefined) return;
+  const rule =
+    "would not fetch from the node's archive, because the function does not read archive of its argument: pass it to withArchive of that strategy, or make plugins.sync a list";
+  throw new UsageError('the result of plugins.sync', unserved.name, rule);
 }
 
 /** Returns false if every strategy declares that it catches up in the other way. */
@@ -115,7 +128,8 @@ function refuseBuiltInNames(strategies: readonly AnyStateSync[]): void {
 }
 
 /** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */
-function attachArchive(strategy: AnyStateSync, archive: ChunkArchive): AnyStateSync {
+function withArchive(strategy: AnyStateSync, archive: ChunkArchive | null): AnyStateSync {
+  if (archive === null) return strategy;
   const method = `withArchive of ${strategy.name}`;
   const result = synchronous(strategy.withArchive?.(archive), method) ?? strategy;
   const identityOf = ({ name, signature, wireVersions }: AnyStateSync): string =>

@@ -125,7 +125,15 @@ describe('a function in plugins.sync', () => {
   });
 
   it('need not read the settings that are not given', () => {
-    expect(resolve({ sync: () => [replay] }, 'auto', archive)).toBe('replay');
+    expect(resolve({ sync: () => [replay, snapshot] })).toBe('replay snapshot');
+  });
+
+  it('must read the archive if a strategy that it creates could fetch from it', () => {
+    expect(() => resolve({ sync: () => [autoSync([logReplay(), snapshotSync()])] }, 'auto', archive)).toThrow(
+      `the result of plugins.sync "snapshot-sync": would not fetch from the node's archive`,
+    );
+    const sync = ({ strategies }: SyncSettings) => [autoSync([...strategies, logReplay()])];
+    expect(resolve({ sync, strategies: [snapshot] }, 'auto', archive)).toContain('(snapshot+archive ');
   });
 
   it.each<[Plugins, SyncChoice, string]>([
