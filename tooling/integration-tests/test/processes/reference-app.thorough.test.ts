@@ -33,7 +33,7 @@ it.each([
       limits: { windowBytes: 1024 },
       checkpoints,
     });
-    const program = join(cluster.directory, 'main.mjs');
+    const program = join(cluster.directory, 'main.mts');
     writeFileSync(program, mainWithout(removed));
     for (const node of cluster.nodes) node.program = program;
     cluster.launch();
