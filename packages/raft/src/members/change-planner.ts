@@ -17,7 +17,7 @@ import {
   type MemberChange,
 } from '../engine/membership/membership.ts';
 import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
-import type { EngineView } from '../engine/view.ts';
+import type { EngineView, PeerView } from '../engine/view.ts';
 import { voteRank } from './policy.ts';
 import { isCaughtUp, type MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
@@ -85,6 +85,8 @@ export class ChangePlanner {
    * other nodes do not know it.
    */
   readonly #demotedByOperator = new Set<MemberKey>();
+  /** The commit index at which this node, as the last ephemeral voter, first asked to leave; or null. */
+  #commitAtLastClose: Index | null = null;
 
   constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
     this.#options = options;
@@ -264,8 +266,13 @@ export class ChangePlanner {
     const candidates = this.#promotionCandidates(view, acceptsFull)
       .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
       .filter((member) => isLast || !facts.isStalled(keyOf(member)));
+    // A burst that was committed a moment ago shows as no lag yet, and the last voter cannot wait long for a
+    // change that has begun. Its successor must first have the entries from before its request.
+    this.#commitAtLastClose = isLast ? (this.#commitAtLastClose ?? view.commit) : null;
+    const needed = this.#commitAtLastClose ?? 0;
+    const isReady = (peer: PeerView | null): boolean => isCaughtUp(peer) && (peer?.match ?? 0) >= needed;
     const next =
-      candidates.find((member) => isCaughtUp(view.peerOf(keyOf(member)))) ??
+      candidates.find((member) => isReady(view.peerOf(keyOf(member)))) ??
       candidates.find(
         (member) => facts.isStalled(keyOf(member)) && view.matchOf(keyOf(member)) === view.last.index,
       );
