@@ -43,7 +43,7 @@ it.each<[string, () => unknown]>([
   const error = vi.fn();
   const machine = () => {
     const inner = names();
-    const get = () => (inner.query(null, undefined as never) === 0 ? 5 : read());
+    const get = () => (inner.query(null) === 0 ? 5 : read());
     return Object.defineProperty(inner, 'memory', { get });
   };
   await using node = await openSmalti({ machine, logger: { ...silentLogger, error } });

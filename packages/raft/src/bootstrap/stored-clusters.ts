@@ -14,8 +14,8 @@ export class StoredClusters {
   readonly #openGroupClusters = new Map<GroupId, () => ClusterId | null>();
   /**
    * One configuration entry from each log whose group is not running, or null for an empty log. A compacted
-   * log may lack the genesis entry, which names the cluster. But any entry identifies its cluster, because its
-   * checksum covers the cluster id.
+   * log may lack the genesis entry, which names the cluster. But any entry identifies its cluster, because
+   * its checksum covers the cluster id.
    */
   readonly #closedLogEntries = new Map<GroupId, Entry | null>();
 

@@ -175,8 +175,8 @@ export class MemberMemory implements GroupMemory {
   }
 
   /**
-   * Marks a peer's report as disconnected. A peer reports only once it has loaded its state, so the report may
-   * be that of an earlier connection, and marked already.
+   * Marks a peer's report as disconnected. A peer reports only once it has loaded its state, so the report
+   * may be that of an earlier connection, and marked already.
    */
   #endReport(key: MemberKey): void {
     const report = this.#peerReports.get(key);
