@@ -146,7 +146,7 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
       onTestFinished(() => unlinkSync(join(typed, 'node_modules', name)));
     }
     installLibraries('tooling/docs-examples', typed);
-    const paths = ['src', 'test/library.test.ts', 'test/local-transport.test.ts'].map(
+    const paths = ['src', 'test/library.test.ts', 'test/local-transport.rest.test.ts'].map(
       (each) => `tooling/docs-examples/${each}`,
     );
     for (const path of paths) cpSync(join(root, path), join(typed, path), { recursive: true });

@@ -101,7 +101,9 @@ async function lockWithSocket(path: string): Promise<SocketLock | null> {
   return null;
 }
 
-/** Returns an address of a socket file that fits the limit of 107 bytes, however long the folder's path is. */
+/**
+ * Returns an address of a socket file that fits the limit of 107 bytes, however long the folder's path is.
+ */
 function shortAddress(folder: FileHandle, path: string): string {
   return `/proc/self/fd/${folder.fd}/${basename(path)}`;
 }

@@ -240,6 +240,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'bounds something that no run does: restores, memory reports, event streams, calls without a deadline, log lines, database stores, application questions':
     [
       'core/medium-queue',
+      'core/medium-snapshot-store',
       'core/delays',
       'raft/errors:MIN_RETRY_MS',
       'raft/events',

@@ -1,5 +1,4 @@
 import { registerCases, type TransportFactory, transportSuite } from '@smalti/compliance';
-import { quickCases } from '@smalti/config/thorough';
 import { silentLogger, type Transport } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, it } from 'vitest';
@@ -38,4 +37,4 @@ const factory: TransportFactory = {
   },
 };
 
-registerCases({ describe, it }, 'the local transport', quickCases(transportSuite(factory)));
+registerCases({ describe, it }, 'the local transport', transportSuite(factory));
