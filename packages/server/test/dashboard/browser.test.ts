@@ -12,7 +12,7 @@ import {
 } from '../../src/dashboard/browser/bytes.ts';
 import { bytes, duration, formatSyncAmount, milliseconds } from '../../src/dashboard/browser/format.ts';
 import { logEndOf, summarizeHealth } from '../../src/dashboard/browser/health.ts';
-import { describeLatency, mergeEvents, WriteRates } from '../../src/dashboard/browser/history.ts';
+import { describeLatency, LagWatch, mergeEvents, WriteRates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
 
 const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
@@ -149,6 +149,35 @@ describe('the dashboard’s summary of a cluster', () => {
     expect(see(3_000, 9_020, true)).toEqual([true, 20]);
   });
 
+  describe('the lag of a member', () => {
+    /** Returns the lag that is shown for views that are a second apart. */
+    function shownLags(positions: readonly (readonly [committed: number, last: number])[], online = true) {
+      const watch = new LagWatch();
+      return positions.map(([committed, last], at) => {
+        const follower = member('n2', { online, applied: 0, log: { last } as NodeReport['log'] });
+        const view = createView([member('n1', { role: 'leader', committed }), follower], {
+          time: at * 1_000,
+        });
+        watch.addSample(view);
+        return watch.entriesBehind(view, follower);
+      });
+    }
+
+    it('is hidden while the member is one round trip behind a busy leader, from the first view on', () => {
+      const positions = [1, 2, 3, 4].map((second) => [second * 20_000, second * 20_000 - 6_000] as const);
+      expect(shownLags(positions)).toEqual([0, 0, 0, 0]);
+    });
+
+    it('is shown once it has lasted for two seconds, however few entries it has', () => {
+      const positions = [100, 100, 100, 100, 103].map((last) => [103, last] as const);
+      expect(shownLags(positions)).toEqual([0, 0, 3, 3, 0]);
+    });
+
+    it('is shown at once if the member is offline', () => {
+      expect(shownLags([[9_000, 100]], false)).toEqual([8_900]);
+    });
+  });
+
   it('raises no alarm for an observer that is gone', () => {
     const observer: MemberView = { ...member('n3', null), role: 'learner', preference: 'observer' };
     expect(summarizeHealth(createView([leader, member('n2'), observer]))).toEqual({
@@ -179,7 +208,6 @@ describe('the dashboard’s summary of a cluster', () => {
     see(2_000, { applied: 110, writes: 9_500 }, { applied: 110, writes: 9_500 });
     see(3_000, { applied: 120, writes: 30, upMs: 5 }, { applied: 120, writes: 9_700 });
     expect(rates.all).toEqual([500, 200]);
-    expect(rates.entriesPerSecond).toBe(10);
   });
 
   it('names the unit of a catch-up', () => {

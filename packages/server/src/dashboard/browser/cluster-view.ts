@@ -4,6 +4,7 @@ import { showActions } from './action-bar.ts';
 import { clusterActions } from './actions.ts';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { type Summary, summarizeHealth } from './health.ts';
+import { LagWatch } from './history.ts';
 import { clearProblemQueues, loadProblemQueues } from './list-views.ts';
 import { knownToken, onLockChange } from './lock.ts';
 import { NodeRow } from './node-row.ts';
@@ -21,6 +22,7 @@ import { fetchJson } from './requests.ts';
 import { showTaskWarnings } from './tasks-view.ts';
 
 const nodeRows = new Map<string, NodeRow>();
+const lagWatch = new LagWatch();
 let view: ClusterView | null = null;
 
 // The links to the other dashboards can contain the token.
@@ -71,19 +73,21 @@ function showCluster(seen: ClusterView): void {
   showHeadline(summarizeHealth(seen));
   showBackups(seen);
   showTaskWarnings(seen);
-  showNodes(seen, showTraffic(seen));
+  showTraffic(seen);
+  showNodes(seen);
   showEvents(seen);
   showRoundTrips(seen);
   showCheckpoints(seen);
   showPlugins(seen);
 }
 
-function showNodes(seen: ClusterView, entriesPerSecond: number): void {
+function showNodes(seen: ClusterView): void {
+  lagWatch.addSample(seen);
   const shown = seen.members.map((member) => {
     const key = `${member.id}@${member.incarnation}`;
     const row = nodeRows.get(key) ?? new NodeRow();
     nodeRows.set(key, row);
-    row.show(seen, member, entriesPerSecond, () => switchDashboard(seen));
+    row.show(seen, member, lagWatch.entriesBehind(seen, member), () => switchDashboard(seen));
     return row;
   });
   for (const [key, row] of nodeRows) if (!shown.includes(row)) nodeRows.delete(key);

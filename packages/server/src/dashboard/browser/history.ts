@@ -1,5 +1,6 @@
-import type { ClusterView, EventReport, NodeReport, QueueSummary } from '@smalti/node/view';
+import type { ClusterView, EventReport, MemberView, NodeReport, QueueSummary } from '@smalti/node/view';
 import { milliseconds } from './format.ts';
+import { conditionOf, logEndOf } from './health.ts';
 
 /**
  * Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly.
@@ -30,8 +31,6 @@ interface Sample {
 
 /** The number of writes per second, for each sample of the cluster view. */
 export class WriteRates {
-  /** The newest rate of log entries. Many writes can share one entry. */
-  entriesPerSecond = 0;
   /** False if no node of the newest sample is online. The rates then start again. */
   isKnown = true;
   readonly #maxSamples: number;
@@ -66,8 +65,8 @@ export class WriteRates {
     const applied = Math.max(last?.applied ?? 0, ...reports.map((report) => report.applied));
     this.#lastSample = { time, applied, reports };
     if (last === null) return;
-    this.entriesPerSecond = ((applied - last.applied) * 1_000) / (time - last.time);
-    this.#rates.push(this.entriesPerSecond * writesPerEntry(last.reports, reports));
+    const entriesPerSecond = ((applied - last.applied) * 1_000) / (time - last.time);
+    this.#rates.push(entriesPerSecond * writesPerEntry(last.reports, reports));
     if (this.#rates.length > this.#maxSamples) this.#rates.shift();
   }
 }
@@ -86,6 +85,40 @@ function writesPerEntry(earlier: readonly NodeReport[], later: readonly NodeRepo
       return (now.writes - before.writes) / (now.applied - before.applied);
   }
   return 1;
+}
+
+/** A shorter lag is not shown, because the reports in one view can be almost a second apart. */
+const MIN_SHOWN_LAG_MS = 2_000;
+
+/**
+ * Tells by time whether a member lags. A number of entries would say little, because a busy group commits
+ * thousands within one round trip.
+ */
+export class LagWatch {
+  /** The commit indexes of the views that are younger than {@link MIN_SHOWN_LAG_MS}, oldest first. */
+  #recent: { readonly time: number; readonly committed: number }[] = [];
+  /** A member that keeps up has the entries up to this index. */
+  #dueIndex = 0;
+
+  addSample(view: ClusterView): void {
+    const { time } = view;
+    const due = this.#recent.findLast((sample) => sample.time <= time - MIN_SHOWN_LAG_MS);
+    this.#dueIndex = due?.committed ?? this.#dueIndex;
+    this.#recent = this.#recent.filter((sample) => sample.time > time - MIN_SHOWN_LAG_MS);
+    this.#recent.push({ time, committed: commitIndexOf(view) });
+  }
+
+  /** Returns the number of committed entries that a member lacks, or 0 if it keeps up. */
+  entriesBehind(view: ClusterView, member: MemberView): number {
+    const end = logEndOf(view, member);
+    if (end === null) return 0;
+    const isWorking = ['leader', 'follower'].includes(conditionOf(view, member));
+    return isWorking && end >= this.#dueIndex ? 0 : Math.max(0, commitIndexOf(view) - end);
+  }
+}
+
+function commitIndexOf({ members }: ClusterView): number {
+  return Math.max(...members.map(({ report }) => report?.committed ?? 0));
 }
 
 /**

@@ -5,8 +5,6 @@ import { make, setText } from './dom.ts';
 import { bytes, count, duration, formatSyncAmount, list, milliseconds, pluralize } from './format.ts';
 import { conditionOf, logEndOf, type NodeCondition } from './health.ts';
 
-/** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
-const MAX_HIDDEN_LAG_ENTRIES = 50;
 /** A gauge turns red when its usage reaches this fraction. */
 const ALARM_SHARE = 0.9;
 /** The maximum speed of the animated strip that depicts a node's log, in pixels per second. */
@@ -83,21 +81,18 @@ export class NodeRow {
   /**
    * Updates the row.
    *
-   * @param rate entries per second. Nodes are sampled at different moments, so a lag of up to this many
-   * entries is not shown.
+   * @param lacks the number of entries by which the node lags.
    * @param left is called when the node that serves this page is killed or paused.
    */
-  show(view: ClusterView, member: MemberView, rate: number, left: () => void): void {
+  show(view: ClusterView, member: MemberView, lacks: number, left: () => void): void {
     const condition = conditionOf(view, member);
     const { id, role, report } = member;
     this.element.dataset.condition = condition;
     setText(this.#nameHeading, id);
     setText(this.#conditionLabel, role === 'learner' ? `${condition}, does not vote` : condition);
     const end = logEndOf(view, member);
-    const newest = Math.max(...view.members.map(({ report }) => report?.committed ?? 0));
-    const lacks = end === null || newest - end <= Math.max(MAX_HIDDEN_LAG_ENTRIES, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
-    const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
+    const behind = lacks === 0 ? [] : [`${count(lacks)} ${lacks === 1 ? 'entry' : 'entries'} behind`];
     const last = condition === 'killed' ? undefined : report?.lastCatchUp;
     const caughtUp = last === undefined ? [] : [`last catch-up: ${last.strategy}, ${bytes(last.bytes)}`];
     setText(this.#factsLine, [...behind, ...describeNode(view, member, condition), ...caughtUp].join(' · '));

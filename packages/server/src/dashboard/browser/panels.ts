@@ -14,14 +14,13 @@ const TILE_PX = 7;
 
 const rates = new WriteRates(SHOWN_SECONDS);
 
-/** Draws the cluster's write rate, and returns the current number of log entries per second. */
-export function showTraffic(view: ClusterView): number {
+/** Draws the cluster's write rate. */
+export function showTraffic(view: ClusterView): void {
   rates.addSample(view);
   const { all, newest } = rates;
   drawBars(byId('bars'), all, SHOWN_SECONDS, 'Writes');
   setText(byId('rate'), !rates.isKnown ? 'unknown' : newest === null ? '…' : `${count(newest)} per second`);
   setText(byId('latency'), rates.isKnown ? describeLatency(view, all) : 'No node in reach has a leader.');
-  return rates.entriesPerSecond;
 }
 
 /** Draws the rates of the last `seconds` as one column of tiles each, with the newest on the right. */
