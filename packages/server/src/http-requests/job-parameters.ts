@@ -36,10 +36,12 @@ export function parseJobIds(context: Context<HttpEnv>, max = MAX_JOB_IDS): strin
   return given.map(toStoredId);
 }
 
-/** Returns the stored form of the job id in `before`; null if the parameter is absent. */
-export function parseBefore(context: Context<HttpEnv>): string | null {
+/** Returns the stored form of the job id in `before`. */
+export function parseBefore(context: Context<HttpEnv>): string {
   const given = context.req.query('before');
-  return given === undefined ? null : toStoredId(given);
+  if (given === undefined)
+    throw badRequest('the parameter before is missing: add &before=ID with the nextId of a listing of /jobs');
+  return toStoredId(given);
 }
 
 function toStoredId(shown: string): string {

@@ -265,8 +265,8 @@ describe('changes through /admin', () => {
         'POST /admin/nothing: no such route; use GET and POST /admin/members, DELETE /admin/members/{ids}, ' +
         'POST /admin/members/{ids}/promote and /demote, POST /admin/voters/{count}, POST /admin/init, ' +
         'POST /admin/transfer, POST /admin/skip/{index}, POST /admin/checkpoint, ' +
-        'POST /admin/queues/pause, /pause-for, /resume, /drain and /delete, ' +
-        'POST /admin/jobs/retry, /cancel and /delete, POST /admin/schedules/run and /delete, ' +
+        'POST /admin/queues/pause, /pause-for, /resume, /drain, /drain-before and /delete, ' +
+        'POST /admin/jobs/retry, /cancel, /retry-before, /delete-before, /cancel-before and /delete, POST /admin/schedules/run and /delete, ' +
         'POST /admin/stored-schedules/run, /pause, /resume and /delete, GET /admin/service, GET /admin/rows, ' +
         'POST /admin/commands/{name}, POST /admin/queries/{name}, ' +
         'GET /admin/indexes/rows, POST /admin/indexes/drop, ' +

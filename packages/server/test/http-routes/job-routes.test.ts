@@ -376,7 +376,7 @@ describe('the changes', () => {
     ]);
   });
 
-  it.each(['queues/drain?', 'jobs/delete?state=waiting&', 'jobs/cancel?state=delayed&'])(
+  it.each(['queues/drain-before?', 'jobs/delete-before?state=waiting&', 'jobs/cancel-before?state=delayed&'])(
     'spare the jobs that were put after a listing, in %s',
     async (path) => {
       await using work = await new WorkFixture().listen();
@@ -398,10 +398,35 @@ describe('the changes', () => {
     const { nextId, queue } = await fetchJobs(work, '');
     work.group.time += 1_000;
     work.putDead('mails', 'waiting', 'refused');
-    const path = `/admin/jobs/delete?queue=mails&before=${nextId}&limit=${queue.dead}`;
+    const path = `/admin/jobs/delete-before?queue=mails&before=${nextId}&limit=${queue.dead}`;
     expect((await call(work, `${path}&id=1-0`, ADMIN)).status).toBe(400);
     expect((await call(work, `${path}&state=dead`, ADMIN)).body).toEqual({ changed: 1, done: true });
     expect((await fetchJobs(work, 'state=dead')).jobs).toMatchObject([{ data: { text: 'later' } }]);
+  });
+
+  it('change no more jobs than their limit', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', ['a', 'b', 'c']);
+    const { nextId } = await fetchJobs(work, '');
+    const path = `/admin/jobs/delete-before?queue=mails&state=waiting&before=${nextId}&limit=`;
+    expect((await call(work, `${path}0`, ADMIN)).body).toEqual({ changed: 0, done: true });
+    expect((await call(work, `${path}2`, ADMIN)).body).toEqual({ changed: 2, done: true });
+  });
+
+  it.each([
+    'queues/drain?before=1-0',
+    'queues/drain-before?',
+    'queues/drain-before?before=',
+    'jobs/delete?state=waiting&before=1-0',
+    'jobs/delete?state=waiting&limit=1',
+    'jobs/delete-before?state=waiting',
+    'jobs/delete-before?before=1-0',
+    'jobs/delete-before?state=waiting&before=1-0&limit=',
+  ])('take a bound only on the routes that release 0.8.0 lacks, and demand it there: %s', async (path) => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', ['a']);
+    expect((await call(work, `/admin/${path.replace('?', '?queue=mails&')}`, ADMIN)).status).toBe(400);
+    expect((await fetchJobs(work, '')).queue.waiting).toBe(1);
   });
 
   it('audit a failure', async () => {

@@ -320,6 +320,21 @@ describe('the dashboard with a password, at 390 px and with the keyboard alone',
     await user.inspect('drained');
   });
 
+  it('counts the running jobs that can be waiting again when a drain is confirmed', async () => {
+    const { node } = await openNode();
+    const mails = node.queue<string>('mails');
+    await mails.putAll(['a', 'b']);
+    const job = await mails.take();
+    const user = await openDashboard(node.servers.http, '#queues/mails');
+    await user.press('Drain queue');
+    await user
+      .texts('#question-text')
+      .toEqual([expect.stringMatching(/1 waiting job .* up to 1 job that is running/)]);
+    await job?.retry(0);
+    await user.press('Drain');
+    await user.texts('#status').toEqual(['Deleted 2 jobs.']);
+  });
+
   it('opens without a password under localhost and under a listed host name', async () => {
     await using node = await openSmalti({ ...OPTIONS, allowedHosts: ['smalti.example'] });
     await node.queue('mails').put('a');

@@ -18,12 +18,12 @@ type JobVerb = keyof typeof PAST_TENSES;
 /** Builds the actions on a queue, its jobs and its schedules, as one listing has shown them. */
 export class QueueActions {
   readonly #queue: QueueSummary;
-  /** This parameter spares the jobs that the listing has not counted. */
-  readonly #bound: string;
+  /** A change of many jobs spares those from this id on, which the listing has not counted. */
+  readonly #nextId: string;
 
-  constructor(queue: QueueSummary, nextId?: string) {
+  constructor(queue: QueueSummary, nextId = '') {
     this.#queue = queue;
-    this.#bound = nextId === undefined ? '' : `before=${nextId}&`;
+    this.#nextId = nextId;
   }
 
   ofQueue(): Action[] {
@@ -117,11 +117,15 @@ export class QueueActions {
   }
 
   #drainAction(): Action {
-    const { waiting, delayed } = this.#queue;
+    const { waiting, delayed, running } = this.#queue;
+    const returning =
+      running === 0
+        ? ''
+        : ` It also deletes up to ${pluralize(running, 'job')} that ${running === 1 ? 'is' : 'are'} running now, if an attempt fails or is given back before you confirm.`;
     return dialogAction({
       confirmLabel: 'Drain',
       title: `Drain ${shownName(this.#queue)}?`,
-      text: `This deletes ${pluralize(waiting, 'waiting job')} and ${pluralize(delayed, 'delayed job')} permanently. Running and dead jobs stay, and so do jobs that are put from now on.`,
+      text: `This deletes ${pluralize(waiting, 'waiting job')} and ${pluralize(delayed, 'delayed job')} permanently.${returning} Dead jobs stay, and so do jobs that are put from now on.`,
       act: this.#bulkChange('queues/drain', 'Deleted', () => ''),
     });
   }
@@ -133,7 +137,7 @@ export class QueueActions {
   #bulkChange(path: string, pastTense: string, select: (changed: number) => string): () => Promise<string> {
     let total = 0;
     return async () => {
-      const url = `admin/${path}?queue=${this.#queue.encodedName}&${this.#bound}${select(total)}`;
+      const url = `admin/${path}-before?queue=${this.#queue.encodedName}&before=${this.#nextId}&${select(total)}`;
       const { changed, done } = await sendBulkChange<JobsChanged>(url);
       total += changed;
       if (done) return `${pastTense} ${pluralize(total, 'job')}.`;

@@ -85,23 +85,18 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/queues/drain',
-    parameters: ['queue', 'before'],
+    parameters: ['queue'],
     answer:
-      'Deletes the waiting and delayed jobs of `?queue=NAME`, or those [before an id](dashboard.md#changes) with `&before=ID`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
-    prepare(context, service) {
-      const [name, before] = [parseName(context, 'queue'), parseBefore(context)];
-      const [changes, shouldStop] = [
-        createJobChanges(context, service, name, 'delete'),
-        stopCondition(context),
-      ];
-      return {
-        detail: () => `drain queue ${percentEncoded(name)} (${formatJobCount(changes.changed)})`,
-        run() {
-          checkQueueExists(service, name);
-          return changes.drain(before, shouldStop);
-        },
-      };
-    },
+      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
+    prepare: (context, service) => planDrain(context, service, null),
+  },
+  // A node of release 0.8.0 would ignore the parameter `before`, and change all jobs. So the changes with a
+  // bound are routes of their own.
+  {
+    path: '/admin/queues/drain-before',
+    parameters: ['queue', 'before'],
+    answer: 'Drains `?queue=NAME`, but only the jobs [that precede](dashboard.md#changes) `&before=ID`.',
+    prepare: (context, service) => planDrain(context, service, parseBefore(context)),
   },
   {
     path: '/admin/queues/delete',
@@ -117,23 +112,26 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   },
   {
     path: '/admin/jobs/retry',
-    parameters: ['queue', 'id', 'state', 'before', 'limit'],
+    parameters: ['queue', 'id', 'state'],
     answer:
-      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`, which [`&before=ID` and `&limit=N`](dashboard.md#changes) can bound. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare: (context, service) => planJobChange(context, service, 'retry'),
   },
   {
     path: '/admin/jobs/delete',
-    parameters: ['queue', 'id', 'state', 'before', 'limit'],
+    parameters: ['queue', 'id', 'state'],
     answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'delete'),
   },
   {
     path: '/admin/jobs/cancel',
-    parameters: ['queue', 'id', 'state', 'before', 'limit'],
+    parameters: ['queue', 'id', 'state'],
     answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
     prepare: (context, service) => planJobChange(context, service, 'cancel'),
   },
+  boundedRoute('retry'),
+  boundedRoute('delete'),
+  boundedRoute('cancel'),
   {
     path: '/admin/schedules/run',
     parameters: ['schedule'],
@@ -232,14 +230,28 @@ async function changeQueue(
   return { changed: countIn(result.kind === 'results' ? result.results[0] : result), done: true };
 }
 
-function planJobChange(context: Context<HttpEnv>, service: KvService, action: JobAction): Change {
+function planDrain(context: Context<HttpEnv>, service: KvService, before: string | null): Change {
+  const name = parseName(context, 'queue');
+  const [changes, shouldStop] = [createJobChanges(context, service, name, 'delete'), stopCondition(context)];
+  return {
+    detail: () => `drain queue ${percentEncoded(name)} (${formatJobCount(changes.changed)})`,
+    run() {
+      checkQueueExists(service, name);
+      return changes.drain(before, shouldStop);
+    },
+  };
+}
+
+function planJobChange(
+  context: Context<HttpEnv>,
+  service: KvService,
+  action: JobAction,
+  bounds: JobBounds = { before: null, limit: null },
+): Change {
   const [name, ids] = [parseName(context, 'queue'), parseJobIds(context)];
   const state = parseState(context, STATES_OF_ACTION[action]);
   if ((ids === null) === (state === null))
     throw badRequest('select the jobs with either id=ID,ID or state=STATE');
-  const bounds = parseBounds(context);
-  if (ids !== null && (bounds.before !== null || bounds.limit !== null))
-    throw badRequest('the parameters before and limit apply only to state=STATE: omit them with id=ID,ID');
   const [changes, shouldStop] = [createJobChanges(context, service, name, action), stopCondition(context)];
   const selection = state ?? ids?.map(formatJobId).join(', ');
   return {
@@ -255,11 +267,19 @@ function planJobChange(context: Context<HttpEnv>, service: KvService, action: Jo
   };
 }
 
-function parseBounds(context: Context<HttpEnv>): JobBounds {
-  const text = context.req.query('limit');
-  const limit =
-    text === undefined ? null : wholeNumber('limit', text, Number.MAX_SAFE_INTEGER, 'the number of jobs');
-  return { before: parseBefore(context), limit };
+function boundedRoute(action: JobAction): JobRoute {
+  return {
+    path: `/admin/jobs/${action}-before`,
+    parameters: ['queue', 'state', 'before', 'limit'],
+    answer: `Works like \`${action}\` with \`?queue=NAME&state=STATE\`, but only on the jobs [that precede](dashboard.md#changes) \`&before=ID\`, and on at most \`&limit=N\`.`,
+    prepare(context, service) {
+      if (context.req.query('state') === undefined) throw badRequest('select the jobs with state=STATE');
+      const text = context.req.query('limit');
+      const limit =
+        text === undefined ? null : wholeNumber('limit', text, Number.MAX_SAFE_INTEGER, 'the number of jobs');
+      return planJobChange(context, service, action, { before: parseBefore(context), limit });
+    },
+  };
 }
 
 function createJobChanges(
