@@ -349,6 +349,53 @@ describe('a handler that sorts small maps', () => {
     while (replica.round(encodeIndexCall('step'))[0] === 'done');
     expect([fire(replica, MAPS), fire(replica, Array(300).fill('a'))]).toEqual([true, 'time-limit']);
   });
+
+  it('lets the other tasks of its command run before it times out again', async () => {
+    const done: string[] = [];
+    let ms = 0;
+    const jobs = (map: MapDeclaration<{ rank: number }>) =>
+      defineService({
+        name: 'test/jobs',
+        state: { a: map },
+        commands: {
+          plan({ a }, _, { schedule }) {
+            a.set('row', { rank: 7 });
+            for (const key of ['endless', 'quick']) schedule(key, 0, 'job', key);
+          },
+          job(state, key: string) {
+            for (; key === 'endless'; ms += 100) count(state, ['a']);
+            done.push(key);
+          },
+        },
+      });
+    const before = new ServiceReplica(jobs(mapOf()), { maxCommandBytes: 1e6 });
+    before.round(jobs(mapOf()).command('plan', undefined));
+    const timers = new Set<() => void>();
+    const now = () => ms;
+    const setTimer = (_: number, fire: () => void) => {
+      timers.add(fire);
+      return { cancel: () => void timers.delete(fire) };
+    };
+    // Without free memory, the index is never built.
+    const replica = new IndexedReplica(jobs(mapOf<{ rank: number }>().index('byRank', ['rank'])) as never, {
+      clock: { now, wallNow: now, setTimer },
+      freeBytes: (isLimited) => (isLimited ? 0 : 1e9),
+    });
+    replica.apply(before.log);
+    replica.term += 1;
+    const { context } = replica;
+    Object.defineProperty(replica, 'context', { get: () => ({ ...context, time: replica.now + 7 }) });
+    lead(replica);
+    for (; ms < 30_000; ms += 1_000) {
+      replica.now = ms;
+      for (const fire of [...timers]) if (timers.delete(fire)) fire();
+      await flush();
+    }
+    expect([states(replica), done]).toEqual(['building', ['quick']]);
+    expect(replica.machine.query(encodeTaskCall('@list', {}))).toMatchObject([
+      { key: 'endless', error: null },
+    ]);
+  });
 });
 
 describe('a unique index', () => {

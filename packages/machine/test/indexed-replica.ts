@@ -140,7 +140,9 @@ export class IndexedReplica extends ServiceReplica {
   get group() {
     return {
       execute: async (call: unknown): Promise<{ result: unknown; at?: Cursor }> => {
-        const [bytes] = this.hooks.prepare([this.roundCall(call)], 1e6);
+        // A call that overruns its time for the first time has no outcome, and is offered again.
+        const prepare = () => this.hooks.prepare([this.roundCall(call)], 1e6)[0];
+        const bytes = prepare() ?? prepare();
         const { reason, message } = this.machine.commands.decode(
           bytes as Uint8Array,
         ) as Partial<RejectCommand>;

@@ -37,6 +37,7 @@ import {
   type ControlDeps,
   controlTasks,
   decodeTaskCall,
+  FIRING_CALLER,
   labelUpdate,
   type TaskCall,
   takeTask,
@@ -65,12 +66,6 @@ const NO_CALL = serviceCall('', NO_INPUT, 0, '');
  * The commands of a round share buffers of this size, because allocating a buffer costs more than filling it.
  */
 const COMMAND_BUFFER_BYTES = 4 * 1024;
-
-/**
- * The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls.
- * No handler sees this text.
- */
-const FIRING_CALLER = '@scheduler';
 
 /** A firing has the name of its command, under which its failure is reported. */
 type Call = ServiceCall & { readonly builtIn?: TaskCall | IndexCall };

@@ -29,6 +29,11 @@ export const COMMAND_LIMITS = { maxAttempts: 5, timeoutMs: 0 };
 const MAX_KEY_BYTES = 1024;
 const MAX_LISTED_TASKS = 1000;
 export const DEFERRAL_MS = 1000;
+/**
+ * The time limit treats all firings as one caller's, so that many endless tasks cannot hold up other calls.
+ * No handler sees this text.
+ */
+export const FIRING_CALLER = '@scheduler';
 
 /** The caller of `runNow` or `cancel` gets these reasons and messages. */
 const CONTROL_REFUSALS = {

@@ -12,7 +12,7 @@ import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { runAttempt } from './action-attempt.ts';
 import { type RateLimiter, RatePacer, type StartPermit } from './rate-limits.ts';
 import { Repetitions, type ServiceTable } from './repetitions.ts';
-import { COMMAND_LIMITS, DEFERRAL_MS, encodeTaskCall, type TaskCall } from './task-calls.ts';
+import { COMMAND_LIMITS, DEFERRAL_MS, encodeTaskCall, FIRING_CALLER, type TaskCall } from './task-calls.ts';
 import { MAX_ERROR_LENGTH, type PendingTask, type TaskRef, Tasks } from './tasks.ts';
 
 const MAX_FIRINGS = 256;
@@ -374,13 +374,17 @@ export class TaskRunner {
       if (!(cause instanceof RejectCommand)) throw error;
       const { reason, message } = cause;
       const failure = { reason, message: message.slice(0, MAX_ERROR_LENGTH - reason.length) };
-      if (reason === AWAITS_INDEX) return void (await this.#send('@defer', task, this.#nextIndexRetryMs()));
+      if (reason === AWAITS_INDEX) return void (await this.#send('@defer', task, this.#indexRetryMs(task)));
       const isTemporary = reason === ServiceReason.outOfMemory || reason === ServiceReason.notRun;
       await (isTemporary ? this.#send('@defer', task) : this.#giveUp(task, failure));
     }
   }
 
-  #nextIndexRetryMs(): number {
+  #indexRetryMs({ name }: TaskRef): number {
+    // A task that has timed out bars the other tasks of its command. They must get their turn before it bars
+    // them again.
+    const barredMs = /* mark: slow-task-yields */ this.#runs.barredMs(name, FIRING_CALLER);
+    if (barredMs > 0) return Math.ceil(barredMs) + 2 * DEFERRAL_MS;
     const now = this.#leadership.time();
     this.#lastIndexRetryAt = Math.max(now + DEFERRAL_MS, this.#lastIndexRetryAt + INDEX_RETRY_GAP_MS);
     return this.#lastIndexRetryAt - now;

@@ -151,6 +151,15 @@ export class LimitedRuns {
     return outcome ?? this.#timeoutOf(kind, call);
   }
 
+  /** Returns how much longer the calls of a command from a known caller are barred. */
+  barredMs(name: string, caller: string): number {
+    const bar = this.#suspects.findLast(
+      ({ kind, call, overruns }) =>
+        overruns >= MAX_OVERRUNS && kind === 'command' && call.name === name && call.caller === caller,
+    );
+    return bar === undefined ? 0 : Math.max(0, bar.until - this.host.clock.now());
+  }
+
   /** Drops the expired suspects and records. */
   #sweep(): void {
     const now = this.host.clock.now();

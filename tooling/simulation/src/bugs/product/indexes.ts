@@ -155,6 +155,10 @@ export const INDEX_BUGS: readonly Bug[] = [
       what: 'A task fails for good if its sorts exceed the time limit',
       marks: { 'slow-sort-waits': 'false' },
     },
+    'slow-sort-starves-tasks': {
+      what: 'A task that times out during a build keeps the other tasks of its command from running',
+      marks: { 'slow-task-yields': '0' },
+    },
   }),
   ...bugsFor(READS_TEST, /after each write of a command that has sorted/, {
     'sorted-map-misses-writes': {
