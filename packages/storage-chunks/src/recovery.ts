@@ -53,7 +53,10 @@ const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
-  /** The batch's pack, and the range that it takes there. */
+  /**
+   * The batch's pack, and the range that it takes there. If the batch is a copy that a start has made, the
+   * range includes the original before it. That may not be durable, so it must not outlast its copy.
+   */
   place?: { readonly pack: Pack; readonly at: number; readonly end: number };
 }
 
@@ -208,7 +211,13 @@ function* readPack(
       }
       pack.end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
       if (head.sequence > newest.sequence) {
-        newest.place = { pack, at, end: pack.end };
+        const { place, chunks } = newest;
+        const isCopy =
+          place?.pack === pack &&
+          place.end === at &&
+          chunks.length === toRewrite.length &&
+          chunks.every(([name], i) => name === toRewrite[i]?.name);
+        newest.place = { pack, at: isCopy ? place.at : at, end: pack.end };
         newest.sequence = head.sequence;
         newest.chunks = toRewrite.map(({ name, bytes }) => [name, bytes]);
       }

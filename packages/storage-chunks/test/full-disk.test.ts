@@ -1,7 +1,8 @@
 import { often } from '@smalti/config/thorough';
-import type { SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
+import type { DiskFile, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
 import type { DiskOperationKind } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { packPath } from '../src/files/pack.ts';
 import { type Checkpoint, checkpoint, World } from './world.ts';
 
 /** Retries every operation that fails with a full disk, as a group does. */
@@ -151,6 +152,31 @@ describe('a start without space for a copy of the newest batch', () => {
     world.node.restart();
     world.node.disk.capacity = Number.POSITIVE_INFINITY;
     expect(world.missing(open(world), checkpoint(3))).toEqual([]);
+  });
+
+  it('also deletes the batch of which that one is a copy, because it may not be durable', () => {
+    const world = new World();
+    const { node } = world;
+    const first = open(world);
+    world.keep(first, kept);
+    node.disk.fail({ kind: 'sync', code: 'io' });
+    expect(() => world.call((done) => first.put(large.chunks, done))).toThrow();
+    node.kill();
+    node.restart();
+    expect(open(world).has(large.manifest.root)).toBe(true);
+    restartOnFullDisk(world);
+    const third = open(world);
+    node.disk.capacity = Number.POSITIVE_INFINITY;
+    world.keep(third, checkpoint(3));
+    node.kill();
+    node.restart();
+    world.keep(open(world), large);
+    // The deletion becomes durable, but the data of the failed sync never does.
+    const pack = world.sim.call<DiskFile>((done) => node.ports.disk.open(packPath(1), 'existing', done));
+    world.sim.call((done) => pack.sync(done));
+    node.crash({ keep: 'nothing' });
+    node.restart();
+    expect(world.missing(open(world), large).length).toBe(0);
   });
 
   it('is refused, and deletes nothing, if a checkpoint needs it', () => {
