@@ -85,8 +85,8 @@ export class ChangePlanner {
    * other nodes do not know it.
    */
   readonly #demotedByOperator = new Set<MemberKey>();
-  /** The commit index at which this node, as the last ephemeral voter, first asked to leave; or null. */
-  #commitAtLastClose: Index | null = null;
+  /** For each closing ephemeral voter: the commit index when it first asked to leave. */
+  readonly #commitAtClose = new Map<MemberKey, Index>();
 
   constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
     this.#options = options;
@@ -132,6 +132,8 @@ export class ChangePlanner {
     const learners = this.#context.consensus.configuration.learners.map(keyOf);
     for (const key of this.#demotedByOperator)
       if (!learners.includes(key)) this.#demotedByOperator.delete(key);
+    for (const key of this.#commitAtClose.keys())
+      if (!isVoter(configuration, key)) this.#commitAtClose.delete(key);
     if (!committed && this.#context.consensus.leads) this.#warnOfShrinking(configuration);
     this.storeSettings();
   }
@@ -266,10 +268,10 @@ export class ChangePlanner {
     const candidates = this.#promotionCandidates(view, acceptsFull)
       .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
       .filter((member) => isLast || !facts.isStalled(keyOf(member)));
-    // A burst that was committed a moment ago shows as no lag yet, and the last voter cannot wait long for a
-    // change that has begun. Its successor must first have the entries from before its request.
-    this.#commitAtLastClose = isLast ? (this.#commitAtLastClose ?? view.commit) : null;
-    const needed = this.#commitAtLastClose ?? 0;
+    // A burst that was committed a moment ago shows as no lag yet, and a closing voter cannot wait long for a
+    // change whose quorum needs a new voter. The successor must first have the entries before the request.
+    if (isClosing && !this.#commitAtClose.has(key)) this.#commitAtClose.set(key, view.commit);
+    const needed = this.#commitAtClose.get(key) ?? 0;
     const isReady = (peer: PeerView | null): boolean => isCaughtUp(peer) && (peer?.match ?? 0) >= needed;
     const next =
       candidates.find((member) => isReady(view.peerOf(keyOf(member)))) ??

@@ -406,6 +406,32 @@ const DEPARTURE_SCENARIOS = {
     await fleet.checkWrites('after the last voter has closed');
   },
 
+  'of two ephemeral voters, one does not hand its vote to a learner that lacks a burst': async (fleet) => {
+    const options = { ...EPHEMERAL, limits: { maxAppendBytes: 2_048 } } as const;
+    const first = await fleet.add({ ...options, bootstrap: true, peers: { n1: 'n1' } });
+    await fleet.untilReady(first);
+    const second = await fleet.addJoiner(options);
+    await untilVoters(fleet, 'n1,n2');
+    await fleet.addJoiner(options);
+    fleet.sim.network.setDirection('n1', 'n3', { bytesPerMs: 5 });
+    await writeBacklog(first);
+    await closeAll(fleet, [second]);
+    await fleet.sleep(5_000);
+    fleet.sim.network.setDirection('n1', 'n3', { bytesPerMs: 1_000 });
+    await fleet.checkWrites('after the second voter has closed');
+  },
+
+  'ephemeral voters that close in turn after a burst leave their successor to the last': async (fleet) => {
+    const options = { ...EPHEMERAL, limits: { maxAppendBytes: 2_048 } };
+    await fleet.withPeers(options);
+    const [followers, leader] = [followersOf(fleet), fleet.leader as Replica];
+    const successor = await fleet.addJoiner(options);
+    fleet.sim.network.setDirection(leader.id, successor.id, { bytesPerMs: 5 });
+    await writeBacklog(leader);
+    for (const voter of [...followers, leader]) await closeAll(fleet, [voter]);
+    await fleet.checkWrites('after the voters have closed');
+  },
+
   'of ephemeral voters that close at once, the last waits for a successor that is catching up': async (
     fleet,
   ) => {
