@@ -20,7 +20,7 @@ function createMedium(values = new Map<string, Uint8Array>()) {
     writeMany: vi.fn(async (more: ReadonlyMap<string, Uint8Array>) => {
       for (const [key, bytes] of more) values.set(key, bytes);
     }),
-    async remove() {},
+    remove: vi.fn(async (_keys: readonly string[]) => {}),
     close: vi.fn(async () => {}),
   } satisfies CheckpointMedium;
 }
@@ -63,6 +63,31 @@ describe('snapshotStoreOver', () => {
       expect([await put(store, 1), await put(store, 2)]).toEqual(['STORAGE_FAILED', 'STORAGE_FAILED']);
     },
   );
+
+  it.each([
+    ['collects the garbage of an earlier process', {}, [[[`chunk-${nameOf(1)}`]]]],
+    ['collects nothing for a tool, because a node may be using the medium', { copyOf: '/data' }, []],
+  ])('%s', async (_, given, removals) => {
+    const medium = createMedium(new Map([[`chunk-${nameOf(1)}`, Uint8Array.of(1)]]));
+    const setTimer = vi.fn((_ms: number, _fire: () => void) => ({ cancel() {} }));
+    const store = await snapshotStoreOver(medium, {
+      ...PORTS,
+      ...given,
+      clock: { ...PORTS.clock, setTimer },
+    });
+    setTimer.mock.lastCall?.[1]();
+    await new Promise((resolve) => store.close(resolve));
+    expect(medium.remove.mock.calls).toEqual(removals);
+  });
+
+  it("ignores the medium's own keys, even if they begin like the store's", async () => {
+    const keys = ['lock', `chunk-${nameOf(1)}.tmp`, 'manifest-9.tmp'];
+    const store = await snapshotStoreOver(
+      createMedium(new Map(keys.map((key) => [key, Uint8Array.of(1)]))),
+      PORTS,
+    );
+    expect([store.has(nameOf(1)), store.manifests()]).toEqual([false, []]);
+  });
 
   it.each(['{"manifest":', '{}', '{"manifest":{},"checksum":1}'])(
     'refuses the manifest %s, and closes the medium',

@@ -229,7 +229,7 @@ export class MediumSnapshotStore implements SnapshotStore {
     return clock.setTimer(COLLECT_EVERY_MS, () => {
       this.#timer = this.#collectLater();
       for (const lease of this.#leases) if (lease.untilMs <= clock.now()) this.#endLease(lease);
-      if (!this.#mayHaveGarbage) return;
+      if (!this.#mayHaveGarbage || this.#ports.copyOf !== undefined) return;
       this.#mayHaveGarbage = false;
       // The next operation reports a fatal error. After any other error, the next round tries again.
       this.#submit<void>(

@@ -20,6 +20,11 @@ export interface SnapshotStoreOver {
    * records it.
    */
   readonly plugin: Pick<PluginDescriptor, 'name' | 'version'>;
+  /**
+   * The context has this field if `smalti doctor` or `smalti recover` only reads the store. The store then
+   * collects no garbage, because the medium may be read-only, or a node may be writing a checkpoint to it.
+   */
+  readonly copyOf?: string;
 }
 
 /**

@@ -8,6 +8,9 @@ import { toChunkName } from '../../checkpoint/chunk-name.ts';
 
 const CHUNK_PREFIX = 'chunk-';
 const MANIFEST_PREFIX = 'manifest-';
+/** These match whole keys, because a medium may list a temporary key that adds a suffix to one of them. */
+const CHUNK_KEY = /^chunk-[0-9a-f]{64}$/;
+const MANIFEST_KEY = /^manifest-\d+$/;
 
 /** A manifest is stored with a checksum. A chunk needs none, because its name is its hash. */
 interface SavedManifest {
@@ -24,13 +27,11 @@ export function manifestKey({ index }: Cursor): string {
 }
 
 export function chunkNamesIn(keys: readonly string[]): ChunkName[] {
-  return keys
-    .filter((key) => key.startsWith(CHUNK_PREFIX))
-    .map((key) => toChunkName(key.slice(CHUNK_PREFIX.length)));
+  return keys.filter((key) => CHUNK_KEY.test(key)).map((key) => toChunkName(key.slice(CHUNK_PREFIX.length)));
 }
 
 export function manifestKeysIn(keys: readonly string[]): string[] {
-  return keys.filter((key) => key.startsWith(MANIFEST_PREFIX));
+  return keys.filter((key) => MANIFEST_KEY.test(key));
 }
 
 export function encodeManifest(manifest: Manifest, hasher: Hasher): Uint8Array {
