@@ -1,7 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { KINDS, type PluginKind } from './kinds.ts';
+import { coreRangeOf, KINDS, type PluginKind } from './kinds.ts';
 
 const TEMPLATES_DIR = fileURLToPath(new URL('../templates', import.meta.url));
 
@@ -39,11 +39,9 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
 }
 
 function buildManifest(kind: PluginKind, name: string): object {
-  const { title, needs, testsNeed, oldestCore = '0.1.0' } = KINDS[kind];
+  const { title, needs, testsNeed } = KINDS[kind];
   const own = JSON.parse(readFileSync(fileURLToPath(new URL('../package.json', import.meta.url)), 'utf8'));
-  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this
-  // range.
-  const core = `^${oldestCore}`;
+  const core = coreRangeOf(kind);
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(names.map((each) => [each, `^${own.version}`]));
   return {

@@ -85,7 +85,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   'checkpoint-store': {
     title: 'where a node keeps its checkpoints',
     example: 'chunk-files',
-    oldestCore: '0.1.7',
+    oldestCore: '0.1.8',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/checkpoint-stores.md',
@@ -93,6 +93,19 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
 };
 
 export const kinds = Object.keys(KINDS) as readonly PluginKind[];
+
+/** The version of `@smalti/core` beside this package. `pnpm release:copy-versions` updates it. */
+const CORE_VERSION = '0.1.7';
+
+/**
+ * Returns the range of `@smalti/core` that a new plugin accepts. It includes every later release that
+ * supports version 1 of the plugin contracts. Until the next release, the additions to `core` carry its
+ * `current` version.
+ */
+export function coreRangeOf(kind: PluginKind, current = CORE_VERSION): string {
+  const { oldestCore = '0.1.0' } = KINDS[kind];
+  return `^${oldestCore.localeCompare(current, 'en', { numeric: true }) < 0 ? oldestCore : current}`;
+}
 
 /**
  * Parses a kind leniently: `State sync`, `state_sync` or a unique prefix.

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createPlugin } from '../src/create-plugin.ts';
-import { KINDS, kinds, parseKind } from '../src/kinds.ts';
+import { coreRangeOf, KINDS, kinds, parseKind } from '../src/kinds.ts';
 
 const own = join(import.meta.dirname, '..');
 /** A directory from which generated plugins can resolve this repository's packages. */
@@ -39,6 +39,11 @@ it('requires the core that sync-kit needs for a state-sync', () => {
   const folder = createPlugin({ kind: 'state-sync', place: 'with-sync-kit', cwd: scratch });
   const { peerDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   expect(peerDependencies['@smalti/core']).toBe('^0.1.6');
+});
+
+it('requires the core that has snapshotStoreOver for a checkpoint-store, once that is released', () => {
+  const ranges = ['0.1.7', '0.1.8', '0.1.10'].map((current) => coreRangeOf('checkpoint-store', current));
+  expect(ranges).toEqual(['^0.1.7', '^0.1.8', '^0.1.8']);
 });
 
 it.runIf(THOROUGH).each(['storage', 'checkpoint-store'] as const)(

@@ -8,8 +8,8 @@
  *   flight, a schedule, scripts and the release's clients.
  * - With today's core and host packages, the release's plugins pass today's conformance suites and most of
  *   the release's own.
- * - New plugins of every kind pass their suites with its packages, installed from a
- *   registry on this machine.
+ * - New plugins of every kind that accepts the release's `core` pass their suites with its packages,
+ *   installed from a registry on this machine.
  *
  * Usage: pnpm test:upgrade [--clients 8] [--rounds 2]
  */
@@ -27,6 +27,7 @@ import {
   tryPlugins,
   withPath,
 } from '@smalti/repo-scripts/release';
+import { KINDS } from 'create-smalti-plugin';
 import { MixedGroup } from './mixed-group.ts';
 import { LAST_RELEASE, type Release, releasedProgram } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
@@ -92,7 +93,12 @@ async function tryRelease(release: Release): Promise<void> {
     // The package.json files at a release's commit may still have the previous version.
     const versionOf = (name: string): string =>
       JSON.parse(readFileSync(join(packages, name, 'package.json'), 'utf8')).version;
-    const earlier = { version: release.version, versionOf };
+    const isLater = (core = '0.1.0'): boolean =>
+      core.localeCompare(versionOf('@smalti/core'), 'en', { numeric: true }) > 0;
+    const laterKinds = Object.entries(KINDS).flatMap(([kind, facts]) =>
+      isLater(facts.oldestCore) ? kind : [],
+    );
+    const earlier = { version: release.version, versionOf, laterKinds };
     await Promise.all([
       tryOldPlugins(release, machine, 'new'),
       tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE_CHANGES, ...RELEASE_SUITE_CASES),

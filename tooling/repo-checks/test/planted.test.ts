@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { format, type Repository } from '../src/repository.ts';
+import { correctVersions } from '../src/versions.ts';
 import { sampleRepo, sampleRepoWithManifest, sampleRepoWithPackage } from './fixture.ts';
 
 function findViolations(repository: Repository): string[] {
@@ -297,6 +298,20 @@ it('finds a descriptor whose version differs from its package, but ignores examp
     expect.stringContaining(`${path}: the version in this file differs`),
   ]);
   expect(findViolations(sampleRepo({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
+});
+
+it('copies the version of core into the generator of plugins, and leaves that of a new plugin', () => {
+  const path = 'packages/create-smalti-plugin/src/kinds.ts';
+  const textOf = (core: string) => `const CORE_VERSION = '${core}';\nconst plugin = { version: '0.0.1' };`;
+  const repository = sampleRepoWithPackage('packages/create-smalti-plugin');
+  const packages = repository.packages.map((each) =>
+    each.folder === 'packages/create-smalti-plugin'
+      ? { ...each, manifest: { name: 'create-smalti-plugin', version: '0.9.0' } }
+      : each,
+  );
+  expect(correctVersions({ ...repository, packages, files: [{ path, text: textOf('0.0.9') }] })).toEqual([
+    { path, text: textOf('0.1.0') },
+  ]);
 });
 
 it('a bare regular expression fails a partial match', () => {

@@ -18,6 +18,8 @@ interface EarlierRelease {
   readonly version: string;
   /** Returns the version in a package's manifest, which may differ from the release's. */
   versionOf(name: string): string;
+  /** The kinds whose templates need a later release. */
+  readonly laterKinds: readonly string[];
 }
 
 /**
@@ -33,11 +35,12 @@ export async function tryPlugins(
 ): Promise<void> {
   const withWhat = release === undefined ? '' : ` with Smalti ${release.version}`;
   const nameOf = (kind: string): string => `my-${kind}${release === undefined ? '' : `-${release.version}`}`;
+  const kinds = KINDS.filter((kind) => !release?.laterKinds.includes(kind));
   // npm caches the initializer in one place, so create the plugins sequentially.
-  for (const kind of KINDS)
+  for (const kind of kinds)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
-    KINDS.map(async (kind) => {
+    kinds.map(async (kind) => {
       const folder = join(machine.directory, nameOf(kind));
       if (release !== undefined) pinToRelease(release, folder);
       console.log(`a new ${kind} passes ${await tryPlugin(machine, env, folder)} cases${withWhat}`);
