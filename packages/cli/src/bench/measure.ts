@@ -104,7 +104,8 @@ class LoadClient {
   }
 
   async run(isOver: () => boolean, answered: OnReply): Promise<void> {
-    while (!isOver()) {
+    // A trial measures at least one pipeline, even if this process is paused for the trial's whole time.
+    do {
       const connection = this.#connection;
       if (connection !== null && !connection.isLost) {
         await this.#runPipeline(connection, answered);
@@ -113,7 +114,7 @@ class LoadClient {
       if (connection === null) answered(null, 0);
       await pause(RECONNECT_DELAY_MS);
       await this.connect();
-    }
+    } while (!isOver());
     this.#connection?.close();
   }
 
