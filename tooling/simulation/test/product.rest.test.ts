@@ -40,6 +40,7 @@ const SERVICE_SEEDS = [
   'paged-service-7004',
   'service-467',
   'service-10',
+  'service-3',
 ];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
