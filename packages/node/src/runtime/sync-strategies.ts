@@ -69,6 +69,7 @@ function fromList(listed: readonly AnyStateSync[], { choice, strategies }: SyncS
 
 function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly AnyStateSync[] {
   refuseBuiltInNames(settings.strategies);
+  refuseOverriddenSettings(settings);
   const unread = new Set<PropertyKey>(Object.keys(settings));
   const watched = new Proxy(settings, {
     get(target, field) {
@@ -125,6 +126,18 @@ function refuseBuiltInNames(strategies: readonly AnyStateSync[]): void {
     const rule = `has the name of a built-in strategy, but the signature ${other.signature}; give it another name`;
     throw new UsageError('plugins.strategies', other.name, rule);
   }
+}
+
+/** An item that replaces the built-in `autoSync` has its own children and its own order. */
+function refuseOverriddenSettings({ choice, strategies }: SyncSettings): void {
+  const { name, children = [] } = autoSync([logReplay(), snapshotSync()]);
+  if (!strategies.some((each) => each.name === name)) return;
+  const reason = 'has no effect, because plugins.strategies has an autoSync, which runs as it is given';
+  if (choice !== 'auto')
+    throw new UsageError('--sync', choice, `${reason}: remove the setting, and order its children`);
+  const child = strategies.find((each) => children.some((usual) => usual.name === each.name));
+  if (child !== undefined)
+    throw new UsageError('plugins.strategies', child.name, `${reason}: set the options in its children`);
 }
 
 /** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */

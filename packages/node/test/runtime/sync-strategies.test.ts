@@ -64,6 +64,15 @@ describe('the default strategies', () => {
     );
   });
 
+  it('refuse the settings that an autoSync among the items would override', () => {
+    const own = autoSync([replay, snapshot]);
+    expect(() => resolve({ strategies: [own] }, 'snapshot')).toThrow('--sync "snapshot": has no effect');
+    expect(() => resolve({ strategies: [own, replay] })).toThrow(
+      'plugins.strategies "log-replay": has no effect',
+    );
+    expect(resolve({ strategies: [own, relay] })).toBe('relay (replay snapshot)');
+  });
+
   it('keep a changed copy of autoSync if the node has an archive', () => {
     const copy = { ...autoSync([replay, snapshot]), name: 'copy' };
     expect(strategies(new NodePlugins({ strategies: [copy] }), 'auto', archive)[0]).toBe(copy);
