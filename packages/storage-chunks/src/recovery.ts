@@ -53,11 +53,13 @@ const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
-  /**
-   * The batch's pack, and the range that it takes there. If the batch is a copy that a start has made, the
-   * range includes the original before it. That may not be durable, so it must not outlast its copy.
-   */
-  place?: { readonly pack: Pack; readonly at: number; readonly end: number };
+  /** The batch's pack, offset, end and bytes. It is null if there is no batch, or an index file lists it. */
+  place: {
+    readonly pack: Pack;
+    readonly at: number;
+    readonly end: number;
+    readonly bytes: Uint8Array;
+  } | null;
 }
 
 /** A valid batch header and its offset in the pack. */
@@ -83,7 +85,7 @@ export interface FoundManifests {
  */
 export function* recover(env: Environment, index: ChunkIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
-  const newest: NewestBatch = { sequence: 0, chunks: [] };
+  const newest: NewestBatch = { sequence: 0, chunks: [], place: null };
   // Read the packs in the order they were written, so that the later of two copies of a chunk wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
   const { indexFiles } = files;
@@ -100,22 +102,37 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
     if (pack.hasUnscanned) files.seal(pack);
   }
   yield* indexFiles.removeDistrusted();
-  // The newest batch may not be durable.
-  indexFiles.omit(newest.sequence);
   files.continueAfter(newest.sequence);
   const found = yield* readManifests(env, names);
   try {
-    yield* files.write(newest.chunks);
+    yield* rewriteNewest(files, newest);
+    yield* rewriteManifests(env, found);
   } catch (error) {
     if (!isDiskFull(error) || !(yield* discardIfUnneeded(env, index, files, newest, found))) throw error;
+    yield* rewriteManifests(env, found);
   }
-  for (const manifest of found.manifests) {
-    const bytes = encodeManifest(manifest, env.hasher);
-    yield* replaceFile(env.disk, manifestPath(manifest.anchor.index), UNFINISHED_MANIFEST, bytes);
-  }
-  // Index files come last, so that they do not take the space that the start needs.
+  // Index files come last, because they may list only durable batches, and must not take the space that the
+  // start needs.
   yield* files.writeIndexFiles();
   return found;
+}
+
+/**
+ * Makes the newest batch durable in its place. A copy would not do: once it is removed, a later start takes
+ * the original for durable. Only a pack with I/O errors is not written to, because the bytes that were read
+ * from it have gaps.
+ */
+function* rewriteNewest(files: PackFiles, { chunks, place }: NewestBatch): Steps<void> {
+  if (place === null) return;
+  if (place.pack.hasUnscanned) yield* files.write(chunks);
+  else yield* files.rewrite(place.pack, place.at, place.bytes);
+}
+
+function* rewriteManifests({ disk, hasher }: Environment, { manifests }: FoundManifests): Steps<void> {
+  for (const manifest of manifests) {
+    const bytes = encodeManifest(manifest, hasher);
+    yield* replaceFile(disk, manifestPath(manifest.anchor.index), UNFINISHED_MANIFEST, bytes);
+  }
 }
 
 /**
@@ -129,7 +146,7 @@ function* discardIfUnneeded(
   { chunks, place }: NewestBatch,
   { manifests, unreadable }: FoundManifests,
 ): Steps<boolean> {
-  if (place === undefined || place.end !== place.pack.end || place.pack.hasUnscanned) return false;
+  if (place === null || place.end !== place.pack.end || place.pack.hasUnscanned) return false;
   if (unreadable.length > 0) return false;
   for (const [name] of chunks) {
     const row = index.find(name);
@@ -145,11 +162,11 @@ function* discardIfUnneeded(
 
 /**
  * Scans a sealed pack again, and adds the chunks that the index lacks. As at a start, those of its newest
- * batch are rewritten.
+ * batch are copied.
  */
 export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFiles, pack: Pack): Steps<void> {
   const scanned: Pack = { ...pack, end: 0, hasUnscanned: false };
-  const newest: NewestBatch = { sequence: 0, chunks: [] };
+  const newest: NewestBatch = { sequence: 0, chunks: [], place: null };
   const places = new Map<ChunkName, readonly [at: number, length: number]>();
   const set: ChunkIndex['set'] = (name, _, at, length) => void places.set(name, [at, length]);
   const setListed = (): void => invariant(false, 'a rescan uses no index file');
@@ -193,34 +210,26 @@ function* readPack(
       const { head, at } = found;
       const bodyBytes = Math.min(head.bodyBytes, length - at - HEAD_BYTES);
       const entry = listed.get(at);
-      // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
-      let toRewrite: readonly { readonly name: ChunkName; readonly bytes: Uint8Array }[] = [];
+      const end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
+      const { sequence } = head;
       if (entry !== undefined && isSameHead(entry.head, head) && bodyBytes === head.bodyBytes) {
         index.setListed(entry, pack);
         intact.push(entry);
+        // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
+        if (sequence > newest.sequence) Object.assign(newest, { sequence, chunks: [], place: null });
       } else {
-        const { good, isIntact } = goodChunks(
-          env,
-          yield* salvageRead(pack, at + HEAD_BYTES, bodyBytes),
-          head,
-        );
+        const bytes = yield* salvageRead(pack, at, HEAD_BYTES + bodyBytes);
+        const { good, isIntact } = goodChunks(env, bytes.subarray(HEAD_BYTES), head);
         for (const chunk of good) index.set(chunk.name, pack, at + chunk.at, chunk.bytes.length);
         if (isIntact) intact.push({ at, head, chunks: listChunks(good) });
         hasUnlisted ||= isIntact;
-        toRewrite = good;
+        if (sequence > newest.sequence) {
+          newest.sequence = sequence;
+          newest.chunks = good.map((chunk) => [chunk.name, chunk.bytes]);
+          newest.place = { pack, at, end, bytes };
+        }
       }
-      pack.end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
-      if (head.sequence > newest.sequence) {
-        const { place, chunks } = newest;
-        const isCopy =
-          place?.pack === pack &&
-          place.end === at &&
-          chunks.length === toRewrite.length &&
-          chunks.every(([name], i) => name === toRewrite[i]?.name);
-        newest.place = { pack, at: isCopy ? place.at : at, end: pack.end };
-        newest.sequence = head.sequence;
-        newest.chunks = toRewrite.map(({ name, bytes }) => [name, bytes]);
-      }
+      pack.end = end;
     }
   } catch (error) {
     // Keep the chunks found before the unreadable range.

@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import type { DiskFile, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
+import type { SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
 import type { DiskOperationKind } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { packPath } from '../src/files/pack.ts';
@@ -124,65 +124,63 @@ describe('a full disk', () => {
   });
 });
 
-describe('a start without space for a copy of the newest batch', () => {
+describe('a start on a full disk', () => {
   const kept = checkpoint(1);
 
-  /** Kills the store's process, and leaves only as much space as the manifests need. */
+  /** Kills the store's process, and leaves no space for the manifests. */
   function restartOnFullDisk({ node }: World): void {
     node.kill();
-    node.disk.capacity = node.disk.used + 8_192;
+    node.disk.capacity = node.disk.used;
     node.restart();
   }
+
+  /** Kills the store's process, and leaves no space to overwrite the newest batch. */
+  function restartOnFullCopyOnWriteDisk({ node }: World): void {
+    node.kill();
+    node.disk.fail({ kind: 'write', code: 'full', path: packPath(1) });
+    node.restart();
+  }
+
+  const RESTARTS = [
+    ['the manifests', restartOnFullDisk],
+    ['a rewrite', restartOnFullCopyOnWriteDisk],
+  ] as const;
 
   /** Opens a store that writes each put as one batch, which is too large for preallocation. */
   const open = (world: World) => world.open({ packBytes: 1 << 24, batchBytes: 1 << 22 });
   const large = checkpoint(2, 10_000);
 
-  it('deletes that batch if no checkpoint needs it', () => {
-    const world = new World();
-    const first = open(world);
-    world.keep(first, kept);
-    world.call((done) => first.put(large.chunks, done));
-    restartOnFullDisk(world);
-    const store = open(world);
-    expect([store.manifests(), world.missing(store, kept)]).toEqual([[kept.manifest], []]);
-    expect(store.has(large.manifest.root)).toBe(false);
-    world.keep(store, checkpoint(3));
-    world.node.crash({ keep: 'nothing' });
-    world.node.restart();
-    world.node.disk.capacity = Number.POSITIVE_INFINITY;
-    expect(world.missing(open(world), checkpoint(3))).toEqual([]);
-  });
+  it.each(RESTARTS)(
+    'deletes the newest batch to make room for %s, if no checkpoint needs it',
+    (_, restart) => {
+      const world = new World();
+      const first = open(world);
+      world.keep(first, kept);
+      world.call((done) => first.put(large.chunks, done));
+      restart(world);
+      const store = open(world);
+      expect([store.manifests(), world.missing(store, kept)]).toEqual([[kept.manifest], []]);
+      expect(store.has(large.manifest.root)).toBe(false);
+      world.keep(store, checkpoint(3));
+      world.node.crash({ keep: 'nothing' });
+      world.node.restart();
+      world.node.disk.capacity = Number.POSITIVE_INFINITY;
+      expect(world.missing(open(world), checkpoint(3))).toEqual([]);
+    },
+  );
 
-  it('also deletes the batch of which that one is a copy, because it may not be durable', () => {
-    const world = new World();
-    const { node } = world;
-    const first = open(world);
-    world.keep(first, kept);
-    node.disk.fail({ kind: 'sync', code: 'io' });
-    expect(() => world.call((done) => first.put(large.chunks, done))).toThrow();
-    node.kill();
-    node.restart();
-    expect(open(world).has(large.manifest.root)).toBe(true);
-    restartOnFullDisk(world);
-    const third = open(world);
-    node.disk.capacity = Number.POSITIVE_INFINITY;
-    world.keep(third, checkpoint(3));
-    node.kill();
-    node.restart();
-    world.keep(open(world), large);
-    // The deletion becomes durable, but the data of the failed sync never does.
-    const pack = world.sim.call<DiskFile>((done) => node.ports.disk.open(packPath(1), 'existing', done));
-    world.sim.call((done) => pack.sync(done));
-    node.crash({ keep: 'nothing' });
-    node.restart();
-    expect(world.missing(open(world), large).length).toBe(0);
-  });
-
-  it('is refused, and deletes nothing, if a checkpoint needs it', () => {
+  it('needs no space for the newest batch if the disk overwrites it in its place', () => {
     const world = new World();
     world.keep(open(world), large);
     restartOnFullDisk(world);
+    world.node.disk.capacity += 8_192;
+    expect(world.missing(open(world), large)).toEqual([]);
+  });
+
+  it.each(RESTARTS)('is refused without room for %s, if a checkpoint needs that batch', (_, restart) => {
+    const world = new World();
+    world.keep(open(world), large);
+    restart(world);
     expect(() => open(world)).toThrow('no space');
     world.node.disk.capacity = Number.POSITIVE_INFINITY;
     expect(world.missing(open(world), large)).toEqual([]);

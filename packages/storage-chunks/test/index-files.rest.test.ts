@@ -118,16 +118,17 @@ describe('opening', () => {
     }
   });
 
-  it('does not list the newest batch, whose sync may have failed', () => {
+  it('lists a batch whose sync has failed, once it is durable', () => {
     const node = Node.with(CHUNKS.slice(0, 2));
     node.disk.fail({ kind: 'sync' });
     expect(() => node.put(CHUNKS.slice(2, 4))).toThrow('planned fault');
     node.start();
+    node.put(CHUNKS.slice(4));
     const listed: string[] = [];
     const toText = (word: number): string => word.toString(16).padStart(8, '0');
     for (const { chunks } of decodeIndex(node.disk.contents(INDEX), 1, nodeHasher) ?? [])
       forEachListed(chunks, (name) => listed.push(Array.from(name, toText).join('')));
-    expect(listed).toEqual([FIRST[0], SECOND[0]]);
+    expect(listed).toEqual(CHUNKS.slice(0, 4).map(([name]) => name));
     node.node.crash({ keep: 'nothing' });
     node.start();
     expect(node.lacks(CHUNKS.slice(0, 4))).toEqual([]);
@@ -197,20 +198,24 @@ describe('an index', () => {
     expect(node.lacks(CHUNKS)).toEqual([0, 1, 2, 3]);
   });
 
+  /** Returns a node whose first two packs both have the first four chunks, as after a killed compaction. */
+  function withCopies(): Node {
+    const node = Node.with([...['a', 'b', 'c', 'd'].map((label) => chunk(label)), ...CHUNKS]);
+    node.replace(PACK, Node.with(CHUNKS).disk.contents(PACK));
+    node.start();
+    return node;
+  }
+
   it('keeps an earlier copy of a chunk available for when the later copy is lost', () => {
-    const node = Node.with(CHUNKS.slice(0, 4));
-    // The first start copies the newest batch into a second pack.
-    for (let start = 0; start < 2; start++) node.start();
+    const node = withCopies();
     node.replace('pack-0000000002', new Uint8Array(0));
     node.start();
     expect(node.lacks(CHUNKS.slice(0, 4))).toEqual([]);
   });
 
   it('hides an earlier copy of a chunk for only one start if the later copy is damaged', () => {
-    const node = Node.with(CHUNKS.slice(0, 4));
+    const node = withCopies();
     const last = CHUNKS[3] as Chunk;
-    node.start();
-    node.put(CHUNKS.slice(4));
     node.damage(last, 'pack-0000000002');
     node.start();
     expect(node.get(last)).toBeNull();
@@ -318,7 +323,7 @@ describe('damage that a read has found', () => {
 });
 
 describe('a history that writes, rebuilds, distrusts and removes indexes', () => {
-  const MORE = Array.from({ length: 4 }, (_, i) => chunk(`more ${i}`));
+  const MORE = Array.from({ length: 5 }, (_, i) => chunk(`more ${i}`));
   const CRASHES: readonly ((seed: number) => CrashChoice)[] = [
     (seed) => ({ random: new SimRandom(seed), tornSectors: true }),
     () => ({ keep: 'nothing' }),

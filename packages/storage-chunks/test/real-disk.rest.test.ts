@@ -51,7 +51,7 @@ it('keeps checkpoints on a real disk', async () => {
     }
   }
   await awaitCallback((done) => store.close(done));
-  expect(readdirSync(folder).filter((name) => name.startsWith('pack-')).length).toBeGreaterThan(2);
+  expect(readdirSync(folder).filter((name) => name.startsWith('pack-')).length).toBe(2);
 });
 
 function countPackDescriptors(): number {

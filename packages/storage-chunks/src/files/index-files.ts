@@ -69,11 +69,6 @@ export class IndexFiles {
     this.#unwrittenEntries.set(pack, entries.set(batch.head.sequence, encodeEntry(batch)));
   }
 
-  /** Takes back the batch with this number. */
-  omit(sequence: number): void {
-    for (const entries of this.#unwrittenEntries.values()) entries.delete(sequence);
-  }
-
   /** Takes back all batches that were added for a pack. */
   discard(pack: Pack): void {
     this.#unwrittenEntries.delete(pack);

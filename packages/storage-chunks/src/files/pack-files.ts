@@ -1,4 +1,4 @@
-import { type ChunkName, invariant } from '@smalti/core';
+import { type ChunkName, type DiskFile, invariant } from '@smalti/core';
 import {
   abandon,
   allocate,
@@ -165,19 +165,34 @@ export class PackFiles {
    */
   *truncate(pack: Pack, at: number): Steps<void> {
     this.seal(pack);
-    // The pack's own file may be parked, and then allows only reads.
-    const file = yield* open(this.#env.disk, packPath(pack.number), 'existing');
-    try {
-      yield* truncate(file, at);
-    } finally {
-      yield* abandon(file);
-    }
+    yield* this.#withWritableFile(pack, (file) => truncate(file, at));
     pack.end = at;
     pack.allocated = at;
   }
 
+  /**
+   * Makes `bytes`, which were read from a pack at the offset `at`, durable. They and the file's length are
+   * written again, because after a failed fsync, the next one succeeds without writing the lost changes.
+   */
+  rewrite(pack: Pack, at: number, bytes: Uint8Array): Steps<void> {
+    return this.#withWritableFile(pack, function* (file) {
+      yield* truncate(file, pack.allocated);
+      yield* writeAndSync(file, at, bytes);
+    });
+  }
+
   *closeAll(): Steps<void> {
     for (const pack of this.#packs) yield* abandon(pack.file);
+  }
+
+  /** Opens a pack again for `work`. The pack's own file may be parked, and then allows only reads. */
+  *#withWritableFile(pack: Pack, work: (file: DiskFile) => Steps<void>): Steps<void> {
+    const file = yield* open(this.#env.disk, packPath(pack.number), 'existing');
+    try {
+      yield* work(file);
+    } finally {
+      yield* abandon(file);
+    }
   }
 
   *#writeBatch(chunks: readonly NamedChunk[]): Steps<void> {
