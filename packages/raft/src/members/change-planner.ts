@@ -270,7 +270,8 @@ export class ChangePlanner {
       .filter((member) => isLast || !facts.isStalled(keyOf(member)));
     // A burst that was committed a moment ago shows as no lag yet, and a closing voter cannot wait long for a
     // change whose quorum needs a new voter. The successor must first have the entries before the request.
-    if (isClosing && !this.#commitAtClose.has(key)) this.#commitAtClose.set(key, view.commit);
+    if (/* mark: closing-voter-waits */ isClosing && !this.#commitAtClose.has(key))
+      this.#commitAtClose.set(key, view.commit);
     const needed = this.#commitAtClose.get(key) ?? 0;
     const isReady = (peer: PeerView | null): boolean => isCaughtUp(peer) && (peer?.match ?? 0) >= needed;
     const next =

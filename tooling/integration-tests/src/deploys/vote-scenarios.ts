@@ -428,7 +428,10 @@ const DEPARTURE_SCENARIOS = {
     const successor = await fleet.addJoiner(options);
     fleet.sim.network.setDirection(leader.id, successor.id, { bytesPerMs: 5 });
     await writeBacklog(leader);
+    const { index } = leader.group.status().applied;
     for (const voter of [...followers, leader]) await closeAll(fleet, [voter]);
+    const { last } = successor.group.status().log;
+    check(last >= index, `acknowledged writes are lost: the only node has ${last} of ${index} entries`);
     await fleet.checkWrites('after the voters have closed');
   },
 

@@ -23,6 +23,20 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
+  ...bugsFor(
+    async (seed) =>
+      (await import('../deploys/scenarios.ts')).run(
+        'ephemeral voters that close in turn after a burst leave their successor to the last',
+        seed,
+      ),
+    /acknowledged writes are lost/,
+    {
+      'only-the-last-voter-waits': {
+        what: 'A closing voter that is not the last hands its vote to a learner that lacks a burst',
+        marks: { 'closing-voter-waits': 'isLast' },
+      },
+    },
+  ),
   ...bugsFor(scenario('a node that starts from the image of an earlier disk stops'), WAITS_FOREVER, {
     'replaced-awaits-notice': {
       what: 'A replaced incarnation waits for a removal notice, which no leader sends',
