@@ -350,7 +350,8 @@ describe('a handler that sorts small maps', () => {
     expect([fire(replica, MAPS), fire(replica, Array(300).fill('a'))]).toEqual([true, 'time-limit']);
   });
 
-  it('lets the other tasks of its command run before it times out again', async () => {
+  it.each([1, 3])('lets the other tasks of its command run before it times out again (%i)', async (slow) => {
+    const endless = Array.from({ length: slow }, (_, i) => `endless ${i}`);
     const done: string[] = [];
     let ms = 0;
     const jobs = (map: MapDeclaration<{ rank: number }>) =>
@@ -360,10 +361,10 @@ describe('a handler that sorts small maps', () => {
         commands: {
           plan({ a }, _, { schedule }) {
             a.set('row', { rank: 7 });
-            for (const key of ['endless', 'quick']) schedule(key, 0, 'job', key);
+            for (const key of [...endless, 'quick']) schedule(key, 0, 'job', key);
           },
           job(state, key: string) {
-            for (; key === 'endless'; ms += 100) count(state, ['a']);
+            for (; key !== 'quick'; ms += 100) count(state, ['a']);
             done.push(key);
           },
         },
@@ -386,15 +387,15 @@ describe('a handler that sorts small maps', () => {
     const { context } = replica;
     Object.defineProperty(replica, 'context', { get: () => ({ ...context, time: replica.now + 7 }) });
     lead(replica);
-    for (; ms < 30_000; ms += 1_000) {
+    for (; ms < slow * 30_000; ms += 1_000) {
       replica.now = ms;
       for (const fire of [...timers]) if (timers.delete(fire)) fire();
       await flush();
     }
     expect([states(replica), done]).toEqual(['building', ['quick']]);
-    expect(replica.machine.query(encodeTaskCall('@list', {}))).toMatchObject([
-      { key: 'endless', error: null },
-    ]);
+    expect(replica.machine.query(encodeTaskCall('@list', {}))).toMatchObject(
+      endless.map((key) => ({ key, error: null })),
+    );
   });
 });
 

@@ -68,6 +68,8 @@ export class TaskRunner {
   readonly #planRetries = new Map<string, number>();
   /** The group time of the last retry that was planned for a task that waits for an index. */
   #lastIndexRetryAt = 0;
+  /** The ids of the deferred tasks that have timed out because an index is not ready. */
+  readonly #timedOutIds = new Set<string>();
   #wasHeld = false;
   /** The tasks of the actions in flight, by their ids. */
   readonly #running = new Map<string, TaskRef>();
@@ -366,6 +368,7 @@ export class TaskRunner {
   }
 
   async #fire(task: TaskRef): Promise<void> {
+    const hasTimedOut = this.#timedOutIds.delete(task.id);
     try {
       const isFired = await this.#send('@fire', task);
       if (!isFired && task.attempts > 0 && this.#checkHold()) await this.#send('@defer', task);
@@ -374,17 +377,21 @@ export class TaskRunner {
       if (!(cause instanceof RejectCommand)) throw error;
       const { reason, message } = cause;
       const failure = { reason, message: message.slice(0, MAX_ERROR_LENGTH - reason.length) };
-      if (reason === AWAITS_INDEX) return void (await this.#send('@defer', task, this.#indexRetryMs(task)));
+      if (reason === AWAITS_INDEX || (hasTimedOut && reason === ServiceReason.notRun))
+        return void (await this.#send('@defer', task, this.#indexRetryMs(task)));
       const isTemporary = reason === ServiceReason.outOfMemory || reason === ServiceReason.notRun;
       await (isTemporary ? this.#send('@defer', task) : this.#giveUp(task, failure));
     }
   }
 
-  #indexRetryMs({ name }: TaskRef): number {
+  #indexRetryMs({ id, name }: TaskRef): number {
     // A task that has timed out bars the other tasks of its command. They must get their turn before it bars
-    // them again.
+    // them again, even if the current bar is another task's.
     const barredMs = /* mark: slow-task-yields */ this.#runs.barredMs(name, FIRING_CALLER);
-    if (barredMs > 0) return Math.ceil(barredMs) + 2 * DEFERRAL_MS;
+    if (barredMs > 0) {
+      this.#timedOutIds.add(id);
+      return Math.ceil(barredMs) + 2 * DEFERRAL_MS;
+    }
     const now = this.#leadership.time();
     this.#lastIndexRetryAt = Math.max(now + DEFERRAL_MS, this.#lastIndexRetryAt + INDEX_RETRY_GAP_MS);
     return this.#lastIndexRetryAt - now;
