@@ -246,10 +246,11 @@ async function runScenario(seed: number, skipIdleTime: boolean): Promise<Map<str
   void (async () => {
     for await (const change of any().map('sessions').watch()) note(`watched ${change.type}`);
   })();
+  // Both draws may be one process, which accepts only one handler for a schedule.
+  const report = (job: { value: { scheduledAt: Date } }) =>
+    note(`run ${job.value.scheduledAt.toISOString()}`);
   for (const process of [any(), any()]) {
-    void process.schedule('report', '*/11 * * * *', (job) =>
-      note(`run ${job.value.scheduledAt.toISOString()}`),
-    );
+    void process.schedule('report', '*/11 * * * *', report);
     void process.queue<number>('mails').work(async (job) => {
       note(`job ${job.value} began`);
       await Promise.race([cluster.sleep(job.value), aborted(job.signal)]);

@@ -223,3 +223,11 @@ it("logs a leader's id in place of the machine's host name, so that a seed write
   const [election] = (await cluster.node('n1').group.log?.read(2, 1)) ?? [];
   expect(new TextDecoder().decode(election?.frame)).toMatch(/n1$/);
 });
+
+it('a process may declare a schedule twice with one handler, as a real one may', async () => {
+  await using cluster = await testCluster({ nodes: 1 });
+  const declare = (handler: () => void) => cluster.node('n1').schedule('report', '0 * * * *', handler);
+  const report = () => {};
+  await Promise.all([declare(report).stored, declare(report).stored]);
+  await expect(declare(() => {})).rejects.toThrow('with another handler');
+});

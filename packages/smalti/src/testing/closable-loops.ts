@@ -59,10 +59,13 @@ export class ClosableLoops {
 
   #trackMethods(owner: object, process: SimProcess): object {
     const { context } = this;
-    const bound = (arg: unknown): unknown =>
-      typeof arg === 'function' && context !== null
-        ? (...args: unknown[]) => context.run(process, () => arg(...args))
-        : arg;
+    // A handler has one wrapper, because `schedule` compares its handlers.
+    const wrappers = new WeakMap<object, Method>();
+    const bound = (arg: unknown): unknown => {
+      if (typeof arg !== 'function' || context === null) return arg;
+      if (!wrappers.has(arg)) wrappers.set(arg, (...args) => context.run(process, () => arg(...args)));
+      return wrappers.get(arg);
+    };
     wrapMethods(owner, HANDLER_METHODS, (method, args) => method(...args.map(bound)));
     mapResults(owner, LOOP_METHODS, (loop) =>
       Object.assign(this.#untilClosed(loop), pickStoredProperty(loop)),
