@@ -43,25 +43,9 @@ describe('a large command on a paged state and a real heap', () => {
     const adminToken = 'the-token-of-this-test';
     const waiting = start({ options: { ...options, http, adminToken } });
     const ended = waiting.catch(({ signal }) => signal);
-    const readStatus = async () => (await fetch(`http://${http}/status`)).text();
-    const expectFailedLeader = async () => {
-      const status = await readStatus();
-      expect(status).toContain(`failed at entry ${index}`);
-      // The replay can fail before the election, and only a leader accepts a skip.
-      expect(status).toMatch(/"role":\s*"leader"/);
-    };
-    await vi.waitFor(expectFailedLeader, { timeout: 60_000, interval: 250 });
-    await runNode(
-      '../src/main.ts',
-      'skip',
-      index,
-      '--reason',
-      'too large',
-      '--token',
-      adminToken,
-      '--http',
-      http,
-    );
+    const skip = ['skip', index, '--reason', 'too large', '--token', adminToken, '--http', http];
+    // Only a leader whose replay has failed accepts the skip, and the failure causes a new election.
+    await vi.waitFor(() => runNode('../src/main.ts', ...skip), { timeout: 60_000, interval: 250 });
     waiting.child.kill('SIGKILL');
     expect(await ended).toBe('SIGKILL');
     expect(await resultOf({ options })).toEqual({ size: 100 });
