@@ -87,7 +87,8 @@ function takeStep(random: SimRandom, harness: EngineHarness): void {
 it.each(seeds([1, 2], 200))('no sequence of messages violates an invariant, with seed %i', (seed) => {
   const random = new SimRandom(seed);
   const roles = new Set<string>();
-  for (let i = 0; i < ENGINES_PER_SEED; i++) {
+  // A candidate is rare, so a seed goes on until it has had every role.
+  for (let i = 0; i < (roles.size < 4 ? 10 : 1) * ENGINES_PER_SEED; i++) {
     const harness = new EngineHarness({ log: [1, 2, 2, 3], commit: 3, base: random.pick([0, 3]) });
     if (random.chance(0.5)) harness.winElection();
     try {
