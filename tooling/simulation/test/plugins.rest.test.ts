@@ -109,7 +109,9 @@ it('the codec of asyncFetch decodes its own messages, and nothing else', () => {
 
 it('a group keeps its guarantees while a rolling restart adds, changes and removes a strategy', async () => {
   const plan = draw('rolling', { nodes: 3, lengthMs: 5_000 });
-  const settings = { ...plan.settings, founding: 'first', windowBytes: 1, quiet: false } as const;
+  // A node must have loaded its state before its next restart.
+  const loads = { maxMs: 500 };
+  const settings = { ...plan.settings, founding: 'first', windowBytes: 1, quiet: false, loads } as const;
   const faults = [['relay/1'], ['relay/2'], []].flatMap((added, round) =>
     ['n1', 'n2', 'n3'].map((target, i) => ({
       at: 600 + 450 * (3 * round + i),
