@@ -143,8 +143,9 @@ async function shrinkStateBehindFullDisk(seed: number, keptValues: number, resta
   await cluster.writeEach([{ op: 'del', keys: values.slice(keptValues).map(([key]) => key) }]);
   const { group } = cluster.member('n1');
   const { marker } = await cluster.sim.complete(group.checkpoints.take());
-  // A little free space lets the node store the root of the new checkpoint among the old chunks.
-  cluster.chunkDisk('n4').capacity = filledBytes + 16 * KIB;
+  // A little free space lets the node store the root of the new checkpoint among the old chunks. The new
+  // state needs up to 1 MiB, because a pack grows in steps of 256 KiB.
+  cluster.chunkDisk('n4').capacity = Math.max(filledBytes, 1_024 * KIB) + 16 * KIB;
   cluster.heal();
   if (restarts) {
     cluster.kill('n4');
