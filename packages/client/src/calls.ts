@@ -330,7 +330,14 @@ export class Calls {
     if (call === undefined) return false;
     // A refusal does not show that a node can survive the query.
     if (isCustomQuery(call.spec) && failure?.retryable !== true) this.#deps.backoff.reset(call.spec.payload);
-    if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
+    if (failure?.code === 'SESSION_UNKNOWN') {
+      if (call.spec.kind !== 'renewal') this.#loseSession(failure.message);
+      // A renewal runs in a client session of the node, which opens a new one.
+      if (!call.isSettled) {
+        this.#transmit(call, false);
+        return true;
+      }
+    }
     if (failure != null) {
       this.#failWithNodeError(call, toError(failure));
     } else if (answer != null) {

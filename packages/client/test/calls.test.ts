@@ -147,6 +147,26 @@ it('fails a repeated read if the client session ends before the connection does'
   expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
 });
 
+it("repeats a renewal if the node's own client session has ended, and keeps its writes", async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const failure = toWireFailure(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'not-applied' }));
+  const answer = { results: [PAYLOAD], index: 5 };
+  let renewals = 0;
+  nodes.respond = (request) => {
+    if (request.write == null) return grantSession(request);
+    return !request.write.sequence && ++renewals === 1 ? { failure } : { answer };
+  };
+  const call = (kind: CallKind) =>
+    awaitOutcome(nodes.connection.call({ kind, payload: PAYLOAD, operation: null }));
+  const opening = call('write');
+  await advance(10);
+  const ends = Promise.all([opening, call('renewal'), call('write')]);
+  await advance(100);
+  expect(await ends).toEqual(['done', 'done', 'done']);
+  expect([renewals, nodes.sockets.length]).toEqual([2, 1]);
+});
+
 it('answers a repeated read if a later write has timed out, and was never applied', async () => {
   const nodes = new ScriptedNodes();
   await nodes.open();
