@@ -269,18 +269,14 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...bugsFor(
-    'packages/raft/test/checkpoints/restore.test.ts',
-    /ignores an unagreed checkpoint, and any checkpoint of an uninitialized log/,
-    {
-      'restarts-from-what-is-not-agreed': {
-        what: 'H40: A start begins with the newest checkpoint, whether it is agreed or not',
-        file: 'packages/raft/src/checkpoints/start/restore.ts',
-        find: 'manifests.filter(({ agreed }) => agreed).reverse()',
-        replace: 'manifests.toReversed()',
-      },
+  ...bugsFor('packages/raft/test/checkpoints/restore.test.ts', /ignores an unagreed checkpoint/, {
+    'restarts-from-what-is-not-agreed': {
+      what: 'H40: A start begins with the newest checkpoint, whether it is agreed or not',
+      file: 'packages/raft/src/checkpoints/start/restore.ts',
+      find: 'manifests.filter(({ agreed }) => agreed).reverse()',
+      replace: 'manifests.toReversed()',
     },
-  ),
+  }),
   ...bugsFor(
     'packages/snapshot-sync/test/hazards.rest.test.ts',
     /that all pause at once are asked again with backoff, until the session continues/,
