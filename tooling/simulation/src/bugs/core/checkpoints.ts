@@ -152,7 +152,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'loaded-spans-are-shifted': {
       what: 'The base that a load records places each span one item too late',
-      seed: 5,
+      seed: 14,
       marks: { 'loaded-position': '1 + this.#spannedItems' },
     },
     'base-of-another-load': {

@@ -6,7 +6,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^state is on disk before messages that depend on it are sent:/, {
     'vote-not-persisted': {
       what: 'H5: A vote is sent before it is on disk',
-      seed: 222,
+      seed: 241,
       file: 'packages/raft/src/engine/elections/election.ts',
       find: '      core.vote = from;\n      core.disk.hardDirty = true;',
       replace: '      core.vote = from;',
@@ -50,7 +50,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulateSlowElections, /^a leader is elected by a majority of the voters:/, {
     'pre-votes-count-as-votes': {
       what: 'A candidate that has timed out adds a late vote to its pre-votes',
-      seed: 2,
+      seed: 5,
       marks: { 'counted-votes': '(core.ballot && (core.preVotes ?? validVotes(core)))' },
     },
   }),

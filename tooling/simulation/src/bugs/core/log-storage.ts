@@ -22,7 +22,7 @@ export const LOG_STORAGE_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a standalone component keeps its contract:/, {
     'name-not-synced': {
       what: 'H23: A new segment is written before its name is on the disk',
-      seed: 22,
+      seed: 23,
       file: 'packages/storage-wal/src/files/segment-files.ts',
       find: '    yield* syncDirectory(env.disk);\n  } catch (error) {',
       replace: '  } catch (error) {',

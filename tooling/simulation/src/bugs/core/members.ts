@@ -41,7 +41,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a standalone component keeps its contract:/, {
     'cut-change-stays-in-force': {
       what: 'Raft §6: A change that was truncated from the log stays in force',
-      seed: 22,
+      seed: 32,
       file: 'packages/core/src/building-blocks/storage/log-index.ts',
       find: 'filter((brought) => brought.index < from)',
       replace: 'filter((brought) => brought.index <= this.last.index)',

@@ -6,7 +6,7 @@ export const READ_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a ready node reports that it is ready:/, {
     'ready-without-a-leader': {
       what: 'H34: A node that has lost its leader still reports ready',
-      seed: 3,
+      seed: 4,
       file: 'packages/raft/src/status/node-state.ts',
       find: '    if (leader === null) this.setOnline(false);\n',
       replace: '',
@@ -15,7 +15,7 @@ export const READ_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a node that comes online has all committed entries:/, {
     'online-before-own-commit': {
       what: 'Raft §8: A node is online before its leader knows the commit index',
-      seed: 5,
+      seed: 6,
       file: 'packages/raft/src/status/node-state.ts',
       find: ' && term >= this.#leader.term',
       replace: '',
