@@ -14,6 +14,8 @@ import { type FetchMessage, type FetchRequest, fetchCodec } from './async-fetch-
 import { FetchProvider } from './async-fetch-provider.ts';
 
 type Context = AsyncSessionContext<AnyStateMachine, FetchMessage>;
+/** Reports the bytes that have just been stored. */
+type Report = (bytes: number) => void;
 type RequestBody<Kind extends FetchRequest['kind']> = Omit<
   Extract<FetchRequest, { readonly kind: Kind }>,
   'nonce'
@@ -50,38 +52,41 @@ export function asyncFetch(): StateSync<AnyStateMachine, FetchMessage> {
 async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
   let bytesDone = 0;
   let vain = 0;
-  while (!signal.aborted && (cx.mustInstall || cx.verified.index < cx.position.index)) {
-    const bytes = cx.mustInstall ? await installNewest(cx) : await copyEntries(cx);
-    vain = bytes === 0 ? vain + 1 : 0;
-    if (vain >= MAX_FAILED_REQUESTS)
-      throw new SmaltiError('CANNOT_SYNC', `nobody has what follows ${cx.verified.index}`);
+  const report = (bytes: number): void => {
     bytesDone += bytes;
     const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
     cx.report({ phase: 'fetching', bytesDone, peers: [], sources: new Map(), ...unknown });
+  };
+  while (!signal.aborted && (cx.mustInstall || cx.verified.index < cx.position.index)) {
+    const isUseful = await (cx.mustInstall ? installNewest(cx, report) : copyEntries(cx, report));
+    vain = isUseful ? 0 : vain + 1;
+    if (vain >= MAX_FAILED_REQUESTS)
+      throw new SmaltiError('CANNOT_SYNC', `nobody has what follows ${cx.verified.index}`);
   }
   return cx.verified;
 }
 
-/** Returns the bytes of entries received, or 0 if no peer sent verifiable entries. */
-async function copyEntries(cx: Context): Promise<number> {
+/** Returns false if no peer sent verifiable entries. */
+async function copyEntries(cx: Context, report: Report): Promise<boolean> {
   const first = cx.verified.index + 1;
   const last = cx.ceiling;
   const frames = await askUntilAnswered(
     { kind: 'entries', first, last, maxBytes: ENTRY_BYTES_PER_REQUEST },
     cx,
   );
-  if (frames === null) return 0;
+  if (frames === null) return false;
   try {
     const entries = cx.verify(frames);
     const end = entries.at(-1);
-    if (end === undefined) return 0;
+    if (end === undefined) return false;
     await cx.append(entries);
     cx.setCommitted({ index: end.index, term: end.term });
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    return 0;
+    return false;
   }
-  return frames.length;
+  report(frames.length);
+  return true;
 }
 
 /** Asks all peers repeatedly until one responds. Returns null if none does for a long time. */
@@ -109,36 +114,36 @@ async function askUntilAnswered(question: RequestBody<'entries'>, cx: Context): 
   return answer;
 }
 
-/**
- * Fetches the missing chunks of the newest checkpoint and installs it. Returns the bytes received, or 0 if it
- * is incomplete.
- */
-async function installNewest(cx: Context): Promise<number> {
+/** Fetches the missing chunks of the newest checkpoint and installs it. Returns false if it is incomplete. */
+async function installNewest(cx: Context, report: Report): Promise<boolean> {
   const { anchor, snapshots } = cx;
   if (snapshots === null) throw new SmaltiError('CANNOT_SYNC', 'this node keeps no checkpoints');
   if (anchor === null) {
     await cx.sleep(cx.timing.electionMs);
-    return 0;
+    return false;
   }
   const lease = snapshots.lease(anchor.root, cx.clock.now() + LEASE_MS);
   try {
-    const bytes = await fetchChunks(anchor, snapshots, cx);
-    if (bytes === null) return 0;
+    if (!(await fetchChunks(anchor, snapshots, cx, report))) return false;
     await cx.install(anchor);
-    return bytes + 1;
+    return true;
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    return 0;
+    return false;
   } finally {
     lease.release();
   }
 }
 
-/** Returns the bytes received, or null if some chunks did not arrive. */
-async function fetchChunks({ root }: Anchor, snapshots: SnapshotWriter, cx: Context): Promise<number | null> {
+/** Returns false if some chunks did not arrive. */
+async function fetchChunks(
+  { root }: Anchor,
+  snapshots: SnapshotWriter,
+  cx: Context,
+  report: Report,
+): Promise<boolean> {
   const known = new Set<ChunkName>();
   const here = new Map<ChunkName, Uint8Array>();
-  let bytes = 0;
   const search = reach(root, cx.hasher, (name) => known.has(name));
   for (let step = search.next(); step.done !== true; ) {
     if ('get' in step.value) {
@@ -157,16 +162,14 @@ async function fetchChunks({ root }: Anchor, snapshots: SnapshotWriter, cx: Cont
       const some = missing.slice(at, at + CHUNKS_PER_REQUEST);
       const pieces = await requestChunks(cx, { kind: 'chunks', root, names: some });
       const chunks = new Map(some.map((name, i) => [name, pieces[i] ?? new Uint8Array()]));
-      if (![...chunks].every(([name, chunk]) => isNameOf(name, chunk, cx.hasher))) return null;
-      for (const [name, chunk] of chunks) {
-        here.set(name, chunk);
-        bytes += chunk.length;
-      }
+      if (![...chunks].every(([name, chunk]) => isNameOf(name, chunk, cx.hasher))) return false;
+      for (const [name, chunk] of chunks) here.set(name, chunk);
       await toPromise((done) => snapshots.put(chunks, done));
+      report(pieces.reduce((sum, { length }) => sum + length, 0));
     }
     step = search.next();
   }
-  return bytes;
+  return true;
 }
 
 /** Asks one peer. Returns no chunks on timeout. */
