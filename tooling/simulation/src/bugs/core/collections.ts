@@ -37,7 +37,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^collections match the log:/, {
     'expiry-left-out': {
       what: 'A checkpoint omits the expiry of a field',
-      seed: 31,
+      seed: 41,
       file: 'packages/keyspace/src/storage/items/value.ts',
       find: '  const at = expiryOf(item);\n',
       replace: '  const at = expiryOf(textOf(item));\n',
