@@ -58,7 +58,8 @@ interface NewestBatch {
     readonly pack: Pack;
     readonly at: number;
     readonly end: number;
-    readonly bytes: Uint8Array;
+    /** This is null if a part of the batch is unreadable. */
+    readonly bytes: Uint8Array | null;
   } | null;
 }
 
@@ -119,12 +120,12 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
 
 /**
  * Makes the newest batch durable in its place. A copy would not do: once it is removed, a later start takes
- * the original for durable. Only a pack with I/O errors is not written to, because the bytes that were read
- * from it have gaps.
+ * the original for durable. Only a batch with unreadable blocks is copied, because a rewrite would replace
+ * them with zeros.
  */
 function* rewriteNewest(files: PackFiles, { chunks, place }: NewestBatch): Steps<void> {
   if (place === null) return;
-  if (place.pack.hasUnscanned) yield* files.write(chunks);
+  if (place.bytes === null) yield* files.write(chunks);
   else yield* files.rewrite(place.pack, place.at, place.bytes);
 }
 
@@ -218,7 +219,9 @@ function* readPack(
         // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
         if (sequence > newest.sequence) Object.assign(newest, { sequence, chunks: [], place: null });
       } else {
-        const bytes = yield* salvageRead(pack, at, HEAD_BYTES + bodyBytes);
+        const source = { file: pack.file, hasUnscanned: false };
+        const bytes = yield* salvageRead(source, at, HEAD_BYTES + bodyBytes);
+        pack.hasUnscanned ||= source.hasUnscanned;
         const { good, isIntact } = goodChunks(env, bytes.subarray(HEAD_BYTES), head);
         for (const chunk of good) index.set(chunk.name, pack, at + chunk.at, chunk.bytes.length);
         if (isIntact) intact.push({ at, head, chunks: listChunks(good) });
@@ -226,7 +229,7 @@ function* readPack(
         if (sequence > newest.sequence) {
           newest.sequence = sequence;
           newest.chunks = good.map((chunk) => [chunk.name, chunk.bytes]);
-          newest.place = { pack, at, end, bytes };
+          newest.place = { pack, at, end, bytes: source.hasUnscanned ? null : bytes };
         }
       }
       pack.end = end;
@@ -245,7 +248,11 @@ function* readPack(
  * Reads a range, with zeros in place of unreadable blocks.
  * @throws DiskError if a whole scan window in a row is unreadable.
  */
-function* salvageRead(pack: Pack, from: number, length: number): Steps<Uint8Array> {
+function* salvageRead(
+  pack: Pick<Pack, 'file' | 'hasUnscanned'>,
+  from: number,
+  length: number,
+): Steps<Uint8Array> {
   try {
     return yield* read(pack.file, from, length);
   } catch (error) {

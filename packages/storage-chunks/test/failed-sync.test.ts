@@ -1,41 +1,64 @@
-import type { DiskFile, SnapshotStore } from '@smalti/core';
+import { type Disk, DiskError, type DiskFile, type SnapshotStore } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { checkpoint, World } from './world.ts';
+import { checkpoint, World, withPacks } from './world.ts';
 
 describe('a batch that a failed sync has left in the page cache survives a power loss', () => {
   const kept = checkpoint(1, 6_000);
   const next = checkpoint(2, 4_500);
 
   /** Starts a process whose store writes each put as one batch. The batch of `next` fills the first pack. */
-  function start(world: World): SnapshotStore {
+  function start(world: World, wrap = (disk: Disk) => disk): SnapshotStore {
     world.node.restart();
     const packBytes = kept.manifest.bytes * 1.25;
-    return world.open({
-      packBytes: Math.ceil(packBytes),
-      batchBytes: 1 << 22,
-      collectAfterMs: 10,
-      graceMs: 0,
-    });
+    return world.open(
+      {
+        packBytes: Math.ceil(packBytes),
+        batchBytes: 1 << 22,
+        collectAfterMs: 10,
+        graceMs: 0,
+      },
+      { disk: wrap(world.node.ports.disk) },
+    );
   }
 
-  it.each<[string, (world: World, store: SnapshotStore) => void]>([
-    ['after one restart', () => {}],
+  function collectGarbage(world: World): void {
+    const store = start(world);
+    world.keep(store, kept);
+    world.collect();
+    world.keep(store, checkpoint(3));
+  }
+
+  /** Makes one block of the first batch unreadable. */
+  const withBadBlock = (world: World) => (disk: Disk) =>
+    withPacks(disk, (file) => ({
+      readAt(at, length, done) {
+        if (!file.path.endsWith('1') || at > 8_192 || at + length <= 8_192) file.readAt(at, length, done);
+        else
+          world.node.clock.setTimer(0, () =>
+            done(new DiskError('io', file.path, 'bad block'), null as never),
+          );
+      },
+    }));
+
+  it.each<[string, (world: World) => void]>([
+    ['after one restart', (world) => void start(world)],
     [
       'after a start on a full disk',
       (world) => {
         const { disk } = world.node;
+        start(world);
         start(world);
         disk.capacity = disk.used + 8_192;
         start(world);
         disk.capacity = Number.POSITIVE_INFINITY;
       },
     ],
+    ['after garbage collection', collectGarbage],
     [
-      'after garbage collection',
-      (world, store) => {
-        world.keep(store, kept);
-        world.collect();
-        world.keep(store, checkpoint(3));
+      'after a read error in another batch of its pack',
+      (world) => {
+        start(world, withBadBlock(world));
+        collectGarbage(world);
       },
     ],
   ])('%s', (_, meanwhile) => {
@@ -44,7 +67,7 @@ describe('a batch that a failed sync has left in the page cache survives a power
     world.keep(first, kept);
     world.node.disk.fail({ kind: 'sync', code: 'io' });
     expect(() => world.call((done) => first.put(next.chunks, done))).toThrow('planned fault');
-    meanwhile(world, start(world));
+    meanwhile(world);
     world.keep(start(world), next);
     // Deletions become durable, but the data of the failed sync never does.
     for (const path of world.node.disk.paths().filter((each) => each.startsWith('pack'))) {
