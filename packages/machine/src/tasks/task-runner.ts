@@ -70,6 +70,8 @@ export class TaskRunner {
   #lastIndexRetryAt = 0;
   /** The ids of the deferred tasks that have timed out because an index is not ready. */
   readonly #timedOutIds = new Set<string>();
+  /** The group time at which those ids are dropped, unless another task times out for that reason first. */
+  #timedOutUntil = 0;
   #wasHeld = false;
   /** The tasks of the actions in flight, by their ids. */
   readonly #running = new Map<string, TaskRef>();
@@ -368,6 +370,7 @@ export class TaskRunner {
   }
 
   async #fire(task: TaskRef): Promise<void> {
+    if (this.#leadership.time() > this.#timedOutUntil) this.#timedOutIds.clear();
     const hasTimedOut = this.#timedOutIds.delete(task.id);
     try {
       const isFired = await this.#send('@fire', task);
@@ -377,8 +380,12 @@ export class TaskRunner {
       if (!(cause instanceof RejectCommand)) throw error;
       const { reason, message } = cause;
       const failure = { reason, message: message.slice(0, MAX_ERROR_LENGTH - reason.length) };
-      if (reason === AWAITS_INDEX || (hasTimedOut && reason === ServiceReason.notRun))
-        return void (await this.#send('@defer', task, this.#indexRetryMs(task)));
+      if (reason === AWAITS_INDEX || (hasTimedOut && reason === ServiceReason.notRun)) {
+        const retryMs = this.#indexRetryMs(task);
+        if (reason === AWAITS_INDEX)
+          this.#timedOutUntil = Math.max(this.#timedOutUntil, this.#leadership.time() + 2 * retryMs);
+        return void (await this.#send('@defer', task, retryMs));
+      }
       const isTemporary = reason === ServiceReason.outOfMemory || reason === ServiceReason.notRun;
       await (isTemporary ? this.#send('@defer', task) : this.#giveUp(task, failure));
     }
