@@ -69,7 +69,6 @@ function fromList(listed: readonly AnyStateSync[], { choice, strategies }: SyncS
 
 function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly AnyStateSync[] {
   refuseBuiltInNames(settings.strategies);
-  refuseOverriddenSettings(settings);
   const unread = new Set<PropertyKey>(Object.keys(settings));
   const watched = new Proxy(settings, {
     get(target, field) {
@@ -85,6 +84,7 @@ function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly Any
     throw new UsageError('--sync', settings.choice, ignored('choice'));
   if (settings.strategies.length > 0 && unread.has('strategies'))
     throw new UsageError('plugins.strategies', settings.strategies[0]?.name, ignored('strategies'));
+  refuseOverriddenSettings(all, settings);
   if (settings.archive !== null && unread.has('archive')) refuseLostArchive(all, settings.strategies);
   if (!offers(all, settings.choice)) {
     const rule =
@@ -129,9 +129,9 @@ function refuseBuiltInNames(strategies: readonly AnyStateSync[]): void {
 }
 
 /** An item that replaces the built-in `autoSync` has its own children and its own order. */
-function refuseOverriddenSettings({ choice, strategies }: SyncSettings): void {
+function refuseOverriddenSettings(all: readonly AnyStateSync[], { choice, strategies }: SyncSettings): void {
   const { name, children = [] } = autoSync([logReplay(), snapshotSync()]);
-  if (!strategies.some((each) => each.name === name)) return;
+  if (!strategies.some((each) => each.name === name && all.includes(each))) return;
   const reason = 'has no effect, because plugins.strategies has an autoSync, which runs as it is given';
   if (choice !== 'auto')
     throw new UsageError('--sync', choice, `${reason}: remove the setting, and order its children`);
