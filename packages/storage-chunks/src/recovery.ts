@@ -48,7 +48,8 @@ const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 
 /**
  * The batch with the highest number. Only this batch can be readable from the page cache without being
- * durable.
+ * durable. A start reuses the number of a batch that a read error hides, so of two batches with one number,
+ * the later counts.
  */
 interface NewestBatch {
   sequence: number;
@@ -217,7 +218,7 @@ function* readPack(
         index.setListed(entry, pack);
         intact.push(entry);
         // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
-        if (sequence > newest.sequence) Object.assign(newest, { sequence, chunks: [], place: null });
+        if (sequence >= newest.sequence) Object.assign(newest, { sequence, chunks: [], place: null });
       } else {
         const source = { file: pack.file, hasUnscanned: false };
         const bytes = yield* salvageRead(source, at, HEAD_BYTES + bodyBytes);
@@ -226,7 +227,7 @@ function* readPack(
         for (const chunk of good) index.set(chunk.name, pack, at + chunk.at, chunk.bytes.length);
         if (isIntact) intact.push({ at, head, chunks: listChunks(good) });
         hasUnlisted ||= isIntact;
-        if (sequence > newest.sequence) {
+        if (sequence >= newest.sequence) {
           newest.sequence = sequence;
           newest.chunks = good.map((chunk) => [chunk.name, chunk.bytes]);
           newest.place = { pack, at, end, bytes: source.hasUnscanned ? null : bytes };

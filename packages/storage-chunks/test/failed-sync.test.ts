@@ -28,11 +28,11 @@ describe('a batch that a failed sync has left in the page cache survives a power
     world.keep(store, checkpoint(3));
   }
 
-  /** Makes one block of the first batch unreadable. */
-  const withBadBlock = (world: World) => (disk: Disk) =>
+  /** Makes the reads of one byte of the first pack fail. */
+  const withBadBlock = (world: World, badAt: number) => (disk: Disk) =>
     withPacks(disk, (file) => ({
       readAt(at, length, done) {
-        if (!file.path.endsWith('1') || at > 8_192 || at + length <= 8_192) file.readAt(at, length, done);
+        if (!file.path.endsWith('1') || at > badAt || at + length <= badAt) file.readAt(at, length, done);
         else
           world.node.clock.setTimer(0, () =>
             done(new DiskError('io', file.path, 'bad block'), null as never),
@@ -57,7 +57,7 @@ describe('a batch that a failed sync has left in the page cache survives a power
     [
       'after a read error in another batch of its pack',
       (world) => {
-        start(world, withBadBlock(world));
+        start(world, withBadBlock(world, 8_192));
         collectGarbage(world);
       },
     ],
@@ -68,6 +68,30 @@ describe('a batch that a failed sync has left in the page cache survives a power
     world.node.disk.fail({ kind: 'sync', code: 'io' });
     expect(() => world.call((done) => first.put(next.chunks, done))).toThrow('planned fault');
     meanwhile(world);
+    expectNextSurvives(world);
+  });
+
+  it('if it has the number of an earlier batch, which a read error had hidden', () => {
+    const world = new World();
+    let lastAt = 0;
+    const first = start(world, (disk) =>
+      withPacks(disk, (file) => ({
+        writeAndSync(at, ...rest) {
+          lastAt = at;
+          file.writeAndSync(at, ...rest);
+        },
+      })),
+    );
+    world.keep(first, kept);
+    world.call((done) => first.put(checkpoint(3, 1).chunks, done));
+    // The reads of the earlier batch succeed, because they end before this offset.
+    const second = start(world, withBadBlock(world, lastAt));
+    world.node.disk.fail({ kind: 'sync', code: 'io' });
+    expect(() => world.call((done) => second.put(next.chunks, done))).toThrow('planned fault');
+    expectNextSurvives(world);
+  });
+
+  function expectNextSurvives(world: World): void {
     world.keep(start(world), next);
     // Deletions become durable, but the data of the failed sync never does.
     for (const path of world.node.disk.paths().filter((each) => each.startsWith('pack'))) {
@@ -76,5 +100,5 @@ describe('a batch that a failed sync has left in the page cache survives a power
     }
     world.node.crash({ keep: 'nothing' });
     expect(world.missing(start(world), next).length).toBe(0);
-  });
+  }
 });
