@@ -61,7 +61,7 @@ async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
     const isUseful = await (cx.mustInstall ? installNewest(cx, report) : copyEntries(cx, report));
     vain = isUseful ? 0 : vain + 1;
     if (vain >= MAX_FAILED_REQUESTS)
-      throw new SmaltiError('CANNOT_SYNC', `nobody has what follows ${cx.verified.index}`);
+      throw new SmaltiError('CANNOT_SYNC', `no peer has sent the data after entry ${cx.verified.index}`);
   }
   return cx.verified;
 }
