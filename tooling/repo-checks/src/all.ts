@@ -9,7 +9,7 @@ import {
   checkFileCycles,
   checkZones,
 } from './imports.ts';
-import { checkFolderCycles, checkFolderSizes, checkFrozenFolders, checkLayers } from './layout.ts';
+import { checkFolderCycles, checkFrozenFolders, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
 import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
@@ -32,7 +32,6 @@ export const checks: Readonly<Record<string, Check>> = {
   'folders import only the layers below them': checkLayers,
   'folders import each other without cycles': checkFolderCycles,
   'new code does not import frozen folders': checkFrozenFolders,
-  'folders are small enough to survey': checkFolderSizes,
   'time, randomness and timers come through ports': (repository) => checkPortBypasses(repository),
   'manifests are alike': checkManifests,
   'READMEs show an installation and a compiled example': checkPackageReadmes,

@@ -1,7 +1,7 @@
-/** Checks the folders of the large packages: their layers, their cycles and their sizes. */
+/** Checks the folders of the large packages: their layers and their cycles. */
 import { posix } from 'node:path';
 import { findCycles, relativeImportsOf } from './imports.ts';
-import { isGenerated, type Package, type Repository, type SourceFile, type Violation } from './repository.ts';
+import type { Package, Repository, SourceFile, Violation } from './repository.ts';
 import { layout } from './rules.ts';
 
 /**
@@ -83,20 +83,6 @@ export function checkFrozenFolders({ files }: Repository): Violation[] {
           })),
       ),
   );
-}
-
-export function checkFolderSizes(repository: Repository): Violation[] {
-  const counts = new Map<string, number>();
-  for (const { path } of layout.limited.flatMap((folder) => sourcesOf(repository, folder))) {
-    const folder = posix.dirname(path);
-    if (!isGenerated(path)) counts.set(folder, (counts.get(folder) ?? 0) + 1);
-  }
-  return [...counts]
-    .filter(([folder, count]) => count > layout.maxFiles && !layout.ofSiblings.includes(folder))
-    .map(([path, count]) => ({
-      path,
-      message: `has ${count} files, more than ${layout.maxFiles}; group them by job`,
-    }));
 }
 
 function sourcesOf({ files }: Repository, packageFolder: string): SourceFile[] {

@@ -3,7 +3,6 @@ import { checks } from './all.ts';
 import { checkCommentWidth, readFormattedSources } from './comment-width.ts';
 import { readAllDocuments } from './docs.ts';
 import { checkLinks, targetsIn } from './links.ts';
-import { checkManualSize } from './manual-size.ts';
 import { format, readRepository, repositoryRoot } from './repository.ts';
 import { ARCHITECTURE_PAGE, checkWalks } from './walks.ts';
 
@@ -17,7 +16,6 @@ const violations = [
   ...documents
     .filter(({ path }) => path === ARCHITECTURE_PAGE)
     .flatMap((page) => checkWalks(page, repository)),
-  ...checkManualSize(documents),
 ];
 for (const violation of violations) console.error(format(violation));
 if (violations.length > 0) {

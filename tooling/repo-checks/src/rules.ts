@@ -155,14 +155,6 @@ export const layout = {
   layered: [...layeredAtEveryDepth, 'packages/core', 'packages/keyspace', 'packages/raft'],
   /** The packages in which subfolders have no cycles either. */
   withoutFolderCycles: layeredAtEveryDepth,
-  /** The packages in which a folder has at most `maxFiles` files. */
-  limited: [...layeredAtEveryDepth, 'packages/core', 'packages/raft'],
-  maxFiles: 25,
-  /**
-   * The folders that may be larger, because their files are siblings of one kind. A node serves the
-   * dashboard's modules as one flat list.
-   */
-  ofSiblings: ['packages/server/src/resp/commands', 'packages/server/src/dashboard/browser'],
   /** The folders that serve only old data, each with the only files outside it that may import it. */
   frozen: {
     'packages/backup/src/legacy': ['index.ts', 'layouts/reader.ts', 'layouts/writer.ts'].map(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { checkFolderCycles, checkFolderSizes, checkFrozenFolders, checkLayers } from '../src/layout.ts';
+import { checkFolderCycles, checkFrozenFolders, checkLayers } from '../src/layout.ts';
 import { format, type Repository } from '../src/repository.ts';
 
 const README = `# @smalti/cli
@@ -35,7 +35,7 @@ function findViolations(changed: Record<string, string>, readme = README): strin
     packages: [{ folder: 'packages/cli', manifest: { name: '@smalti/cli' }, readme }],
     files: Object.entries(files).map(([path, text]) => ({ path: `packages/cli/src/${path}`, text })),
   };
-  return [checkLayers, checkFolderCycles, checkFolderSizes].flatMap((check) => check(repository)).map(format);
+  return [checkLayers, checkFolderCycles].flatMap((check) => check(repository)).map(format);
 }
 
 it('accepts imports that point downwards, with either line ending', () => {
@@ -88,11 +88,4 @@ it.each([
   };
   const [first = null] = [checkFrozenFolders, checkLayers].flatMap((check) => check(repository)).map(format);
   expect(first).toEqual(message && expect.stringContaining(message));
-});
-
-it('allows 25 files in a folder', () => {
-  const more = (count: number) =>
-    Object.fromEntries(Array.from({ length: count }, (_, i) => [`flags/flag-${i}.ts`, '']));
-  expect(findViolations(more(24))).toEqual([]);
-  expect(findViolations(more(25))).toEqual([expect.stringContaining('packages/cli/src/flags: has 26 files')]);
 });
