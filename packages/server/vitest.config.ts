@@ -4,6 +4,6 @@ export default testsWith({
   mocking: [
     'test/node/comment-as-key.rest.test.ts',
     'test/node/open-member.rest.test.ts',
-    'test/node/kv-node.rest.test.ts',
+    'test/node/node-runtime.rest.test.ts',
   ],
 });

@@ -4,9 +4,9 @@ export {
   type KvGroup,
   type KvHandle,
   KvMachine,
-  KvNode,
   type KvService,
   type NodeEvents,
+  NodeRuntime,
   type NodeSettings,
   type ServerLimits,
 } from '@smalti/server';

@@ -26,8 +26,8 @@ export type {
 export { type MetricDescription, metricDescriptions } from './metrics/metric-reference.ts';
 export type { Plugins, SyncChoice, SyncFactory, SyncSettings, TransportContext } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
-export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';
+export { type NodeEvents, NodeRuntime } from './runtime/node-runtime.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export type { ServerLimits } from './settings/schema.ts';

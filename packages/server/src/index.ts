@@ -23,7 +23,7 @@ export {
   type TlsOptions,
 } from '@smalti/node';
 export { protocols } from './protocols.ts';
-export { KvNode, openMember, openServers } from './served-node.ts';
+export { NodeRuntime, openMember, openServers } from './served-node.ts';
 
 // Former names, which earlier releases exported.
 

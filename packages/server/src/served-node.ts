@@ -1,7 +1,7 @@
 /** The entry points of `@smalti/node`, with this package's protocol servers supplied. */
 import type { AnyStateMachine, Logger } from '@smalti/core';
 import {
-  KvNode as BaseNode,
+  NodeRuntime as BaseNode,
   type JoinedGroup,
   type KvMachine,
   type LoggedServers,
@@ -19,7 +19,7 @@ import { protocols } from './protocols.ts';
 export const SERVER_NODE_DEPS: NodeDeps = { loadProtocols: async () => protocols };
 
 /** A node that opens the Redis and HTTP ports named in its settings. */
-export class KvNode extends BaseNode {
+export class NodeRuntime extends BaseNode {
   static override start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
     keys: readonly Uint8Array[],

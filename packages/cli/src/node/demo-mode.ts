@@ -4,7 +4,7 @@ import {
   type DemoFault,
   type DemoView,
   type KvDemoMode,
-  type KvNode,
+  type NodeRuntime,
   usesKeyspace,
 } from '@smalti/node/internal';
 import { type ParentMessage, sendToParent } from '../local-cluster/ipc-messages.ts';
@@ -16,10 +16,10 @@ import { DemoLoad } from './demo-load.ts';
  */
 export class DemoMode implements KvDemoMode {
   view: DemoView | null = null;
-  readonly #node: KvNode<AnyStateMachine>;
+  readonly #node: NodeRuntime<AnyStateMachine>;
   readonly #load: DemoLoad | null;
 
-  constructor(node: KvNode<AnyStateMachine>) {
+  constructor(node: NodeRuntime<AnyStateMachine>) {
     this.#node = node;
     this.#load = usesKeyspace(node) ? new DemoLoad(node) : null;
   }

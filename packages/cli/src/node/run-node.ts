@@ -2,9 +2,9 @@ import { type AnyStateMachine, type Logger, SmaltiError } from '@smalti/core';
 import {
   checkEnvironment,
   type GroupKeys,
-  KvNode,
   type NodeDeps,
   type NodeEvents,
+  NodeRuntime,
   openTelemetryOfProcess,
   type ProcessSettings,
   paceCollector,
@@ -64,7 +64,7 @@ export async function runNodeProcess(
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
   if (keys.exposed)
     logger.warn('other users on this machine can read the key file', { file: settings.keyFile });
-  let node: KvNode<AnyStateMachine> | null;
+  let node: NodeRuntime<AnyStateMachine> | null;
   try {
     const events: NodeEvents<AnyStateMachine> = {
       // A changed V8 flag invalidates the code cache of Node.js's own modules, so the flag is set after they
@@ -83,7 +83,7 @@ export async function runNodeProcess(
     await refuseWeakKey(keys, settings);
     const signal = signals.stopping;
     const started = startWhenDirectoryIsFree(settings, { clock: nodeClock, logger, signal }, () =>
-      KvNode.start(
+      NodeRuntime.start(
         { ...settings, keyComments: keys.comments ?? [] },
         keys.keys,
         logger,
@@ -114,7 +114,7 @@ export async function runNodeProcess(
 
 /** Runs a node after its startup has finished. */
 async function runNode(
-  node: KvNode<AnyStateMachine>,
+  node: NodeRuntime<AnyStateMachine>,
   settings: ProcessSettings,
   signals: NodeSignals,
   logger: Logger,
@@ -164,7 +164,11 @@ function stopDeadline(): Promise<null> {
   return new Promise((resolve) => setTimeout(resolve, STOP_TIMEOUT_MS, null).unref());
 }
 
-async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger, limitMs: number): Promise<boolean> {
+async function closeInTime(
+  node: NodeRuntime<AnyStateMachine>,
+  logger: Logger,
+  limitMs: number,
+): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<'late'>((resolve) => {
     timer = setTimeout(() => resolve('late'), limitMs);
@@ -182,14 +186,14 @@ async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger, limitM
   return false;
 }
 
-function reportOnline(node: KvNode<AnyStateMachine>, logger: Logger, online: boolean): void {
+function reportOnline(node: NodeRuntime<AnyStateMachine>, logger: Logger, online: boolean): void {
   const status = node.group?.status();
   const leader = status?.leader ?? null;
   logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
   sendToParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
 }
 
-function reportWaitReason(node: KvNode<AnyStateMachine>): void {
+function reportWaitReason(node: NodeRuntime<AnyStateMachine>): void {
   if (node.online) return;
   sendToParent({ type: 'waiting', why: node.waitsFor });
 }

@@ -1,5 +1,5 @@
 import type { Logger } from '@smalti/core';
-import { type KvNode, type StartStage, startStage } from '@smalti/node/internal';
+import { type NodeRuntime, type StartStage, startStage } from '@smalti/node/internal';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
 import { Bar } from '../terminal/bar.ts';
 import type { StatusLine } from '../terminal/status-line.ts';
@@ -24,7 +24,7 @@ export class StartupReporter {
   }
 
   /** Polls a node until it is online for the first time. */
-  watch(node: Pick<KvNode, 'online' | 'group'>): void {
+  watch(node: Pick<NodeRuntime, 'online' | 'group'>): void {
     this.#timer = setInterval(() => {
       if (node.online || node.group === null) this.end();
       else this.report(startStage(node.group.status()));

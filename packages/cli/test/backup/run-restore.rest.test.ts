@@ -28,7 +28,13 @@ import { SessionTableReader } from '@smalti/core/client-session';
 import { decodeGenesis } from '@smalti/core/internal';
 import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
-import { beginRestore, deriveGroupIds, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
+import {
+  beginRestore,
+  deriveGroupIds,
+  NODE_FOLDERS,
+  NodeRuntime,
+  type NodeSettings,
+} from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
@@ -284,7 +290,7 @@ describe('an unfinished restore', () => {
       limits: {},
       servers: {},
     };
-    const node = await KvNode.start(nodeSettings, KEYS.keys, silentLogger, { online: () => {} });
+    const node = await NodeRuntime.start(nodeSettings, KEYS.keys, silentLogger, { online: () => {} });
     await node.close();
   }
 

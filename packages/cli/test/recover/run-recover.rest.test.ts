@@ -35,11 +35,11 @@ import { filledMachine, promisify, TestCheckpoints } from '@smalti/fixtures/chec
 import {
   deriveGroupIds,
   KEYSPACE_SIGNATURE,
-  KvNode,
   lockDirectory,
   type MemberSettings,
   markAbandoned,
   NODE_LOCK,
+  NodeRuntime,
 } from '@smalti/node/internal';
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
 import { ancestryOf } from '@smalti/raft/internal';
@@ -135,7 +135,7 @@ function readOldFiles(): Record<string, string> {
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(settings.data, name), 'base64')]));
 }
 
-async function start(data: string, changes: Partial<MemberSettings> = {}): Promise<KvNode> {
+async function start(data: string, changes: Partial<MemberSettings> = {}): Promise<NodeRuntime> {
   const nodeSettings: MemberSettings = {
     id: 'n3',
     network: 'smalti',
@@ -161,7 +161,7 @@ async function start(data: string, changes: Partial<MemberSettings> = {}): Promi
     servers: {},
     ...changes,
   };
-  return await KvNode.start(nodeSettings, KEYS.keys, silentLogger, { online: () => {} });
+  return await NodeRuntime.start(nodeSettings, KEYS.keys, silentLogger, { online: () => {} });
 }
 
 describe('smalti recover', () => {

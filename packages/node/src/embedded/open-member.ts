@@ -6,8 +6,8 @@ import { StartWatch } from '../data-directory/start-watch.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { startWhenDirectoryIsFree } from '../runtime/directory-wait.ts';
-import { KvNode } from '../runtime/kv-node.ts';
 import type { NodeDeps } from '../runtime/node-deps.ts';
+import { NodeRuntime } from '../runtime/node-runtime.ts';
 import { refuseWeakKey } from '../runtime/weak-key.ts';
 import type { MemberSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
@@ -16,7 +16,7 @@ import { memberSettings, parseKeys } from './member-options.ts';
 import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
 
 /** A node that has joined its group. */
-export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine> & {
+export type Member<Machine extends AnyStateMachine = KvMachine> = NodeRuntime<Machine> & {
   /** The group, which executes commands and queries. */
   readonly group: GroupOf<Machine>;
   /** The calls on which the typed API is built. */
@@ -67,14 +67,14 @@ async function startMember<Machine extends AnyStateMachine>(
   // Replaying the log at startup fills the change feed, so a watch can resume after a restart.
   const events = {
     online: () => {},
-    starting({ machine }: KvNode<Machine>) {
+    starting({ machine }: NodeRuntime<Machine>) {
       if (isKeyspace(machine)) machine.keepRecentChanges();
     },
   };
-  const start = async (hasWaited: boolean): Promise<KvNode<Machine>> => {
+  const start = async (hasWaited: boolean): Promise<NodeRuntime<Machine>> => {
     // The previous holder of the directory may have stored an id meanwhile.
     if (hasWaited) settings = await readSettings();
-    return await KvNode.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
+    return await NodeRuntime.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
       ...deps,
       withoutMetrics: !(settings.listen || settings.resp || settings.http || meter),
     });

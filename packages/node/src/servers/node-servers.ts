@@ -120,7 +120,7 @@ export class NodeServers {
     for (const warning of settings.warnings ?? []) logger.warn(warning);
     const access = await createAccess(settings, this.#fileReloader, logger);
     if (settings.ticketJwksUrl !== undefined) {
-      // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
+      // `NodeRuntime.start` also takes settings that a program has built itself, which no parser has checked.
       requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
       const clock = service.ports?.clock ?? nodeClock;
       this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });

@@ -2,9 +2,9 @@ import { noopMachine, SmaltiError, silentLogger } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { memberSettings } from '../../src/embedded/member-options.ts';
-import { KvNode } from '../../src/runtime/kv-node.ts';
 import { NO_KEY, noTransport } from '../../src/runtime/no-peer-port.ts';
 import type { NodeDeps } from '../../src/runtime/node-deps.ts';
+import { NodeRuntime } from '../../src/runtime/node-runtime.ts';
 import type { MemberSettings } from '../../src/settings/settings.ts';
 
 const neverSettling = () => new Promise<void>(() => {});
@@ -21,7 +21,7 @@ async function start(changes: Partial<MemberSettings>, deps: NodeDeps): Promise<
   const logger = { ...silentLogger, warn: (text: string) => void warnings.push(text), with: () => logger };
   const settings = { ...memberSettings({ data: 'unused' }), data: '', ...changes };
   let state = 'waiting';
-  KvNode.start(settings, NO_KEY.keys, logger, { online() {} }, undefined, {
+  NodeRuntime.start(settings, NO_KEY.keys, logger, { online() {} }, undefined, {
     ...deps,
     ports,
     withoutMetrics: true,

@@ -6,7 +6,7 @@ import { silentLogger } from '@smalti/core';
 import { memberSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';
+import { type Member, type MemberOptions, NodeRuntime, openMember } from '../../src/index.ts';
 
 // Shortens the time that a lone node listens for peers before it bootstraps.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -18,7 +18,7 @@ vi.mock('@smalti/transport-ws', async (load) => {
 const COMMENT = '# group key of production';
 const [KEY, NEW_KEY] = ['k'.repeat(32), 'n'.repeat(32)];
 const timing = { heartbeatMs: 30, electionMinMs: 150 };
-const running: KvNode[] = [];
+const running: NodeRuntime[] = [];
 let directory: string;
 
 beforeEach(() => {
@@ -42,7 +42,7 @@ async function newLocation(name: string, contact?: NodeLocation): Promise<NodeLo
  */
 async function startWithKeys(at: NodeLocation, ...lines: string[]): Promise<Member> {
   const keys = lines.map((line) => Buffer.from(line));
-  const node = await KvNode.start(memberSettings({ ...at, key: KEY }), keys, silentLogger, {
+  const node = await NodeRuntime.start(memberSettings({ ...at, key: KEY }), keys, silentLogger, {
     online: () => {},
   });
   running.push(node);

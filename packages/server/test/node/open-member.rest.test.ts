@@ -7,7 +7,7 @@ import { memberSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';
+import { type Member, type MemberOptions, NodeRuntime, openMember } from '../../src/index.ts';
 
 // Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -117,7 +117,7 @@ it('reads the same key from a file as text and as bytes, also in a group that wa
     key: bytes,
   });
   const { listen } = settings;
-  const before = await KvNode.start(settings, [bytes], silentLogger, { online: () => {} });
+  const before = await NodeRuntime.start(settings, [bytes], silentLogger, { online: () => {} });
   running.push(before as Member);
   await before.group?.when.online();
   const cluster = before.group?.status().cluster;

@@ -1,6 +1,6 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
 import type { Watchdog } from '@smalti/core/internal';
-import { KvNode, type Member, type MemberOptions, type MemberSettings } from '@smalti/node';
+import { type Member, type MemberOptions, type MemberSettings, NodeRuntime } from '@smalti/node';
 import {
   type Access,
   isKeyspace,
@@ -97,7 +97,7 @@ export class TestNode {
     const logger = toLogger(options.logger ?? { error: console.error }).with({ node: this.id });
     const events = {
       online: () => {},
-      starting: ({ machine, checkedMachine }: KvNode<AnyStateMachine>) => {
+      starting: ({ machine, checkedMachine }: NodeRuntime<AnyStateMachine>) => {
         this.machine.track(checkedMachine);
         if (isKeyspace(machine)) machine.keepRecentChanges();
       },
@@ -108,14 +108,21 @@ export class TestNode {
       sockets.listen(this.host, this.id, this.endpoint.accept);
       return this.endpoint;
     };
-    const member = (await KvNode.start({ ...all, machine }, parseKeys({}).keys, logger, events, undefined, {
-      ports: { ...ports, watchdog },
-      ...(heap && { heap }),
-      withoutMetrics: true,
-      ignoresEarlierBackups: !this.config.checksEarlierBackups,
-      loadProtocols: async () => ({ ...protocols, http }) as Protocols,
-      memoryStores: (platform) => this.openStores(platform),
-    })) as Member<AnyStateMachine>;
+    const member = (await NodeRuntime.start(
+      { ...all, machine },
+      parseKeys({}).keys,
+      logger,
+      events,
+      undefined,
+      {
+        ports: { ...ports, watchdog },
+        ...(heap && { heap }),
+        withoutMetrics: true,
+        ignoresEarlierBackups: !this.config.checksEarlierBackups,
+        loadProtocols: async () => ({ ...protocols, http }) as Protocols,
+        memoryStores: (platform) => this.openStores(platform),
+      },
+    )) as Member<AnyStateMachine>;
     // The endpoint has no address that a program could dial.
     member.node = { ...member.node, http: '' };
     this.process = this.#withDrivenCalls(

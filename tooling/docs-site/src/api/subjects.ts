@@ -38,7 +38,7 @@ export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
 /** Only these members of these classes get entries. The others serve the runtime and the protocol servers. */
 export const SELECTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   KvMachine: ['constructor', 'apply', 'query', 'size', 'memory', 'time'],
-  KvNode: ['machine', 'failed', 'removed', 'close', 'leave'],
+  NodeRuntime: ['machine', 'failed', 'removed', 'close', 'leave'],
 };
 
 /** Public signatures name these types, but a program only passes their values on. They get no entries. */

@@ -9,7 +9,7 @@ import type { NodeSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { KvNode } from '../../src/index.ts';
+import { NodeRuntime } from '../../src/index.ts';
 
 // Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -19,7 +19,7 @@ vi.mock('@smalti/transport-ws', async (load) => {
 });
 
 const KEY = Buffer.from('k'.repeat(32));
-const running: KvNode[] = [];
+const running: NodeRuntime[] = [];
 let dir: string;
 
 beforeEach(() => {
@@ -65,26 +65,29 @@ async function start(
   changes: Partial<NodeSettings> = {},
   key: Uint8Array = KEY,
   logger: Logger = silentLogger,
-): Promise<KvNode> {
-  const node = await KvNode.start(await createSettings(changes), [key], logger, { online: () => {} });
+): Promise<NodeRuntime> {
+  const node = await NodeRuntime.start(await createSettings(changes), [key], logger, { online: () => {} });
   running.push(node);
   return node;
 }
 
-async function online(node: KvNode): Promise<void> {
+async function online(node: NodeRuntime): Promise<void> {
   await node.group?.when.online({ timeoutMs: 10_000 });
 }
 
-function connectRedis(node: KvNode): Redis {
+function connectRedis(node: NodeRuntime): Redis {
   return new Redis({ host: '127.0.0.1', port: Number(node.node.resp.split(':')[1]) });
 }
 
-async function get(node: KvNode, path: string): Promise<{ status: number; json: Record<string, unknown> }> {
+async function get(
+  node: NodeRuntime,
+  path: string,
+): Promise<{ status: number; json: Record<string, unknown> }> {
   const response = await fetch(`http://${node.node.http}${path}`);
   return { status: response.status, json: (await response.json()) as Record<string, unknown> };
 }
 
-describe('KvNode, alone in its group', () => {
+describe('NodeRuntime, alone in its group', () => {
   it.each([
     [{ ticketAudience: 'a' }, '--ticket-issuer'],
     [{ ticketIssuer: 'a' }, '--ticket-audience'],
@@ -216,10 +219,10 @@ describe('KvNode, alone in its group', () => {
 describe('nodes that join', () => {
   async function joined(
     id: string,
-    to: KvNode,
+    to: NodeRuntime,
     changes: Partial<NodeSettings> = {},
     key: Uint8Array = KEY,
-  ): Promise<KvNode> {
+  ): Promise<NodeRuntime> {
     const how = { id, peers: {}, bootstrap: false, join: [to.node.listen], data: join(dir, id) };
     const node = await start({ ...how, ...changes }, key);
     await online(node);
@@ -389,7 +392,7 @@ describe('a node that cannot start', () => {
 });
 
 describe('conditional HTTP writes in a real group', () => {
-  async function put(node: KvNode, body: string, headers: Record<string, string> = {}) {
+  async function put(node: NodeRuntime, body: string, headers: Record<string, string> = {}) {
     const response = await fetch(`http://${node.node.http}/kv/a`, { method: 'PUT', body, headers });
     await response.text();
     return { status: response.status, etag: response.headers.get('etag') ?? '' };
@@ -408,7 +411,7 @@ describe('conditional HTTP writes in a real group', () => {
     const writers = [...nodes, ...nodes];
     const created = await Promise.all(writers.map((node) => put(node, '0', { 'if-none-match': '*' })));
     expect(created.map(({ status }) => status).sort()).toEqual([204, 412, 412, 412, 412, 412]);
-    const read = async (node: KvNode) => {
+    const read = async (node: NodeRuntime) => {
       const response = await fetch(`http://${node.node.http}/kv/a`);
       return { count: Number(await response.text()), etag: response.headers.get('etag') ?? '' };
     };

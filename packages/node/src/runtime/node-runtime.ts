@@ -91,11 +91,11 @@ const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
 /** Callbacks for the lifecycle of a node. */
 export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
   /** Called once, before the log is read. */
-  starting?(node: KvNode<Machine>): void;
+  starting?(node: NodeRuntime<Machine>): void;
   /** Called once, when the ports are open and their code is loaded, and before the log is read. */
   listening?(): void;
   /** Called when the node goes online or offline. */
-  online(node: KvNode<Machine>, online: boolean): void;
+  online(node: NodeRuntime<Machine>, online: boolean): void;
   /** Reports how many bytes of the log have been read during startup. */
   reading?(done: number, all: number): void;
   /** Reports the progress of a large state's load, during which the node is already connected. */
@@ -112,7 +112,7 @@ export interface Telemetry {
  * A member of a group, with its optional servers. It is a whole node, but does not manage the process around
  * it. It runs the keyspace, unless the `machine` setting names another machine.
  */
-export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
+export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
   node: KvService['node'];
   readonly electionMinMs: number | undefined;
   readonly notifyKeyspaceEvents: string | undefined;
@@ -243,14 +243,14 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
     deps: Omit<NodeDeps, 'plugins'> = {},
-  ): Promise<KvNode<Machine>> {
+  ): Promise<NodeRuntime<Machine>> {
     refusePluginsIn(deps);
-    const node = new KvNode<Machine>(settings, deps, logger);
+    const node = new NodeRuntime<Machine>(settings, deps, logger);
     // Simulated nodes share no directories or ports with other nodes of the process.
     const isReal = deps.ports === undefined;
     const watch = new StartWatch(settings.data, isReal ? nodeClock : null, logger);
     node.#startWatch = watch;
-    const start = async (): Promise<KvNode<Machine>> => {
+    const start = async (): Promise<NodeRuntime<Machine>> => {
       try {
         if (isReal) {
           checkPermissions({
