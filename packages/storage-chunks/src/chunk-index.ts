@@ -199,7 +199,7 @@ export class ChunkIndex {
   /** The parents of a chunk are unknown, so no subtree counts as complete after a loss. */
   #recordLoss(): void {
     this.generation += 1;
-    this.wholeSince = /* mark: loss-ends-whole */ this.generation;
+    this.wholeSince = this.generation;
   }
 
   #rowAt(name: ChunkName, { pack, at }: ChunkLocation): Row | null {

@@ -132,7 +132,7 @@ export class ChunkStore implements SnapshotStore {
 
   hasTree(name: ChunkName): boolean {
     const { index } = this.#deps;
-    return index.isComplete(name, /* mark: present-is-whole */ index.wholeSince);
+    return index.isComplete(name, index.wholeSince);
   }
 
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {

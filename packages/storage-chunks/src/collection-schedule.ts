@@ -112,7 +112,7 @@ export class CollectionSchedule {
     const { clock, options } = this.#deps;
     const { isUrgent, putBytes, peakCheckpointBytes } = this.#signs;
     if (isUrgent || !options.mayPostponeCollection || stored <= SMALL_STORE_BYTES) return true;
-    if (clock.now() - /* mark: full-disk-collects */ this.#fullAt < RECENTLY_FULL_MS) return true;
+    if (clock.now() - this.#fullAt < RECENTLY_FULL_MS) return true;
     const deletedBytes = peakCheckpointBytes - this.#deps.checkpointBytes();
     return Math.max(putBytes, deletedBytes) >= stored * MIN_GARBAGE_SHARE;
   }

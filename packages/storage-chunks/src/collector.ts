@@ -172,7 +172,7 @@ export class Collector {
     yield* this.#markRoots(kept, pause);
     // Catch up with the commits and leases since, so that little is left for the journal job, which is not
     // paced.
-    if (!this.#problems.unknown) yield* this.#markRoots(/* mark: late-commits-paced */ roots() ?? [], pause);
+    if (!this.#problems.unknown) yield* this.#markRoots(roots() ?? [], pause);
     if (this.#problems.unknown || !(yield* this.#runInJournal(() => this.#endMarking(generation))))
       return null;
     if (!this.#problems.incomplete) this.#lostParents.clear();
@@ -181,11 +181,11 @@ export class Collector {
 
   *#endMarking(generation: number): Steps<void> {
     const { index, roots } = this.#deps;
-    const kept = /* mark: late-commits-are-marked */ roots();
+    const kept = roots();
     if (kept === null) this.#problems.unknown = true;
     else yield* this.#markRoots(kept);
     if (this.#problems.unknown) return;
-    index.wholeSince = Math.max(index.wholeSince, /* mark: sweep-ends-whole */ generation);
+    index.wholeSince = Math.max(index.wholeSince, generation);
   }
 
   /**
@@ -220,8 +220,7 @@ export class Collector {
     const options = { generation: index.generation, pause, spares: this.#lostParents };
     const incomplete = yield* markTree(this.#deps, root, options);
     // An inner node that arrives later may refer to old chunks, which this walk has not seen.
-    if (incomplete === null || /* mark: half-walked-root */ incomplete.lostParents.length === 0)
-      this.#walkedRoots.add(root);
+    if (incomplete === null || incomplete.lostParents.length === 0) this.#walkedRoots.add(root);
     this.#problems.incomplete ||= incomplete !== null;
     for (const row of incomplete?.rows ?? []) {
       index.touchRow(row);
@@ -306,7 +305,7 @@ export class Collector {
     }
     if (this.#problems.unknown) return;
     invariant(
-      /* mark: swept-is-not-whole */ index.wholeSince >= markStart.generation,
+      index.wholeSince >= markStart.generation,
       'no unmarked subtree counts as complete during a sweep',
     );
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new
@@ -343,8 +342,7 @@ export class Collector {
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until
     // the next collection round. So does a pack that is still being read: waiting for a read that hangs would
     // stop all collection.
-    if (pack.chunks === 0 && /* mark: unlink-waits-for-reads */ pack.reading === 0)
-      yield* this.#deps.files.remove(pack);
+    if (pack.chunks === 0 && pack.reading === 0) yield* this.#deps.files.remove(pack);
   }
 
   /** Runs `work` as an exclusive journal job. Returns false if the work failed. */

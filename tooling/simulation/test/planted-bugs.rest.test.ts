@@ -1,13 +1,11 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { oneIn, THOROUGH } from '@smalti/config/thorough';
+import { oneIn } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ListedBug, loadBugs, loadList } from '../src/bugs/catalogue.ts';
 import { findMutationPoints } from '../src/bugs/mutation-points.ts';
 import { mutateSources } from '../src/bugs/plant.ts';
 import { bugsCommand } from '../src/command/bugs.ts';
-import { ROOT } from '../src/files.ts';
 
 const BUGS = await loadBugs();
 const SAMPLES = await loadList(join(import.meta.dirname, 'samples/bugs.ts'));
@@ -28,11 +26,6 @@ describe('the planted bugs', () => {
   it('use every mutation point in the source', () => {
     const used = BUGS.flatMap((bug) => ('marks' in bug ? Object.keys(bug.marks) : []));
     expect(new Set(used)).toEqual(new Set(findMutationPoints().keys()));
-  });
-
-  it('name only test files that exist', () => {
-    const lost = BUGS.filter(({ run }) => typeof run === 'string' && !existsSync(join(ROOT, run)));
-    expect(lost.map(({ name, run }) => `${name}: ${run}`)).toEqual([]);
   });
 });
 
@@ -101,14 +94,5 @@ describe('sim:bugs', () => {
     expect(text).toContain(why);
     expect(text).toMatch(/\n0 of 1 planted bugs were found$/);
     expect(code).toBe(1);
-  });
-
-  it.runIf(THOROUGH)('counts a failed test, but no load error, timeout or empty selection', async () => {
-    const { text } = await run(SAMPLES.filter(({ run }) => typeof run === 'string'));
-    expect(text).toMatch(/failed-test .*: found by packages\/raft\/test\/engine\/state\/quorum.test.ts/);
-    expect(text).toMatch(/unloadable-test .*: NOT FOUND: .* fails outside its tests: not loadable/);
-    expect(text).toMatch(/other-test .*: NOT FOUND: no test of .* matches /);
-    expect(text).toMatch(/passing-test .*: NOT FOUND: the tests of .* pass/);
-    expect(text).toMatch(/slow-test .*: NOT FOUND: .* only times out/);
   });
 });

@@ -95,10 +95,7 @@ class RecordKeeper implements HistoryKeeper {
       .filter((name) => !own.has(name) && name !== uploaded.name)
       .slice(-MAX_UNLISTED_CHECKPOINTS);
     const checkpoints = [...known.values()]
-      .filter(
-        ({ name }) =>
-          own.has(name) || name === uploaded.name || /* mark: late-manifest */ unlisted.includes(name),
-      )
+      .filter(({ name }) => own.has(name) || name === uploaded.name || unlisted.includes(name))
       .sort(byIndex);
     const { key, object } = encodeRecord(
       cluster,

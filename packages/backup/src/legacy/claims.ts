@@ -99,7 +99,7 @@ export class Claim {
 
   constructor({ checkpoints, entries = [], path, record, rivals = [] }: Evidence) {
     const ends = (path ?? []).map(({ last, lastTime, id }) => ({ index: last, time: lastTime, name: id }));
-    const starts = /* mark: first-entries */ (path ?? []).map(({ first, firstTime }) => ({
+    const starts = (path ?? []).map(({ first, firstTime }) => ({
       index: first,
       time: firstTime,
     }));
@@ -130,7 +130,7 @@ export class Claim {
     const [small, large] = countOf(this) < countOf(other) ? [this, other] : [other, this];
     const points = small.#points.slice(small.#positionOf(from));
     const isContradicted =
-      /* mark: times-conflict */ points.some((point) => !large.#fitsTimeOrder(point)) ||
+      points.some((point) => !large.#fitsTimeOrder(point)) ||
       this.#excludes(other, from) ||
       other.#excludes(this, from);
     const forks = [...this.#foreignStatesAmong(other), ...other.#foreignStatesAmong(this)].map(
@@ -275,7 +275,7 @@ export function buildClaims({ checkpoints, paths, comparisons, records }: Cluste
     else sequence.push(point);
   }
   for (const sequence of sequences) claims.push(new Claim({ checkpoints: sequence }));
-  const differing = /* mark: differing-segments */ comparisons.filter(({ differs }) => differs);
+  const differing = comparisons.filter(({ differs }) => differs);
   for (const path of paths) {
     const rivals = differing.flatMap(({ ids }) =>
       path.some(({ id }) => ids.includes(id)) ? ids.filter((id) => !path.some((each) => each.id === id)) : [],

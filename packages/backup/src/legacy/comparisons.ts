@@ -97,7 +97,7 @@ export async function compareAcrossGaps(
     if (last !== undefined && object !== null)
       comparisons.push({
         ids,
-        differs: /* mark: terms-across-gaps */ last.term > object.manifest.anchor.term,
+        differs: last.term > object.manifest.anchor.term,
       });
   });
   return comparisons;

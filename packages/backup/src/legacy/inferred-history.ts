@@ -168,13 +168,13 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   const isAmong = (some: readonly Claim[], name: string): boolean =>
     some.some(({ names }) => names.has(name));
   const common = members.flatMap(({ states }) => states).filter(({ name }) => isAmong(excluded, name));
-  const commonEnd = /* mark: common-end */ common.reduce((last, { index }) => Math.max(last, index), 0);
+  const commonEnd = common.reduce((last, { index }) => Math.max(last, index), 0);
   const isUnrelated = ({ record, states, tip }: Claim): boolean =>
     record !== null &&
     tip.index > end &&
     !states.some(({ index, name }) => index > commonEnd && isAmong(members, name));
   const unrelated = excluded.length === 0 ? [] : open.filter(isUnrelated);
-  const conflicting = conflictingAmong(open.concat(/* mark: reader-doubts-record */ rivals));
+  const conflicting = conflictingAmong(open.concat(rivals));
   // An open claim is disputed if it is conflicting or unrelated. It is also disputed if it names a state that
   // an excluded or disputed claim names too, after the last state that each shares with the members.
   const disputed = lineage.disputedAmong(open, [...excluded, ...conflicting, ...unrelated]);

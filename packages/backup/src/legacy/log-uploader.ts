@@ -260,7 +260,7 @@ export class LogUploader {
  */
 function isRestorable(path: SegmentPath, checkpoints: readonly ArchivedCheckpoint[]): boolean {
   const lastCold = path.findLast(({ isCold }) => isCold)?.last ?? 0;
-  return checkpointsOn(path, checkpoints).some(({ index }) => index >= /* mark: cold-breaks-log */ lastCold);
+  return checkpointsOn(path, checkpoints).some(({ index }) => index >= lastCold);
 }
 
 function warmIds(segments: readonly Segment[]): ReadonlySet<string> {

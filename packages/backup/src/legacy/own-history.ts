@@ -50,7 +50,7 @@ export class OwnHistory {
       (each) => this.has(each) && this.#otherNames.has(shortName(each)),
     );
     this.sharedIndex = shared.at(-1)?.index ?? 0;
-    this.#forkNames = new Set(/* mark: kept-fork */ namesAcrossFork(listing, this.sharedIndex));
+    this.#forkNames = new Set(namesAcrossFork(listing, this.sharedIndex));
   }
 
   /** @param uploaded the checkpoint that the caller is uploading. */
@@ -77,16 +77,14 @@ export class OwnHistory {
       const [entry] = (await evidence?.log.read(index, 1)) ?? [];
       if (entry !== undefined) checked.push({ index, time: entry.stamp });
     }
-    const entries = [.../* mark: own-entries */ checked, ...(evidence?.remembered ?? [])];
+    const entries = [...checked, ...(evidence?.remembered ?? [])];
     const lineage = new Lineage(claims, new Claim({ checkpoints: [uploaded], entries }));
     const [foreign, undecided] = [[] as Claim[], [] as Claim[]];
     const isForeign = (claim: Claim): boolean =>
       /* mark: is-foreign */ lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
     const possible = claims.filter((each) => !isForeign(each));
     const confirm = (candidates: readonly Claim[]): void => {
-      const confirmed = candidates.filter(
-        (each) => each.laterRivalsAmong(/* mark: leader-doubts-record */ possible).length === 0,
-      );
+      const confirmed = candidates.filter((each) => each.laterRivalsAmong(possible).length === 0);
       // Two histories can have the same time at one index.
       const tied = conflictingAmong(confirmed);
       for (const claim of confirmed) if (!tied.includes(claim) && !isForeign(claim)) lineage.add(claim);
@@ -116,7 +114,7 @@ export class OwnHistory {
       entries.some((each) => each.index === index && each.time === time);
     // A record precedes its manifest. If a shared checkpoint were named as foreign meanwhile, this history
     // would contradict itself.
-    const recorded = /* mark: recorded-past */ foreign.flatMap(({ record }) => record?.checkpoints ?? []);
+    const recorded = foreign.flatMap(({ record }) => record?.checkpoints ?? []);
     const known = new Set(
       [...listing.checkpoints.map(pointOf), ...recorded].filter(isOwn).map(({ name }) => name),
     );

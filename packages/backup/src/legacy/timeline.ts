@@ -95,20 +95,17 @@ export class Timeline {
     const passes = await this.passesOf(time);
     if (!passes.some(({ isKnown }) => isKnown)) return null;
     const possible: TimeCrossing[] = [];
-    for (const pass of passes)
-      if (!(/* mark: is-correction */ (await this.#isClockCorrection(pass, time)))) possible.push(pass);
+    for (const pass of passes) if (!(await this.#isClockCorrection(pass, time))) possible.push(pass);
     const chosen = possible.pop();
-    const mayBeginStale = chosen !== undefined && /* mark: begins-stale */ this.#mayBeginStale(chosen, time);
-    const staleSince = mayBeginStale
-      ? 0
-      : chosen && /* mark: second-step */ (await this.#findReadjustedStep(chosen, time));
+    const mayBeginStale = chosen !== undefined && this.#mayBeginStale(chosen, time);
+    const staleSince = mayBeginStale ? 0 : chosen && (await this.#findReadjustedStep(chosen, time));
     const isCertain =
       chosen?.isKnown === true &&
       staleSince === undefined &&
       (chosen.isShown || chosen === passes.at(-1)) &&
       possible.every((each) => this.#isJumpAhead(each, chosen)) &&
       !(await this.#mayClockBeStale(chosen, time, possible.at(-1)));
-    if (/* mark: time-is-certain */ isCertain && chosen !== undefined) {
+    if (isCertain && chosen !== undefined) {
       if (chosen.damage !== undefined) throw chosen.damage;
       return { index: chosen.before.index, skipped: possible.map(({ before }) => before) };
     }
@@ -130,7 +127,7 @@ export class Timeline {
       const next = this.#points[at + 1];
       // Before the clock was set back, it ran on with the old calendar offset.
       const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
-      if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
+      if ((dateOf(point) <= time && time < end) || this.#mayRepeatInGap(at, time))
         passes.push(await this.#findTimeCrossing(at, time));
     }
     return passes;
@@ -195,7 +192,7 @@ export class Timeline {
    * same.
    */
   async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
-    if (pass.isShown || /* mark: precedes-jump */ pass.mayPrecedeJump) return false;
+    if (pass.isShown || pass.mayPrecedeJump) return false;
     const period = this.#findStalePeriod(pass, time);
     return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
   }

@@ -417,7 +417,7 @@ export class CheckpointUploader {
     { manifest, parts, signal, pace }: ResolvedUpload,
   ): Promise<UploadedTree> {
     const [client, set, last] = [this.#client, this.#packs, this.#base];
-    this.#base = /* mark: base-is-finished */ null;
+    this.#base = null;
     const base = last !== null && canBuildOn(last, set, generation, manifest) ? last : null;
     const writer = new PackWriter(client, nameOf(generation), set, this.#options.packBytes, signal);
     const content = { manifest, parts, hasher: client.ports.hasher };

@@ -146,9 +146,7 @@ export function expiredObjects(
   const { generations, uploaded, sizeOf, minBudgetBytes } = holdings;
   // A manifest can arrive after another writer has deleted its generation's packs. It must not displace a
   // checkpoint that can be restored.
-  const complete = generations.filter(
-    ({ checkpoints, packs }) => checkpoints.length > 0 && /* mark: has-packs */ packs.size > 0,
-  );
+  const complete = generations.filter(({ checkpoints, packs }) => checkpoints.length > 0 && packs.size > 0);
   const checkpoints = complete.flatMap((each) => each.checkpoints).sort((a, b) => a.index - b.index);
   const { views, aroundJumps } = clockViews(complete, uploaded, timing);
   const since = (ms: number): number => firstIndexWithin(views, ms, uploaded.index);
@@ -183,13 +181,11 @@ export function expiredObjects(
   const starts = checkpoints.filter(
     ({ generation, index }) => !gone.has(generation) && index <= uploaded.index,
   );
-  const recentStarts = starts.slice(Math.max(0, /* mark: log-start */ lastBefore(starts, since(DAY_MS))));
+  const recentStarts = starts.slice(Math.max(0, lastBefore(starts, since(DAY_MS))));
   // A drop's log goes on to the segment that names its second checkpoint. Without that name, it could fit the
   // history of a copy too.
   const keptRanges = drops.map(([before, after]) => {
-    const outcome = /* mark: drop-outcome */ holdings.segments.findLast(
-      ({ agreed }) => agreed?.index === after.index,
-    );
+    const outcome = holdings.segments.findLast(({ agreed }) => agreed?.index === after.index);
     return { from: before.index, to: outcome?.last ?? after.index };
   });
   const segments = holdings.segments.filter(

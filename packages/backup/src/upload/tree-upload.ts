@@ -53,7 +53,7 @@ export function canBuildOn(
 ): boolean {
   const hasItsPacks = base.set === set;
   return (
-    /* mark: base-has-its-packs */ hasItsPacks &&
+    hasItsPacks &&
     isCheckpointListed(base.checkpoint, listing) &&
     base.addedBytes < MAX_CHANGED_SHARE * bytes &&
     bytes >= (1 - MAX_CHANGED_SHARE) * base.peakBytes

@@ -118,9 +118,7 @@ export function retainBuffer(bytes: Uint8Array): (() => void) | null {
 
 /** Returns the array to pass to `receiver`: a copy if `bytes` is pooled and `receiver` is no borrower. */
 export function lendTo(receiver: unknown, bytes: Uint8Array): Uint8Array {
-  return /* mark: lends-to-anyone */ isBorrower(receiver) || !usages.has(bytes.buffer)
-    ? bytes
-    : bytes.slice();
+  return isBorrower(receiver) || !usages.has(bytes.buffer) ? bytes : bytes.slice();
 }
 
 /**

@@ -120,9 +120,7 @@ export function partsOf({ position, rowKey }: Entry): string {
 function sortedEntriesOf(access: IndexAccess, layout: Layout): SortedEntries {
   // This throws if the handler has returned, or has run out of time.
   void access.scope.store;
-  const sorted =
-    /* mark: sorts-once */ access.computed.get(layout.identity) ??
-    new SortedEntries(computeEntries(access, layout));
+  const sorted = access.computed.get(layout.identity) ?? new SortedEntries(computeEntries(access, layout));
   access.computed.set(layout.identity, sorted);
   return sorted;
 }

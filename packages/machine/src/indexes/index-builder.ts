@@ -86,7 +86,7 @@ export class IndexBuilder {
     try {
       if (!indexes.isInUse(store)) return null;
       if (!logsWrites()) return WAIT_MS;
-      if (/* mark: stamps-at-once */ store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term)) return 0;
+      if (store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term)) return 0;
       const limits = { freeBytes: freeBytes(), maxCommandBytes: host.maxCommandBytes };
       const step = findStep(store, indexes.readCatalog(store), limits);
       if (step === null) return null;

@@ -108,7 +108,7 @@ class RangeReader {
     // A cursor lies just after its position, in the direction of the read.
     const edgeOf = (cursor: string): string => decodeCursor(this.#index, cursor) + (reverse ? '' : '\0');
     const [lower, upper] = reverse ? [until, after] : [after, until];
-    if (lower !== null) low = /* mark: cursor-narrows */ max(low, edgeOf(lower));
+    if (lower !== null) low = max(low, edgeOf(lower));
     if (upper !== null) high = min(high, edgeOf(upper));
     const maxRows = until === null ? limit : MAX_PAGE_GROWTH * limit;
     const entries = readEntries(this.#access, this.#index, { low, high }, reverse, maxRows + 1);

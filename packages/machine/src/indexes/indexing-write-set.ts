@@ -124,7 +124,7 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     if (before === after) return;
     if (before !== undefined) super.write(prefix + before + rowKey, undefined);
     if (after !== undefined) super.write(prefix + after + rowKey, encodeStored(after.length));
-    /* mark: sorted-follows-writes */ this.computed.get(index.identity)?.move(rowKey, before, after);
+    this.computed.get(index.identity)?.move(rowKey, before, after);
     if (!(/* mark: enforces-flag */ index.isUnique)) return;
     const claims = this.#claims.get(index) ?? new Map<string, string>();
     this.#claims.set(index, claims);

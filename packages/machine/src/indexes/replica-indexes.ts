@@ -47,7 +47,7 @@ export class ReplicaIndexes {
 
   /** Records the trust in a snapshot of the current state, and returns the snapshot. */
   captured(snapshot: AnyStore): AnyStore {
-    /* mark: snapshot-trust */ this.#trustBySnapshot.set(snapshot, this.#trust);
+    this.#trustBySnapshot.set(snapshot, this.#trust);
     return snapshot;
   }
 
@@ -62,7 +62,7 @@ export class ReplicaIndexes {
 
   /** Returns true if a leader must stamp this state and maintain its indexes. */
   isInUse(store: AnyStore): boolean {
-    return this.declared.length > 0 || /* mark: catalog-in-use */ store.get(CATALOG_KEY) !== undefined;
+    return this.declared.length > 0 || store.get(CATALOG_KEY) !== undefined;
   }
 
   readCatalog(store: AnyStore): Catalog {
@@ -76,7 +76,7 @@ export class ReplicaIndexes {
   /** Returns the index if a query may read its entries. */
   findUsable(scope: HandlerScope, layout: Layout): Index | undefined {
     const { store, reads } = scope;
-    /* mark: records-catalog */ reads?.addKey(CATALOG_KEY);
+    reads?.addKey(CATALOG_KEY);
     const index = this.readCatalog(store).find(layout);
     if (index === undefined || index.phase === 'building') return undefined;
     if (this.isTrusted(store)) return index;

@@ -9,7 +9,7 @@ import { STAMP_KEY } from './catalog.ts';
 
 /** The term alone is not enough, because a restore starts the terms again. */
 export function stampOf(cluster: string, term: number): string {
-  return encodeStored([/* mark: stamp-cluster */ cluster, term]);
+  return encodeStored([cluster, term]);
 }
 
 /**

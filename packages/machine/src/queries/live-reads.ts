@@ -127,7 +127,7 @@ export class LiveReads {
     this.#replaceRanges(live, reads.fit(this.#allowedBytes(live)));
     live.untouchedSince = this.#changeCount;
     live.isStale = false;
-    if (/* mark: moved-pin */ !isCurrent) markStale(live);
+    if (!isCurrent) markStale(live);
   }
 
   #markReaders(first: string, last: string): void {

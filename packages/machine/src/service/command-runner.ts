@@ -313,7 +313,7 @@ function builtInReasonOf({ reason, isBarred, awaitsIndex }: Failure, scope: Writ
   if (awaitsIndex) return AWAITS_INDEX;
   if (isBarred) return ServiceReason.notRun;
   const lacksIndex = scope instanceof IndexingWriteSet && scope.lacksIndex;
-  return reason === ServiceReason.timeLimit && /* mark: slow-sort-waits */ lacksIndex ? AWAITS_INDEX : reason;
+  return reason === ServiceReason.timeLimit && lacksIndex ? AWAITS_INDEX : reason;
 }
 
 function decodeCall(command: Uint8Array): Call {

@@ -394,7 +394,7 @@ export class TaskRunner {
   #indexRetryMs({ id, name }: TaskRef): number {
     // A task that has timed out bars the other tasks of its command. They must get their turn before it bars
     // them again, even if the current bar is another task's.
-    const barredMs = /* mark: slow-task-yields */ this.#runs.barredMs(name, FIRING_CALLER);
+    const barredMs = this.#runs.barredMs(name, FIRING_CALLER);
     if (barredMs > 0) {
       this.#timedOutIds.add(id);
       return Math.ceil(barredMs) + 2 * DEFERRAL_MS;

@@ -93,7 +93,7 @@ export class UploadPolicy {
   mustUpload(newest: Manifest, requested: number): boolean {
     const { archivedLog, clock } = this.#deps;
     const last = this.#lastUpload;
-    if (last === null || /* mark: skip-needs-log */ this.#isLogBehind()) return true;
+    if (last === null || this.#isLogBehind()) return true;
     const isDue = (index: number): boolean =>
       last.manifest.anchor.index < index && index <= newest.anchor.index;
     return (
@@ -138,8 +138,7 @@ export class UploadPolicy {
       )
       .catch(() => null);
     const hasChanged = versions === null || versions !== this.#versions;
-    if (/* mark: version-is-uploaded */ hasChanged)
-      this.#changeIndex = Math.max(this.#changeIndex, anchor.index);
+    if (hasChanged) this.#changeIndex = Math.max(this.#changeIndex, anchor.index);
     this.#versions = versions;
   }
 }

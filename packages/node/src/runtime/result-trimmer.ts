@@ -125,7 +125,7 @@ export class ResultTrimmer {
     for (const tier of TIERS) {
       for (let after: string | null = null; this.#bytesToDrop(tier.share) > 0; ) {
         const { runs, next } = machine.unneededResults(after);
-        const chosen = this.#chooseRuns(tier, /* mark: drop-order */ runs);
+        const chosen = this.#chooseRuns(tier, runs);
         if (chosen.length > 0) {
           // The state can grow during the drop, so the cursor stays on this page.
           await this.#dropResults(chosen);

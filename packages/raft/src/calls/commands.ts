@@ -353,7 +353,7 @@ export class Commands implements PendingCommands {
    */
   rejectedByLeader(request: Request, reason: string): boolean {
     if (request.state === 'done' || request.commands.length === 0) return false;
-    const outcome = /* mark: refused-outcome */ outcomeOf(request);
+    const outcome = outcomeOf(request);
     this.#giveUp(request, unreadableOnLeader(reason, outcome, commandIdOf(request)));
     return true;
   }

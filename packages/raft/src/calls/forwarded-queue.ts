@@ -205,7 +205,7 @@ export class ForwardedQueue {
   reject(batch: ForwardedBatch, cause: RefusalCause): void {
     this.refuse(batch, cause);
     const follows = ({ sender, from }: ForwardedBatch): boolean =>
-      /* mark: later-forwards */ sender === batch.sender && from === batch.from;
+      sender === batch.sender && from === batch.from;
     for (const later of this.#batches.filter(follows)) {
       this.#bytes -= later.bytes;
       this.refuse(later);

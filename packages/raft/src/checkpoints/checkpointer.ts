@@ -185,7 +185,7 @@ export class Checkpointer {
         this.#lastOwnManifest = manifest;
         // A store keeps its copy of a chunk that is put again, so this checkpoint inherits any damage that no
         // read has found yet.
-        if (this.pager !== null && /* mark: mended-is-verified */ this.#keptCheckpoints.hasDamaged)
+        if (this.pager !== null && this.#keptCheckpoints.hasDamaged)
           this.#verifyRepair(this.#lastOwnCheckpoint);
         this.#keptCheckpoints.computed(manifest);
         context.wake();
@@ -390,9 +390,7 @@ export class Checkpointer {
     }
     // Only a quarantine keeps reads from going back in time.
     const isPassed = !this.isQuarantined && agreed.at.index <= this.#deps.context.applied().index;
-    return /* mark: install-is-ahead */ isPassed
-      ? `this node has already applied entry ${agreed.at.index}`
-      : null;
+    return isPassed ? `this node has already applied entry ${agreed.at.index}` : null;
   }
 
   #warn(text: string): void {

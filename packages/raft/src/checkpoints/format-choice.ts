@@ -267,7 +267,7 @@ export class FormatChoice {
     const format = formatWithoutStep(options, last);
     if (isSettled(options, format) || !(options.isFormatExplicit || reports.hasPagedMember))
       return { format };
-    const members = /* mark: format-members */ membersOf(context.consensus.configuration).map(keyOf);
+    const members = membersOf(context.consensus.configuration).map(keyOf);
     const chosen = chooseFormat(options, last, new Map(members.map((key) => [key, reports.getCurrent(key)])));
     if (last !== null && chosen.waitsFor !== undefined && !this.#loggedWaits.has(chosen.waitsFor)) {
       this.#loggedWaits.add(chosen.waitsFor);

@@ -34,7 +34,7 @@ export interface LocalAttempt {
  * compaction can lag. A refused install can leave a checkpoint that is ahead of the log.
  */
 export function isContinuedByLog(log: LocalRepairDeps['driver'], { index, term }: Cursor): boolean {
-  return index <= log.commit && /* mark: repair-joins-log */ log.termAt(index) === term;
+  return index <= log.commit && log.termAt(index) === term;
 }
 
 /**

@@ -187,7 +187,7 @@ export class Pager {
   stored(captured: CapturedState, checkpoint: StoredCheckpoint): void {
     const { applier, paging, machine } = this.#deps;
     // During an install, the machine has already been told what it will change.
-    if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
+    if (this.damage !== null || applier.paused || applier.stopped) return;
     // A replay can pass a stored checkpoint while an earlier one is still being written. A database that went
     // back to the earlier one would lack writes.
     if (captured.at.index < this.#storedIndex) return;

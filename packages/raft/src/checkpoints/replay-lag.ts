@@ -144,7 +144,7 @@ export class ReplayLag {
     const isFarBehind = isOnline
       ? !hasOwnDatabase && applied < previous.anchorIndex
       : applied < anchor.at.index;
-    if (/* mark: lag-starts-fetch */ isFarBehind) this.#beginFetch(anchor, lag);
+    if (isFarBehind) this.#beginFetch(anchor, lag);
   }
 
   #beginFetch(anchor: Anchor, lag: number): void {
@@ -165,10 +165,7 @@ export class ReplayLag {
     const { driver, applier, context, skipsInLog } = this.#deps;
     const session = driver.syncSession;
     // A quarantine takes the session over for its repair.
-    if (
-      session?.sessionNumber !== fetch.sessionNumber ||
-      /* mark: repair-keeps-session */ this.#deps.isQuarantined()
-    ) {
+    if (session?.sessionNumber !== fetch.sessionNumber || this.#deps.isQuarantined()) {
       this.#endFetch(fetch);
       return;
     }

@@ -334,7 +334,7 @@ export class Applier {
     const goesOn = this.#applyEach(entries, read);
     if (read && this.#deps.mayApply !== undefined)
       this.#heldEntries = entries.slice(this.#lastApplied.index - before);
-    /* mark: batch-ends-before-yield */ this.#machine.finishBatch();
+    this.#machine.finishBatch();
     if (this.#stopped) return false;
     this.#deps.applied(this.#lastApplied);
     return goesOn;

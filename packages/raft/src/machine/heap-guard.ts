@@ -59,7 +59,7 @@ export class HeapGuard {
     this.#startBytes = this.#machine.overlayBytes;
     try {
       const results = apply();
-      if (/* mark: caught-heap-stop */ this.#fullError !== null) throw this.#fullError;
+      if (this.#fullError !== null) throw this.#fullError;
       return results;
     } catch (error) {
       throw this.#fullError === null ? error : this.#createFailure(this.#fullError);

@@ -66,7 +66,7 @@ export function installChecked(
   const { name } = machine.descriptor;
   const install = (): void => {
     machine.installSnapshot(snapshot);
-    if (root !== null) serviceOf(machine.inner)?.onInstalled(/* mark: installed-term */ root.anchor.term);
+    if (root !== null) serviceOf(machine.inner)?.onInstalled(root.anchor.term);
     // Only now, because a machine with a database records the view's root in `stored`.
     if (paged?.isOpened === false) snapshot.stored?.(paged.view);
     machine.checkReads();
@@ -85,7 +85,7 @@ export function installChecked(
   runMapDiagnostics(machine);
   const stored = root.sections.find((section) => section.name === StateSection.machine)?.items;
   const installed = countItems(machine, root.machine.version, logger);
-  if (/* mark: item-count */ installed === null || installed === stored) return;
+  if (installed === null || installed === stored) return;
   const text =
     `after installSnapshot, ${name} has ${installed} items, but the checkpoint at ${root.anchor.index} has ${stored}. Check that ` +
     'append keeps every item, and that installSnapshot replaces the whole state. A change of the items needs a new version of the machine';

@@ -170,9 +170,7 @@ export class ChunkReads {
     if (bytes.length !== length) return false;
     const { hasher } = this.#env;
     const crc = isForPeer ? hasher.crc32(bytes) : undefined;
-    const isGood =
-      (crc !== undefined && /* mark: serves-unchecked */ this.#index.hasCrc(name, crc)) ||
-      isNameOf(name, bytes, hasher);
+    const isGood = (crc !== undefined && this.#index.hasCrc(name, crc)) || isNameOf(name, bytes, hasher);
     if (isGood) this.#index.markVerified(name, crc);
     return isGood;
   }

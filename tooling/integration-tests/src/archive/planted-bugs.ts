@@ -106,28 +106,6 @@ export const BUGS: readonly Bug[] = [
       symptom: /did not return the data that was written/,
     },
   }),
-  ...bugsFor('packages/backup/test/checkpoint-archive.test.ts', /after an upload that stopped at any step/, {
-    'unfinished-upload-trusted': {
-      what: 'An upload skips the subtrees that an interrupted upload has only begun',
-      marks: { 'base-is-finished': 'last' },
-    },
-    'lost-pack-inherited': {
-      what: "An upload takes over the previous manifest's packs although one is lost",
-      marks: { 'base-has-its-packs': 'true' },
-      symptom: /notices and replaces a lost object/,
-    },
-  }),
-  ...bugsFor('packages/node/test/archive/archiver.test.ts', /the archived log has a gap/, {
-    'checkpoint-skipped-without-log': {
-      what: 'A checkpoint is skipped although the archived log does not lead to it',
-      marks: { 'skip-needs-log': 'false' },
-    },
-    'new-version-skipped': {
-      what: 'The first checkpoint of a new version is skipped',
-      marks: { 'version-is-uploaded': 'false' },
-      symptom: /another machine version/,
-    },
-  }),
   ...bugsFor(runRestoreSeed, /another history|a history mixes|restores to a state that no cluster had/, {
     'foreign-names-ignored': {
       what: 'A leader forgets the histories that its predecessors have recognized as foreign',
@@ -159,109 +137,6 @@ export const BUGS: readonly Bug[] = [
       seed: 2,
       marks: { 'generation-is-shared': 'listed?.checkpoints.length' },
       symptom: /is lost/,
-    },
-  }),
-  ...bugsFor('packages/backup/test/archived-log.rest.test.ts', /leaves a path of the original alone/, {
-    'stray-path-joined': {
-      what: 'A short path joins a history, although only another history has its checkpoint',
-      marks: { 'other-owners': '[]' },
-    },
-    'ambiguous-path-deleted': {
-      what: 'Retention deletes a path that continues a shared checkpoint, although a copy may have written it',
-      file: 'packages/backup/src/legacy/own-history.ts',
-      find: 'newest !== undefined && newest.index <= this.sharedIndex',
-      replace: 'false',
-      symptom: /keeps a copy's log after a shared checkpoint/,
-    },
-    'cold-segment-ignored': {
-      what: 'The log counts as restorable although a segment before a skipped checkpoint is in cold storage',
-      marks: { 'cold-breaks-log': '0' },
-      symptom: /reports a gap if a compacted segment is cold/,
-    },
-    'copy-fills-gap': {
-      what: "A copy's log fills a gap of the original, although its term is higher than that of the next checkpoint",
-      marks: { 'terms-across-gaps': 'false' },
-      symptom: /does not fill a gap of the original, although it fits/,
-    },
-    'log-not-consulted': {
-      what: 'A leader does not compare the archive with its own log',
-      marks: { 'own-entries': '[]' },
-      symptom: /only the copy's own log shows the fork/,
-    },
-    'shared-checkpoint-disowned': {
-      what: 'A leader names a shared checkpoint as foreign, because its manifest is still on its way',
-      marks: { 'recorded-past': '[]' },
-      symptom: /records a shared checkpoint long before its manifest/,
-    },
-    'leader-sides-with-copy': {
-      what: "A leader adopts a copy's record, because it ends at a shared checkpoint",
-      marks: { 'leader-doubts-record': '[]' },
-      symptom: /does not side with a copy/,
-    },
-    'reader-sides-with-copy': {
-      what: "A reader joins a copy's checkpoints to the original, because the copy has recorded a shared one",
-      marks: { 'reader-doubts-record': '[]' },
-      symptom: /does not side with a copy/,
-    },
-    'late-manifest-undated': {
-      what: 'A record forgets a checkpoint whose manifest is still on its way',
-      marks: { 'late-manifest': 'false' },
-      symptom: /whose manifest arrives after the next leader/,
-    },
-    'stale-clock-hides-time': {
-      what: 'A restore to a time ends where a stale clock was corrected, and has the later writes',
-      marks: { 'is-correction': 'false', 'time-is-certain': 'true' },
-      symptom: /and not the correction that jumped over it/,
-    },
-    'times-not-compared': {
-      what: 'Two histories count as one although group time falls from one to the other',
-      marks: { 'times-conflict': 'false', 'differing-segments': '[]' },
-      symptom: /if the first entries of two segments differ/,
-    },
-    'fork-inside-segments': {
-      what: 'Two logs count as one history if the ends of their segments fit together',
-      marks: { 'first-entries': '[]', 'differing-segments': '[]' },
-      symptom: /if the logs diverge inside a segment/,
-    },
-    'step-in-gap-ignored': {
-      what: 'A restore by time ignores that the clock was set back in a gap of the archived log',
-      marks: { 'repeats-in-gap': 'false' },
-      symptom: /may have shown it again in a gap of the log/,
-    },
-    'step-before-archive-ignored': {
-      what: 'A restore by time ignores that the clock was set back before the archive begins',
-      marks: { 'begins-stale': 'false' },
-      symptom: /the archive begins with a stale clock/,
-    },
-    'time-before-jump-ignored': {
-      what: 'A restore by time ignores that the clock ran on between the last entry and a jump',
-      marks: { 'precedes-jump': 'false' },
-      symptom: /shown it again just before a jump/,
-    },
-    'second-correction-ignored': {
-      what: 'A restore by time trusts a clock between the two steps of its correction',
-      marks: { 'second-step': 'undefined' },
-      symptom: /before the second step of a correction/,
-    },
-    'drop-loses-outcome': {
-      what: 'The log that a drop in size keeps names no checkpoint of its own history',
-      marks: { 'drop-outcome': 'undefined' },
-      symptom: /if a drop in size keeps them/,
-    },
-    'fork-evidence-deleted': {
-      what: 'A failed deletion leaves a path from a shared checkpoint that fits both histories',
-      marks: { 'kept-fork': '[]' },
-      symptom: /if the store refuses to delete them/,
-    },
-    'common-past-proves-lineage': {
-      what: 'A record that shares only the common past with two histories joins the wrong one',
-      marks: { 'common-end': '0' },
-      symptom: /whose record shares only the common past/,
-    },
-    'log-starts-late': {
-      what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
-      marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
-      symptom: /the last day begins between two checkpoints/,
     },
   }),
   ...bugsFor(runRestoreSeed, /cannot be restored|restores to a state that no cluster had/, {
@@ -308,12 +183,6 @@ export const BUGS: readonly Bug[] = [
       seed: 21,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
-    },
-  }),
-  ...bugsFor('packages/backup/test/retention.rest.test.ts', /a later manifest arrives without its packs/, {
-    'late-manifest-kept': {
-      what: 'A manifest without packs is kept as the last checkpoint of its day',
-      marks: { 'has-packs': 'true' },
     },
   }),
   ...bugsFor(runRestoreSeed, /a point of the last day is lost/, {

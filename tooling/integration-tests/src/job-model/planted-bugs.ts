@@ -261,12 +261,6 @@ export const BUGS: readonly Bug[] = [
       marks: { 'strict-put': '() => NO' },
     },
   }),
-  ...bugsFor('packages/node/test/runtime/result-trimmer.test.ts', /oldest results first/, {
-    'drops-newest-results': {
-      what: 'The newest results are dropped first',
-      marks: { 'drop-order': 'runs.toReversed()' },
-    },
-  }),
   ...bugsFor(runBatchSeed, /deadlines-hold:/, {
     'late-job-starts': {
       what: 'A take ignores the deadline',

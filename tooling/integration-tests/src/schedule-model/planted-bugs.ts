@@ -91,20 +91,4 @@ export const BUGS: readonly Bug[] = [
       marks: { 'sweeps-corrections': 'false' },
     },
   }),
-  ...bugsFor('packages/collections/test/jobs/schedule/change-chains.test.ts', /a change causes only runs/, {
-    'interval-runs-before-start': {
-      what: 'An inherited start is no lower bound',
-      marks: { 'inherited-start': '0' },
-    },
-    'unplanned-start-is-lost': {
-      what: 'A second change loses a start that the leader has not planned',
-      marks: { 'start-spec': 'undefined' },
-    },
-  }),
-  ...bugsFor('packages/keyspace/test/types/schedules.test.ts', /template has outgrown/, {
-    'batch-exceeds-reserve': {
-      what: 'A batch copies more than it has reserved',
-      marks: { 'copies-too-much': '0' },
-    },
-  }),
 ];

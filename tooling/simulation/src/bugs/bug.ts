@@ -34,12 +34,9 @@ export type SeededRun = (seed: number) => Promise<readonly string[]> | Promise<v
  */
 export type Bug = (TextMutation | PointMutation) & {
   readonly what: string;
-  /** The finder is a seeded run, or the path of a test file relative to the repository root. */
-  readonly run: SeededRun | string;
-  /**
-   * A problem of the seeded run must match this pattern. In a test file, the pattern selects the tests by
-   * name, and one of them must fail.
-   */
+  /** The finder is the seeded run that must show the bug. */
+  readonly run: SeededRun;
+  /** A problem of the run must match this pattern. */
   readonly symptom: RegExp;
   /** The search starts at this seed, which found the bug last. Default: 1. */
   readonly seed?: number;
@@ -56,6 +53,6 @@ type BugRow<B = Bug> = B extends Bug
  * Returns the bugs that one finder must find, from a table by id. Bugs with the same `run` and seed share
  * their control run.
  */
-export function bugsFor(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
+export function bugsFor(run: SeededRun, symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
   return Object.entries(rows).map(([id, row]) => ({ id, run, symptom, ...row }));
 }

@@ -11,7 +11,7 @@ import type { SearchRequest, SeedProblem } from './search.ts';
 
 const { listFile, id, isPlanted, first, count } = JSON.parse(process.argv[2] ?? '') as SearchRequest;
 const bug = (await loadList(listFile)).find((each) => each.id === id);
-if (typeof bug?.run !== 'function') throw new Error(`${listFile} has no bug ${id} with a seeded run`);
+if (bug === undefined) throw new Error(`${listFile} has no bug ${id}`);
 
 process.on('disconnect', () => process.exit(1));
 enableCompileCache();

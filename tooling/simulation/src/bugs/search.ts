@@ -2,21 +2,12 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { packageOf } from '../mutation/by-tests.ts';
-import { type TestFailure, TestRunner } from '../mutation/test-runner.ts';
-import type { Bug } from './bug.ts';
+import type { SeededRun } from './bug.ts';
 import type { ListedBug } from './catalogue.ts';
-import { sourcesForSearch } from './plant.ts';
 
 const DEFAULT_MAX_SEEDS = 40;
 /** A search that takes this long is in an endless loop, even on a busy machine. */
 const SEARCH_TIMEOUT_MS = 3_000_000;
-/** A test may have moved to the thorough run, whose fresh seeds are fixed here. */
-const TEST_ENVIRONMENT = { SMALTI_THOROUGH: '1', SMALTI_SEED: '1' };
-/**
- * A busy machine can cause this failure, so it is no symptom. The product's own timeouts have other messages.
- */
-const VITEST_TIMEOUT_PATTERN = /(Test|Hook) timed out in \d+ms/;
 
 /** The job of `search-process.ts`. */
 export interface SearchRequest {
@@ -45,28 +36,19 @@ export interface Verdict {
  * run without it.
  */
 export class BugSearch {
-  /** The problem of each control run, or null if it passed, by finder and by seed or test name. */
-  readonly #controlRuns = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();
-  /** These test processes are idle, by package. Reusing one saves most of the time of a bug. */
-  readonly #idleRunners = new Map<string, TestRunner>();
+  /** The problems of each control run, by finder and by seed. */
+  readonly #controlRuns = new Map<SeededRun, Map<number, Promise<readonly SeedProblem[]>>>();
 
   /** @param first replaces the recorded seed as the start of the search. */
   async find(bug: ListedBug, first?: number): Promise<Verdict> {
     try {
-      return await (typeof bug.run === 'string'
-        ? this.#findByTest(bug, bug.run)
-        : this.#findBySeeds(bug, first));
+      return await this.#search(bug, first);
     } catch (error) {
       return notFound((error as Error).message);
     }
   }
 
-  /** Ends the test processes. Call it when no search is running. */
-  end(): void {
-    for (const runner of this.#idleRunners.values()) runner.end();
-  }
-
-  async #findBySeeds(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
+  async #search(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
     const { listFile, id, maxSeeds = DEFAULT_MAX_SEEDS } = bug;
     const problems = await runSeeds({ listFile, id, isPlanted: true, first, count: maxSeeds });
     const found = problems.find(({ isSymptom }) => isSymptom);
@@ -76,50 +58,18 @@ export class BugSearch {
     }
     const { seed } = found;
     throwOnStaleName(found.text);
-    const problem = await this.#runControl(bug, seed, async () => {
-      const [unplanted] = await runSeeds({ listFile, id, isPlanted: false, first: seed, count: 1 });
-      return unplanted?.text ?? null;
-    });
-    if (problem !== null) return notFound(`seed ${seed} fails without the bug: ${firstLine(problem)}`);
+    const [problem] = await this.#runControl(bug, seed);
+    if (problem !== undefined)
+      return notFound(`seed ${seed} fails without the bug: ${firstLine(problem.text)}`);
     const advice = seed === (bug.seed ?? 1) ? [] : [`record \`seed: ${seed}\` for this bug`];
     return { isFound: true, lines: [`found by seed ${seed}: ${firstLine(found.text)}`, ...advice] };
   }
 
-  async #findByTest(bug: ListedBug, test: string): Promise<Verdict> {
-    const folder = packageOf(test);
-    const runner = this.#idleRunners.get(folder) ?? new TestRunner(folder, null, TEST_ENVIRONMENT);
-    this.#idleRunners.delete(folder);
-    const names = bug.symptom.source;
-    const run = async (sources: Readonly<Record<string, string>>): Promise<TestFailure | null> => {
-      const tests = [{ test, limitMs: SEARCH_TIMEOUT_MS }];
-      const { failure, passedCount } = await runner.run({ tests, sources, names });
-      if (failure === null && passedCount === 0) throw new Error(`no test of ${test} matches ${bug.symptom}`);
-      return failure;
-    };
-    try {
-      const failure = await run(Object.fromEntries(sourcesForSearch(bug)));
-      if (failure === null) return notFound(`the tests of ${test} that match ${bug.symptom} pass`);
-      if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
-      if (VITEST_TIMEOUT_PATTERN.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);
-      throwOnStaleName(failure.how);
-      const problem = await this.#runControl(bug, names, async () => (await run({}))?.how ?? null);
-      if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
-      return { isFound: true, lines: [`found by ${test}: ${failure.how}`] };
-    } finally {
-      if (this.#idleRunners.has(folder)) runner.end();
-      else this.#idleRunners.set(folder, runner);
-    }
-  }
-
   /** Starts a control run, unless an identical one was started for another bug. */
-  #runControl(
-    { run }: Bug,
-    key: number | string,
-    start: () => Promise<string | null>,
-  ): Promise<string | null> {
-    const controls = this.#controlRuns.get(run) ?? new Map<number | string, Promise<string | null>>();
-    const control = controls.get(key) ?? start();
-    this.#controlRuns.set(run, controls.set(key, control));
+  #runControl({ run, listFile, id }: ListedBug, seed: number): Promise<readonly SeedProblem[]> {
+    const controls = this.#controlRuns.get(run) ?? new Map<number, Promise<readonly SeedProblem[]>>();
+    const control = controls.get(seed) ?? runSeeds({ listFile, id, isPlanted: false, first: seed, count: 1 });
+    this.#controlRuns.set(run, controls.set(seed, control));
     return control;
   }
 }

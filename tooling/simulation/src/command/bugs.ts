@@ -12,7 +12,7 @@ const CONCURRENT_BUGS = 2;
 
 const USAGE = `sim:bugs [LIST | ID | LIST/ID]...: plants each selected bug, or all, and runs its finder with and without the bug.
 
-  --list         list the bugs and their finders
+  --list         list the bugs and their seeds
   --first N      search from seed N, instead of from the recorded seed
   --apply        write one bug into its source files, which must have no uncommitted changes
 
@@ -26,7 +26,7 @@ export function bugsCommand(bugs: readonly ListedBug[]): Command {
     async ({ selected, list, apply, first }, print) => {
       if (apply) return selected.every((bug) => writeToSources(bug, print)) ? 0 : 1;
       if (!list) return await findAll(selected, first, print);
-      for (const bug of selected) print(`${bug.name}  ${bug.what} (${formatFinder(bug)})`);
+      for (const { name, what, seed = 1 } of selected) print(`${name}  ${what} (seed ${seed})`);
       return 0;
     },
   );
@@ -45,7 +45,6 @@ async function findAll(bugs: readonly ListedBug[], first: number | undefined, pr
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_BUGS }, work));
-  search.end();
   for (const { name, what } of missed) print(`not found: ${name} (${what})`);
   print(`${bugs.length - missed.length} of ${bugs.length} planted bugs were found`);
   return missed.length === 0 ? 0 : 1;
@@ -66,10 +65,6 @@ function writeToSources(bug: ListedBug, print: Print): boolean {
     print(`cannot apply ${bug.name}: ${(error as Error).message}`);
     return false;
   }
-}
-
-function formatFinder({ run, seed = 1 }: ListedBug): string {
-  return typeof run === 'string' ? run : `seed ${seed}`;
 }
 
 /** @throws Error that names the invalid argument. */

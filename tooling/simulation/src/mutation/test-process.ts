@@ -73,27 +73,26 @@ function invalidate(file: string): void {
   vitest.invalidateFile(join(ROOT, file.replace('/src/', '/dist/').replace(/\.ts$/, '.js')));
 }
 
-async function run({ tests: files, sources, names = '' }: TestRequest): Promise<void> {
+async function run({ tests: files, sources }: TestRequest): Promise<void> {
   const before = replacedSources;
   replacedSources = sources;
   for (const file of new Set([...Object.keys(before), ...Object.keys(sources)]))
     if (before[file] !== sources[file]) invalidate(file);
-  vitest.setGlobalTestNamePattern(names);
   const began = performance.now();
   const worked = process.cpuUsage();
   let timer: NodeJS.Timeout | undefined;
-  const end = (failure: TestFailure | null, passedCount = 0): void => {
+  const end = (failure: TestFailure | null): void => {
     clearTimeout(timer);
     const { user, system } = process.cpuUsage(worked);
     const workMs = Math.round((user + system) / 1_000);
-    const answer: TestResult = { ms: Math.round(performance.now() - began), workMs, failure, passedCount };
+    const answer: TestResult = { ms: Math.round(performance.now() - began), workMs, failure };
     process.send?.(answer);
   };
   let current = '';
   const watch = ({ test, limitMs }: TestFile): void => {
     current = test;
     clearTimeout(timer);
-    timer = setTimeout(() => end({ test, how: 'it does not end', hangs: true, isInTest: false }), limitMs);
+    timer = setTimeout(() => end({ test, how: 'it does not end', hangs: true }), limitMs);
   };
   onBegin = (test) => files.filter((file) => file.test === test).forEach(watch);
   files.slice(0, 1).forEach(watch);
@@ -101,18 +100,16 @@ async function run({ tests: files, sources, names = '' }: TestRequest): Promise<
     tests.filter(({ moduleId }) => relative(ROOT, moduleId) === test),
   );
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications);
-  let passedCount = 0;
   // Stop at the first failed file, because the files after it may still hold the results of an earlier run.
   for (const { test } of files) {
     const module = testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test);
-    const inTest = describeFailedTest(module);
-    const how = inTest ?? (module === undefined ? 'no such test' : messageOf(module.errors()[0]));
-    if (how !== null) return end({ test, how, hangs: how.includes('timed out'), isInTest: inTest !== null });
-    passedCount += [...(module?.children.allTests('passed') ?? [])].length;
+    const how =
+      describeFailedTest(module) ?? (module === undefined ? 'no such test' : messageOf(module.errors()[0]));
+    if (how !== null) return end({ test, how, hangs: how.includes('timed out') });
   }
   const how = messageOf(unhandledErrors[0]);
-  if (how === null) end(null, passedCount);
-  else end({ test: current, how, hangs: false, isInTest: false });
+  if (how === null) end(null);
+  else end({ test: current, how, hangs: false });
 }
 
 function describeFailedTest(module: TestModule | undefined): string | null {

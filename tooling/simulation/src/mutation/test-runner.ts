@@ -14,8 +14,6 @@ export interface TestRequest {
   readonly tests: readonly TestFile[];
   /** Replacement sources by file path. */
   readonly sources: Readonly<Record<string, string>>;
-  /** Only the tests whose names match this regular expression run. Default: all. */
-  readonly names?: string;
 }
 
 export interface TestResult {
@@ -24,8 +22,6 @@ export interface TestResult {
   /** CPU time, which does not depend on the machine's load. */
   readonly workMs: number;
   readonly failure: TestFailure | null;
-  /** The number of tests that passed. It is 0 after a failure. */
-  readonly passedCount: number;
 }
 
 export interface TestFailure {
@@ -35,29 +31,22 @@ export interface TestFailure {
   readonly how: string;
   /** True if the file timed out. */
   readonly hangs: boolean;
-  /**
-   * True if a test failed; false if the file did not load or end, or an error was thrown outside its tests.
-   */
-  readonly isInTest: boolean;
 }
 
 /** Runs a package's tests in a child process, which is killed if a test hangs. */
 export class TestRunner {
   readonly #folder: string;
   readonly #coveragePath: string | null;
-  readonly #env: NodeJS.ProcessEnv;
   #child: ChildProcess | null = null;
   #tests: readonly string[] = [];
 
   /**
    * @param folder the package's folder.
    * @param entered the output file for each test file's coverage, or null to record none.
-   * @param env additional environment variables.
    */
-  constructor(folder: string, entered: string | null = null, env: NodeJS.ProcessEnv = {}) {
+  constructor(folder: string, entered: string | null = null) {
     this.#folder = folder;
     this.#coveragePath = entered;
-    this.#env = { ...process.env, ...env };
   }
 
   /** Lists the package's test files. */
@@ -87,7 +76,6 @@ export class TestRunner {
       [this.#folder, ...(this.#coveragePath === null ? [] : [this.#coveragePath])],
       {
         detached: true,
-        env: this.#env,
         execArgv: ['--no-warnings'],
         stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       },

@@ -3,13 +3,6 @@ import { bugsFor } from '../../src/bugs/bug.ts';
 const MAJORITY = { file: 'packages/raft/src/engine/state/quorum.ts', find: 'Math.floor(count / 2) + 1;' };
 const HALF = { ...MAJORITY, replace: 'Math.ceil(count / 2);' };
 const UNLOADABLE = { ...MAJORITY, replace: "0;\n}\n{\n  throw new Error('not loadable');" };
-const SLOW = {
-  ...MAJORITY,
-  replace: `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5) && ${MAJORITY.find}
-}
-{
-  vi.setConfig({ testTimeout: 1 });`,
-};
 
 /** The seed is the number of voters, of which only one agrees. Seed 3 always has a problem. */
 async function oneVote(seed: number) {
@@ -21,21 +14,12 @@ async function oneVote(seed: number) {
 }
 
 /** This list has one bug for each verdict of `sim:bugs`. */
-export const BUGS = [
-  ...bugsFor(oneVote, /minority/, {
-    'stale-seed': { what: 'Half of the voters are a quorum', ...HALF },
-    harmless: { what: 'Nothing changes', ...MAJORITY, replace: MAJORITY.find, maxSeeds: 3 },
-    'other-symptom': { what: 'The problem is another one', ...HALF, symptom: /majority/, maxSeeds: 2 },
-    'failing-control': { what: 'The seed always fails', ...HALF, symptom: /broken/, seed: 3 },
-    'load-error': { what: 'The module throws as it loads', ...UNLOADABLE, symptom: /./ },
-    'renamed-variable': { what: 'The change is outdated', ...MAJORITY, replace: 'voters / 2;', symptom: /./ },
-    'renamed-method': { what: 'The change is outdated', ...MAJORITY, replace: 'count.half();', symptom: /./ },
-  }),
-  ...bugsFor('packages/raft/test/engine/state/quorum.test.ts', /./, {
-    'failed-test': { what: 'Half of the voters are a quorum', ...HALF },
-    'unloadable-test': { what: 'The module throws as it loads', ...UNLOADABLE },
-    'other-test': { what: 'The symptom selects no test', ...HALF, symptom: /no such test/ },
-    'passing-test': { what: 'Nothing changes', ...MAJORITY, replace: MAJORITY.find, symptom: /H5/ },
-    'slow-test': { what: 'The test times out', ...SLOW, symptom: /H5/ },
-  }),
-];
+export const BUGS = bugsFor(oneVote, /minority/, {
+  'stale-seed': { what: 'Half of the voters are a quorum', ...HALF },
+  harmless: { what: 'Nothing changes', ...MAJORITY, replace: MAJORITY.find, maxSeeds: 3 },
+  'other-symptom': { what: 'The problem is another one', ...HALF, symptom: /majority/, maxSeeds: 2 },
+  'failing-control': { what: 'The seed always fails', ...HALF, symptom: /broken/, seed: 3 },
+  'load-error': { what: 'The module throws as it loads', ...UNLOADABLE, symptom: /./ },
+  'renamed-variable': { what: 'The change is outdated', ...MAJORITY, replace: 'voters / 2;', symptom: /./ },
+  'renamed-method': { what: 'The change is outdated', ...MAJORITY, replace: 'count.half();', symptom: /./ },
+});

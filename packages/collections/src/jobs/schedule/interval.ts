@@ -86,7 +86,7 @@ export class IntervalCalendar implements Occurrences {
     // ahead of the clocks that chose it. The two look alike beside an overdue run, so a named start that
     // wrong clocks have passed then counts as begun.
     if (at === start || (at < start && now + setBackMs < start))
-      return new IntervalCalendar(this.#spec, start, /* mark: inherited-start */ start);
+      return new IntervalCalendar(this.#spec, start, start);
     // The interval has begun, so a start in the future means that the clocks were set back. That must not
     // stall the schedule.
     const intervalsAhead = start - now > MAX_START_SKEW_MS ? Math.ceil((start - now) / everyMs) : 0;

@@ -137,7 +137,7 @@ export function planStored(
   const timing = parseTiming(where, record.spec);
   const { next, createdAt, changedAt, resumedAt = 0 } = record;
   const correction = correctionOf(record, leadMs, time);
-  const replaced = firstOccurrenceOf(/* mark: start-spec */ record.startSpec);
+  const replaced = firstOccurrenceOf(record.startSpec);
   const calendar = timing.calendar.continuing(
     replaced === undefined ? next : replaced,
     (next === null && replaced === undefined ? createdAt : (changedAt ?? time)) - leadMs,

@@ -168,7 +168,7 @@ export class Steps {
     const lease = this.#lease;
     lease.signal.throwIfAborted();
     // A nested step is part of a step that has started. Refusing it would repeat the enclosing effect.
-    const isAwaited = /* mark: nested-step */ isNested && this.#settledWaitCount > 0 && !lease.isCompleted;
+    const isAwaited = isNested && this.#settledWaitCount > 0 && !lease.isCompleted;
     if (!isAwaited || lease.isLost) lease.checkActive();
     if (this.#recordedCount + this.#running.size >= MAX_STEPS)
       throw new UnrecoverableError(
@@ -178,10 +178,10 @@ export class Steps {
     try {
       checkFeature(lease.at, 'step');
     } catch (error) {
-      noteStepError(/* mark: step-lacks-version */ error);
+      noteStepError(error);
       throw error;
     }
-    if (/* mark: turns-away */ lease.slots?.isCongested) {
+    if (lease.slots?.isCongested) {
       const text = `${where} is given back before its first step, because the group is out of memory for the steps of other jobs; it will run again`;
       throw lease.turnAway(new SmaltiError('OUT_OF_MEMORY', text, { outcome: 'not-applied' }));
     }
@@ -226,7 +226,7 @@ export class Steps {
       );
     });
     step.resultBytes = result.length;
-    const previous = /* mark: previous-record */ this.#lastRecordWrite;
+    const previous = this.#lastRecordWrite;
     const sent = previous.then(() => this.#sendRecord(step, result));
     const resume = (): void => void lease.slots?.resume(lease)?.then(() => this.#changed.notify());
     this.#lastRecordWrite = sent.then(resume, resume);

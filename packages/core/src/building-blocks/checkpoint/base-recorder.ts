@@ -36,7 +36,7 @@ export class BaseRecorder {
   /** Adds the section's next leaf. */
   addLeaf({ name, items, bytes, last, lastKey }: WalkedLeaf): void {
     // A leaf that is not known to be sealed may have ended because the next item did not fit.
-    let lookahead = last?.isSealed === true ? 0 : /* mark: loaded-lookahead */ 1;
+    let lookahead = last?.isSealed === true ? 0 : 1;
     if (this.#builder.items + items === this.#section.items) lookahead = Number.POSITIVE_INFINITY;
     const crc = this.#hasher.crc32(lastKey);
     this.#builder.graft({ name, items, bytes, last, level: 0, crc, lookahead, outline: null });
@@ -62,7 +62,7 @@ export class BaseRecorder {
     const { top } = this.#builder;
     if (top === null || top.name !== section.top || this.#spannedItems !== section.items) return null;
     return {
-      encoding: describeEncoding(format, /* mark: loaded-version */ machine.version),
+      encoding: describeEncoding(format, machine.version),
       format,
       sections: new Map([[section.name, { top: /* mark: loaded-tree */ top, positions: this.#positions }]]),
     };

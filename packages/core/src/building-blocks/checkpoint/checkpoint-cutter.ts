@@ -269,8 +269,8 @@ export class CheckpointCutter {
     const from = yield* this.#findRank(keys.from, stored, source);
     const to = keys.to === null ? Number.POSITIVE_INFINITY : yield* this.#findRank(keys.to, stored, source);
     return runs.flatMap((run) => {
-      const shift = stored === null ? /* mark: clip-shift */ run.shift : 0;
-      return /* mark: clip-runs */ clipRun(run, from - shift, to - shift);
+      const shift = stored === null ? run.shift : 0;
+      return clipRun(run, from - shift, to - shift);
     });
   }
 

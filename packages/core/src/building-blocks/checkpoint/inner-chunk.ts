@@ -209,7 +209,7 @@ export class InnerChunk {
     if (tag === NO_KEY_TAG) return null;
     const from = reader.offset + CRC_BYTES;
     const length = keyLengthOf(tag);
-    const isTruncated = /* mark: truncated-key */ hasFlag(tag, TRUNCATED_FLAG);
+    const isTruncated = hasFlag(tag, TRUNCATED_FLAG);
     const keyEnd = isTruncated ? Math.min(length, key.length) : key.length;
     const order = compareRanges(this.encoded, from, from + length, key, 0, keyEnd);
     return isTruncated && order === 0 ? null : order;

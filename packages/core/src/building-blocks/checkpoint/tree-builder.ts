@@ -194,7 +194,7 @@ export class TreeBuilder {
   #closeIfFull(level: number, bytes: number): OpenNode | undefined {
     const open = this.#openNodes[level];
     if (open === undefined || open.writer.length + bytes <= this.#format.maxBytes) return open;
-    this.#closeNode(level, open, /* mark: overflow-is-unsealed */ false);
+    this.#closeNode(level, open, false);
     return undefined;
   }
 
@@ -254,7 +254,7 @@ export class TreeBuilder {
   #describeLastKey({ child, lastKey, crc }: OpenNode, isAtBoundary: boolean): LastKey | undefined {
     if (lastKey === null) {
       const last = child?.last;
-      return last && { ...last, isSealed: isAtBoundary && /* mark: sealed-last-child */ last.isSealed };
+      return last && { ...last, isSealed: isAtBoundary && last.isSealed };
     }
     const maxBytes = maxInnerKeyBytes(this.#format);
     const isTruncated = lastKey.length > maxBytes;
@@ -281,7 +281,7 @@ export class TreeBuilder {
     if (noBoundaryBelow === undefined) parent.outline?.add(child);
     else parent.outline = null;
     const size = writer.length;
-    const provenBytes = /* mark: proof-is-for-unkeyed */ isKeyed ? 0 : (noBoundaryBelow ?? 0);
+    const provenBytes = isKeyed ? 0 : (noBoundaryBelow ?? 0);
     if (size < Math.max(sizes.minBytes, provenBytes)) return;
     if (isBoundaryAfter(boundaryHash(child.crc, level), size - sizeBefore, size, sizes))
       this.#closeNode(level, parent, true);

@@ -20,7 +20,7 @@ export const LOSSLESS: unique symbol = Symbol.for('smalti.snapshot.lossless');
 /** Returns true if the state machine's snapshot makes the promise of {@link LOSSLESS}. */
 export function isLossless(snapshot: Snapshot): boolean {
   const inner = snapshot instanceof CheckedSnapshot ? snapshot.inner : snapshot;
-  return /* mark: lossless-only */ Reflect.get(inner, LOSSLESS) === inner;
+  return Reflect.get(inner, LOSSLESS) === inner;
 }
 
 /** Where a snapshot comes from. */

@@ -82,7 +82,7 @@ class StoredOutline extends Outline {
    */
   override children(): readonly Subtree[] {
     const { children, starts, isKeyed } = (this.#tree.node(this.#ref) as InnerNode).inner;
-    const { minBytes, targetBytes } = sizesOf(this.#tree.format, /* mark: proof-sizes */ false);
+    const { minBytes, targetBytes } = sizesOf(this.#tree.format, false);
     let size = INNER_HEADER_BYTES;
     return children.map((child, i) => {
       const start = this.#firstRank + (starts[i] as number);
@@ -103,10 +103,7 @@ function lookaheadOf(tree: StoredTree, ref: NodeRef, start: number): number {
   if (tree.levelOf(ref) === 0) return /* mark: leaf-lookahead */ 1;
   const { encoded, isKeyed, lastChild, level } = (tree.node(ref) as InnerNode).inner;
   // Any child would have fitted, so the node ended at a content-defined boundary.
-  if (
-    encoded.length + /* mark: inner-lookahead */ maxChildBytes(tree.format, isKeyed) <=
-    tree.format.maxBytes
-  )
+  if (encoded.length + maxChildBytes(tree.format, isKeyed) <= tree.format.maxBytes)
     return lookaheadOf(tree, lastChild, end - lastChild.items);
   const next = tree.nodeAt(end, level - 1).ref;
   return next.items + lookaheadOf(tree, next, end);

@@ -307,7 +307,7 @@ const fireschedules = defineCommand({
         return null;
       const queue = new StoredQueue(system, name);
       bytesLeft -= queue.part('templates').text(id)?.length ?? 0;
-      if (/* mark: copies-too-much */ bytesLeft < 0) return null;
+      if (bytesLeft < 0) return null;
       const run = runOccurrence(system, queue, id, found, each, now, Math.max(1, replacementsLeft));
       replacementsLeft -= run.fired.overlapped;
       storeRecord(system, queue, id, { ...run.record, next, leadMs });

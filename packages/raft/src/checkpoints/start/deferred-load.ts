@@ -69,7 +69,7 @@ export class DeferredLoad {
 
   /** Called when a session begins to fetch a checkpoint. Returns false if it may not be loaded early. */
   yieldToFetch(): boolean {
-    if (/* mark: first-fetch-only */ this.#droppedFor === null) this.#drop();
+    if (this.#droppedFor === null) this.#drop();
     return this.#attempt === null && this.#droppedFor === this.#sessionNumber();
   }
 
@@ -83,7 +83,7 @@ export class DeferredLoad {
         this.#onClosed = () => this.#deps.scheduler.endOfTurn(() => done(null, undefined));
       });
     this.#wasDroppedForInstall = true;
-    /* mark: install-drops-load */ this.#drop();
+    this.#drop();
   }
 
   close(): void {
@@ -157,9 +157,7 @@ export class DeferredLoad {
     if (state.type === 'needs-state') return state;
     const from = state.type === 'log' ? (0 as Index) : state.loaded.anchor.at.index;
     try {
-      yield* call<void>((done) =>
-        /* mark: fallback-finds-skips */ findSkips(from, (error) => done(error, undefined)),
-      );
+      yield* call<void>((done) => findSkips(from, (error) => done(error, undefined)));
     } catch (error) {
       if (state.type === 'checkpoint') discardState(state.loaded);
       throw error;

@@ -162,7 +162,7 @@ function* readIfDeferrable(
   const { log, store, machine, views, self } = deps;
   if (manifest === undefined || manifest.bytes < MIN_DEFERRED_BYTES || views !== undefined) return null;
   const anchor = anchorOf(manifest);
-  if (!hasOtherVoter(self, log) || !(/* mark: deferred-log-is-aligned */ isAligned(log, anchor))) return null;
+  if (!hasOtherVoter(self, log) || !isAligned(log, anchor)) return null;
   try {
     checkStoreSupports(store, manifest.format);
     const metadata = yield* readMetadata(createReader(deps, anchor), anchor, machine);

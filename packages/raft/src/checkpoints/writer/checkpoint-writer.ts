@@ -193,7 +193,7 @@ export class CheckpointWriter {
    */
   continueFrom(start: Omit<CheckpointStart, 'configuration'>): void {
     const chunker = start.takeBase?.() ?? null;
-    const period = /* mark: loaded-period */ Math.floor(start.root.time / this.#deps.fullEveryMs);
+    const period = Math.floor(start.root.time / this.#deps.fullEveryMs);
     this.#incrementalBase = chunker === null ? null : { at: start.anchor.at, chunker, period };
   }
 
@@ -274,7 +274,7 @@ export class CheckpointWriter {
     // An error in the snapshot's `stored` may have ended the job.
     if (job.isEnded) return;
     const captured = job.toCheck;
-    if (captured !== null && /* mark: check-before-vote */ pass.reusedBytes > 0) {
+    if (captured !== null && pass.reusedBytes > 0) {
       job.toCheck = null;
       const check = new CheckpointJob(this.#deps, captured);
       check.bytes = job.bytes;

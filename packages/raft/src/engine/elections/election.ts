@@ -200,7 +200,7 @@ export function handleVoteStored(core: Core): void {
   core.voteStoredAt = core.now;
   restartElectionTimer(core);
   if (core.role !== 'candidate') return;
-  const expiresAt = core.now + /* mark: ballot-lifetime */ ballotLifetimeMs(core.options);
+  const expiresAt = core.now + ballotLifetimeMs(core.options);
   core.ballot = { votes: ownVote(core), expiresAt };
   countVotes(core, core.ballot.votes);
 }

@@ -39,8 +39,8 @@ export function detectPause(core: Core): void {
  */
 export function quorumDeadline({ resumedAt, options }: Core, contactAt: number): number {
   return Math.min(
-    Math.max(contactAt, /* mark: grace-start */ resumedAt) + options.electionMinMs,
-    contactAt + /* mark: grace-limit */ maxQuorumSilenceMs(options),
+    Math.max(contactAt, resumedAt) + options.electionMinMs,
+    contactAt + maxQuorumSilenceMs(options),
   );
 }
 

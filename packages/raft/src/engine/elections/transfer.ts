@@ -131,7 +131,7 @@ export function mayTakeOver(core: Core, from: MemberKey): boolean {
     core.leader === from &&
     core.session?.lacksEntries !== true &&
     !core.declinesLeadership &&
-    !(/* mark: suspended-declines-transfer */ core.suspended) &&
+    !core.suspended &&
     canBeSuccessor(core, core.options.self, from) &&
     !core.disk.full &&
     isSelfVoter(core)

@@ -97,10 +97,9 @@ function appendNewEntries(core: Core, { prev, entries }: Pick<Append, 'prev' | '
   const { log } = core;
   for (const [i, entry] of entries.entries()) {
     if (entry.index <= log.base.index) continue;
-    if (entry.index <= log.last.index && /* mark: held-term */ log.termAt(entry.index) === entry.term)
-      continue;
+    if (entry.index <= log.last.index && log.termAt(entry.index) === entry.term) continue;
     const before = i === 0 ? prev : (entries[i - 1] as Entry);
-    if (/* mark: term-before-new */ log.termAt(before.index) !== before.term) {
+    if (log.termAt(before.index) !== before.term) {
       assertMajorityKeptData(
         before.index > Math.max(core.commit, log.base.index),
         `the leader, ${core.leader}, contradicts committed entry ${before.index}`,

@@ -53,48 +53,4 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
       replace: '      if ((globalThis.sweeps = (globalThis.sweeps ?? 0) + 1) % 50 > 0) return;',
     },
   }),
-  ...bugsFor('packages/raft/test/calls/request.test.ts', /is unknown for a new request/, {
-    'waits-again-said-not-applied': {
-      what: 'H6: A command that waits to be resent is reported as not applied, although its first copy may be',
-      file: 'packages/raft/src/calls/request.ts',
-      find: "  return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';",
-      replace: "  return request.state === 'queued' ? 'not-applied' : 'unknown';",
-    },
-  }),
-  ...bugsFor(
-    'packages/raft/test/calls/command-pipeline.test.ts',
-    /can replace a command, and a rejected one only consumes its number/,
-    {
-      'given-up-without-a-fill': {
-        what: 'H7: The sequence number of an abandoned command is never filled',
-        file: 'packages/raft/src/calls/commands.ts',
-        find: '    if (!this.#replaceWithFill(request)) {',
-        replace: "    if (request.state === 'queued' || !this.#replaceWithFill(request)) {",
-      },
-    },
-  ),
-  ...bugsFor(
-    'packages/raft/test/calls/command-pipeline.test.ts',
-    /keeps waiting if it reaches the log before the command that opens its session/,
-    {
-      'forgotten-though-it-may-begin': {
-        what: 'H6: A session that has not begun yet is treated as expired',
-        file: 'packages/raft/src/calls/commands.ts',
-        find: '    if (own !== null && (own.hasBegun || opening !== null)) {',
-        replace: '    if (own !== null) {',
-      },
-    },
-  ),
-  ...bugsFor(
-    'packages/core/test/session-table.test.ts',
-    /expires an idle session, and never reopens it for a late duplicate/,
-    {
-      'forgotten-begins-again': {
-        what: 'H7: An expired session is reopened by a late copy of its first command',
-        file: 'packages/core/src/building-blocks/client-session/session-table.ts',
-        find: '    this.#minOpenedAt = Math.max(this.#minOpenedAt, session.openedAt);\n',
-        replace: '',
-      },
-    },
-  ),
 ];

@@ -90,29 +90,4 @@ export const COLLECTION_BUGS: readonly Bug[] = [
       replace: '    let bits = ((globalThis.draws = (globalThis.draws ?? 0) + 1) * 7919 + ',
     },
   }),
-  ...bugsFor(
-    'packages/keyspace/test/types/streams/streams.test.ts',
-    /takes IDs from group time, and never uses one again, even after it was emptied and restored/,
-    {
-      'empty-stream-dropped': {
-        what: 'A stream that is trimmed to nothing loses its groups and its last ID',
-        file: 'packages/keyspace/src/types/streams/operations.ts',
-        find: '      stream.remove([ranks]);\n',
-        replace:
-          '      stream.remove([lengthOf(ranks) === stream.length ? { start: 0, end: stream.size } : ranks]);\n',
-      },
-    },
-  ),
-  ...bugsFor(
-    'packages/keyspace/test/types/streams/streams.test.ts',
-    /of 500 entries is the same after a checkpoint, with groups whose names share a prefix/,
-    {
-      'stream-trimmed-by-replica': {
-        what: 'Approximate trimming removes different entries on each replica',
-        file: 'packages/keyspace/src/types/streams/operations.ts',
-        find: 'max - (max % unit)',
-        replace: 'max - (max % (1 + ((globalThis.trims = (globalThis.trims ?? 0) + 1) % unit)))',
-      },
-    },
-  ),
 ];

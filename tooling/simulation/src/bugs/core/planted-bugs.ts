@@ -4,10 +4,8 @@ import { CHECKPOINT_BUGS } from './checkpoints.ts';
 import { CLIENT_SESSION_BUGS } from './client-sessions.ts';
 import { COLLECTION_BUGS } from './collections.ts';
 import { ELECTION_BUGS } from './elections.ts';
-import { KEYED_TREE_BUGS } from './keyed-trees.ts';
 import { LOADING_BUGS } from './loading.ts';
 import { LOG_STORAGE_BUGS } from './log-storage.ts';
-import { MACHINE_BUGS } from './machine.ts';
 import { MEMBERSHIP_BUGS } from './members.ts';
 import { PAGING_BUGS } from './paging.ts';
 import { READ_BUGS } from './reads.ts';
@@ -16,10 +14,7 @@ import { REPLICATION_BUGS } from './replication.ts';
 /** Some bugs show in only one of a hundred seeds. */
 const MAX_SEEDS = 300;
 
-/**
- * Bugs in the core, taken from other systems and from the literature. A bug that the first seeds miss has a
- * test as its finder.
- */
+/** Bugs in the core, taken from other systems and from the literature. */
 export const BUGS: readonly Bug[] = [
   ...ELECTION_BUGS,
   ...REPLICATION_BUGS,
@@ -31,7 +26,5 @@ export const BUGS: readonly Bug[] = [
   ...CHECKPOINT_BUGS,
   ...LOADING_BUGS,
   ...PAGING_BUGS,
-  ...KEYED_TREE_BUGS,
-  ...MACHINE_BUGS,
   ...COLLECTION_BUGS,
 ].map((bug) => ({ maxSeeds: MAX_SEEDS, ...bug }));

@@ -250,23 +250,6 @@ export const BUGS: readonly Bug[] = [
       replace: 'core.now < Math.max(lease.since, core.resumedAt) +',
     },
   }),
-  ...bugsFor('packages/raft/test/engine/elections/step-down.test.ts', /however it is paused/, {
-    'paused-leader-gets-no-grace': {
-      what: 'A leader blames its followers for the time in which its own process was paused',
-      symptom: /gets a grace period only after a pause/,
-      marks: { 'grace-start': 'contactAt' },
-    },
-    'grace-never-ends': {
-      what: 'A leader gets a grace period after a pause of any length',
-      marks: { 'grace-limit': 'Infinity' },
-    },
-  }),
-  ...bugsFor('packages/raft/test/engine/elections/slow-elections.test.ts', /lets its ballot expire/, {
-    'ballot-never-expires': {
-      what: 'A vote counts however late it is, although its voter may have been restored from a copy',
-      marks: { 'ballot-lifetime': 'Infinity' },
-    },
-  }),
   ...bugsFor(scenario('lease-scenarios.ts', 'runRestartedVoter'), /misses what was committed/, {
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
@@ -276,16 +259,4 @@ export const BUGS: readonly Bug[] = [
       replace: 'Number.NEGATIVE_INFINITY',
     },
   }),
-  ...bugsFor(
-    'packages/raft/test/engine/elections/doubt.test.ts',
-    /recovers them from the most complete learner/,
-    {
-      'no-learner-stands-in': {
-        what: 'H42: No learner leads in place of a sole voter that has lost entries',
-        file: `${ENGINE_DIR}/elections/doubt.ts`,
-        find: 'rejectedPreVoteAt > leaderContactAt',
-        replace: 'false',
-      },
-    },
-  ),
 ].map((bug) => ({ maxSeeds: 150, ...bug }));

@@ -96,39 +96,4 @@ export const BATCH_BUGS: readonly Bug[] = [
       marks: { 'parks-job': 'false' },
     },
   }),
-  ...bugsFor('packages/collections/test/jobs/steps.test.ts', /the end of an attempt/, {
-    'step-starts-after-failure': {
-      what: 'A step starts while a failed attempt waits for another',
-      marks: { 'attempt-has-failed': 'false' },
-    },
-    'nested-step-is-refused': {
-      what: 'A failed attempt refuses a nested step, which repeats the enclosing one',
-      marks: { 'nested-step': 'false' },
-    },
-    'replay-in-call-order': {
-      what: 'Recorded steps return in the order of their calls',
-      marks: { 'record-position': '0' },
-      symptom: /a race keeps its winner/,
-    },
-    'records-in-parallel': {
-      what: 'A step returns before one that was recorded earlier',
-      marks: { 'previous-record': 'Promise.resolve()' },
-      symptom: /a race keeps its winner/,
-    },
-    'version-refusal-counts': {
-      what: 'A step uses up attempts during an upgrade',
-      marks: { 'step-lacks-version': 'null' },
-      symptom: /costs no attempt/,
-    },
-  }),
-  ...bugsFor('packages/collections/test/jobs/parked-steps.test.ts', /a backlog drains/, {
-    'parked-job-keeps-slot': {
-      what: 'A step that waits for memory keeps its slot',
-      marks: { 'parks-job': 'false' },
-    },
-    'no-job-is-turned-away': {
-      what: 'New jobs begin their steps ahead of the retries that would free memory',
-      marks: { 'turns-away': 'false' },
-    },
-  }),
 ];

@@ -3,8 +3,6 @@ import type { ServiceShape } from '../../product/plan.ts';
 import { type Bug, bugsFor } from '../bug.ts';
 import { archiveSeed, forced } from './forced-plan.ts';
 
-const UPKEEP_TEST = 'packages/machine/test/index-upkeep.test.ts';
-const READS_TEST = 'packages/machine/test/index-reads.test.ts';
 const SLOW_BUILDS: DrawnLimits = { 'machine/index-work:MAX_BACKFILL_ROWS': 1 };
 /** Either check may be the first to see wrong entries. */
 const WRONG_RESULT = /^(indexes-equal-scans|live-queries-follow).*but a scan has/;
@@ -31,16 +29,6 @@ export const INDEX_BUGS: readonly Bug[] = [
       what: 'The entries of a map outlive its clear()',
       seed: 4,
       marks: { 'clears-entries': 'null' },
-    },
-  }),
-  ...bugsFor('packages/smalti/test/service-indexes.rest.test.ts', /keeps its indexes usable/, {
-    'checkpoint-is-never-trusted': {
-      what: 'A replica distrusts the indexes of every checkpoint that it installs',
-      marks: { 'installed-term': '0' },
-    },
-    'every-leader-rebuilds': {
-      what: 'Each new leader rebuilds the indexes',
-      marks: { 'leader-trusts': 'false' },
     },
   }),
   ...bugsFor(withOlderLeaders, WRONG_RESULT, {
@@ -114,62 +102,6 @@ export const INDEX_BUGS: readonly Bug[] = [
       file: 'packages/cli/src/dump/index-stamp.ts',
       find: 'trust.holds(stamp, old.cluster)',
       replace: 'stamp !== undefined',
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /by a leader whose code declares nothing/, {
-    'plain-code-ignores-the-catalog': {
-      what: 'A leader whose code declares no index neither maintains nor enforces those of the catalog',
-      marks: { 'catalog-in-use': 'undefined' },
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /follows an install only if/, {
-    'stamp-lacks-cluster': {
-      what: 'A restored cluster takes a stamp of the original for its own, because their terms are equal',
-      marks: { 'stamp-cluster': "''" },
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /belongs to the state that a queued query reads/, {
-    'queued-query-has-current-trust': {
-      what: 'A query of an earlier state uses the trust in the current one',
-      marks: { 'snapshot-trust': 'undefined' },
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /marks live queries when it ends/, {
-    'catalog-is-not-recorded': {
-      what: 'A live query does not run again when its index becomes ready',
-      marks: { 'records-catalog': 'undefined' },
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /is run by a leader while the tasks are on hold/, {
-    'idle-leader-does-not-stamp': {
-      what: 'A leader adds its indexes only with its first write',
-      marks: { 'stamps-at-once': 'indexes.stampFor(host.applied().term)' },
-    },
-  }),
-  ...bugsFor(UPKEEP_TEST, /a handler that sorts small maps/, {
-    'each-read-sorts': {
-      what: 'Each read of an unusable index sorts its map again, until the handler times out',
-      marks: { 'sorts-once': 'undefined' },
-    },
-    'slow-sort-fails-task': {
-      what: 'A task fails for good if its sorts exceed the time limit',
-      marks: { 'slow-sort-waits': 'false' },
-    },
-    'slow-sort-starves-tasks': {
-      what: 'A task that times out during a build keeps the other tasks of its command from running',
-      marks: { 'slow-task-yields': '0' },
-    },
-  }),
-  ...bugsFor(READS_TEST, /after each write of a command that has sorted/, {
-    'sorted-map-misses-writes': {
-      what: 'A command that has sorted a map does not see its own later writes',
-      marks: { 'sorted-follows-writes': 'undefined' },
-    },
-  }),
-  ...bugsFor(READS_TEST, /selects no row outside its range/, {
-    'cursor-widens-range': {
-      what: 'A cursor replaces the start of a range, so a forged one reads the rows before it',
-      marks: { 'cursor-narrows': 'edgeOf(lower)' },
     },
   }),
 ];

@@ -253,12 +253,6 @@ export const SERVICE_BUGS: readonly Bug[] = [
       marks: { 'new-stores': '0' },
     },
   }),
-  ...bugsFor('packages/server/test/client/store-steps.test.ts', /is repeated if that state has moved/, {
-    'moved-pin-marks-no-store': {
-      what: 'A store misses the writes between the pin of its step and its run',
-      marks: { 'moved-pin': 'false' },
-    },
-  }),
   ...bugsFor(
     withService(['leaderless-node', 'lagging-nodes'], {}, CLIENTS),
     /^live-queries-follow.*goes back in time/,
