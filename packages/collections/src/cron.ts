@@ -24,14 +24,3 @@ export { parseTiming, resolveTiming, type Timing } from './jobs/schedule/timing.
 export function preloadCron(): void {
   provideCron(cronCode);
 }
-
-// Former names, which earlier releases exported.
-
-export {
-  /** @deprecated Use `isNextOccurrenceDue`. */
-  isNextOccurrenceDue as leavesDue,
-} from './jobs/schedule/schedule-warnings.ts';
-export {
-  /** @deprecated Use `parseTiming`. */
-  parseTiming as timingIn,
-} from './jobs/schedule/timing.ts';

@@ -94,7 +94,6 @@ export type {
   StateSyncSession,
 } from './contracts/sync/state-sync.ts';
 export type { TicketClaims, TicketGrants, TicketValidator } from './contracts/ticket-validator.ts';
-export * from './deprecated.ts';
 export { InvariantError, invariant } from './errors/invariant.ts';
 export {
   type ErrorCode,

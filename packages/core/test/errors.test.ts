@@ -1,13 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { DamagedChunk } from '../src/building-blocks/checkpoint/index.ts';
-import {
-  DamagedPart,
-  DecodeError,
-  DiskError,
-  PluginMismatch,
-  RejectCommand,
-  SmaltiError,
-} from '../src/index.ts';
+import { DecodeError, DiskError, PluginMismatch, RejectCommand, SmaltiError } from '../src/index.ts';
 
 const KINDS = { SmaltiError, RejectCommand, PluginMismatch, DecodeError, DiskError };
 
@@ -33,15 +26,7 @@ it('subclasses get the ordinary instanceof check', () => {
   expect(new RejectCommand('NO')).not.toBeInstanceOf(Own);
 });
 
-it('instanceof recognizes the unbranded RejectCommand of release 0.1.0', () => {
-  class Released extends Error {
-    override readonly name = 'RejectCommand';
-    readonly reason = 'NO';
-  }
-  expect(new Released()).toBeInstanceOf(RejectCommand);
-});
-
-it('instanceof recognizes the error that releases call DamagedPart, under both names', () => {
+it('instanceof recognizes a DamagedChunk from a copy of core 0.1.7, whose brand is DamagedPart', () => {
   const released = { [Symbol.for('@smalti/DamagedPart')]: true };
-  expect([released instanceof DamagedChunk, released instanceof DamagedPart]).toEqual([true, true]);
+  expect(released).toBeInstanceOf(DamagedChunk);
 });

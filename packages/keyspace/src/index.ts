@@ -71,30 +71,3 @@ export { MAX_TRIMMED_BY_ADD, type StreamTrim } from './types/streams/operations.
 export type { BitField } from './types/strings/bit-field.ts';
 export type { BitAction } from './types/strings/bits.ts';
 export type { KvSetIf } from './types/strings/set.ts';
-
-// Former names, which earlier releases exported.
-
-export {
-  /** @deprecated Use `isQueryOpcode`. */
-  isQueryOpcode as isQueryNumber,
-} from './machine/operations.ts';
-export {
-  /** @deprecated Use `decodeDeadJob`. */
-  decodeDeadJob as deadIn,
-  /** @deprecated Use `decodeTakenJobs`. */
-  decodeTakenJobs as takenIn,
-  /** @deprecated Use `formatJobId`. */
-  formatJobId as shownId,
-  /** @deprecated Use `parseJobId`. */
-  parseJobId as idOf,
-} from './types/jobs/job-record.ts';
-export {
-  /** @deprecated Use `decodeScored`. */
-  decodeScored as scored,
-  /** @deprecated Use `encodeScored`. */
-  encodeScored as kept,
-} from './types/sorted-sets/member.ts';
-export {
-  /** @deprecated Use `decodeStreamEntry`. */
-  decodeStreamEntry as entryIn,
-} from './types/streams/entry.ts';

@@ -123,34 +123,3 @@ export {
 } from './types/schedules/views.ts';
 export { decodeScored, encodeScored } from './types/sorted-sets/member.ts';
 export { addDecimals, parseDecimal } from './types/strings/decimal.ts';
-
-// Former names, which earlier releases exported.
-
-export {
-  /** @deprecated Use `decodeJobNotes`. */
-  decodeJobNotes as notesIn,
-} from './types/jobs/job-notes.ts';
-export {
-  /** @deprecated Use `decodeDeadJob`. */
-  decodeDeadJob as deadIn,
-  /** @deprecated Use `decodeTakenJobs`. */
-  decodeTakenJobs as takenIn,
-  /** @deprecated Use `formatJobId`. */
-  formatJobId as shownId,
-  /** @deprecated Use `parseJobId`. */
-  parseJobId as idOf,
-} from './types/jobs/job-record.ts';
-export {
-  /** @deprecated Use `decodeRunNote`. */
-  decodeRunNote as runNoteIn,
-} from './types/schedules/run-note.ts';
-export type {
-  /** @deprecated Use `OccurrenceRange`. */
-  OccurrenceRange as Stretch,
-} from './types/schedules/views.ts';
-export {
-  /** @deprecated Use `decodeScored`. */
-  decodeScored as scored,
-  /** @deprecated Use `encodeScored`. */
-  encodeScored as kept,
-} from './types/sorted-sets/member.ts';

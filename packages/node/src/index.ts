@@ -41,20 +41,3 @@ export type {
 } from './telemetry/open-telemetry.ts';
 export type { IssuedGrants, NamePrefix } from './tickets/grants.ts';
 export { type IssueTicketOptions, issueTicket } from './tickets/issue-ticket.ts';
-
-// Former names, which earlier releases exported.
-
-export type {
-  /** @deprecated Use `JoinedGroup`. */
-  JoinedGroup as HeldGroup,
-} from './embedded/open-servers.ts';
-export {
-  /** @deprecated Use `MetricDescription`. */
-  type MetricDescription as MetricWords,
-  /** @deprecated Use `metricDescriptions`. */
-  metricDescriptions as metricWords,
-} from './metrics/metric-reference.ts';
-export type {
-  /** @deprecated Use `NodeDeps`. */
-  NodeDeps as NodeParts,
-} from './runtime/node-deps.ts';

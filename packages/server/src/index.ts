@@ -24,10 +24,3 @@ export {
 } from '@smalti/node';
 export { protocols } from './protocols.ts';
 export { NodeRuntime, openMember, openServers } from './served-node.ts';
-
-// Former names, which earlier releases exported.
-
-export type {
-  /** @deprecated Use `JoinedGroup`. */
-  JoinedGroup as HeldGroup,
-} from '@smalti/node';

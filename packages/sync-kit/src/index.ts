@@ -29,28 +29,3 @@ export { RateMeter } from './rate-meter.ts';
 export { type Request, RequestTable, type RequestTimeouts } from './request-table.ts';
 export { type Run, RunAssembler } from './run-assembler.ts';
 export { holds, holesOf, intersect, lengthOf, type Span } from './span.ts';
-
-// Former names, which earlier releases exported.
-
-export {
-  /** @deprecated Use `CatchUpThrottle`. */
-  CatchUpThrottle as Courtesy,
-} from './entries/catch-up-throttle.ts';
-export {
-  /** @deprecated Use `checkIntegerOptions`. */
-  checkIntegerOptions as wholeOptions,
-} from './integer-options.ts';
-export {
-  /** @deprecated Use `KnownPeers`. */
-  KnownPeers as PeerBook,
-  /** @deprecated Use `PeerStatus`. */
-  type PeerStatus as Standing,
-} from './known-peers.ts';
-export {
-  /** @deprecated Use `overrideContext`. */
-  overrideContext as alteredContext,
-} from './override-context.ts';
-export type {
-  /** @deprecated Use `RequestTimeouts`. */
-  RequestTimeouts as RequestPatience,
-} from './request-table.ts';

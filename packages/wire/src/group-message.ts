@@ -1,7 +1,7 @@
 import { ByteWriter, DecodeError, reusedWriter } from '@smalti/core';
 import { hasHeadroom, prependHeader } from '@smalti/core/internal';
 import protobuf from 'protobufjs/minimal.js';
-import { checkMessage, type Decoded, type Field } from './checks.ts';
+import { checkMessage, type Decoded } from './checks.ts';
 import { smalti } from './generated/messages.js';
 import {
   type GroupMessage,
@@ -57,15 +57,6 @@ function encodeSyncHeader(cluster: number, message: SyncMessage): Uint8Array {
  * @throws DecodeError if the message is invalid for this version. No part of it may then be used.
  */
 export function decodeMessage(bytes: Uint8Array): { readonly cluster: number; readonly body: GroupMessage } {
-  const { message, field } = decodeFields(bytes);
-  return { cluster: message.cluster, body: readGroupMessage(message, field) };
-}
-
-/**
- * Decodes a message into its raw schema fields, and also returns the name of the field that holds the body.
- * @throws DecodeError as {@link decodeMessage} does.
- */
-export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; readonly field: Field } {
   let message: Decoded;
   try {
     message = Schema.decode(bytes);
@@ -75,5 +66,5 @@ export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; re
   const { body: field } = message;
   if (field === undefined) throw new DecodeError('a group message with an unknown or missing body', 0);
   checkMessage(message, field);
-  return { message, field };
+  return { cluster: message.cluster, body: readGroupMessage(message, field) };
 }

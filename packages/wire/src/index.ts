@@ -21,10 +21,3 @@ export {
   MAX_TERM_ROWS,
   OLDEST_GROUP_PROTOCOL,
 } from './limits.ts';
-export {
-  decodeGroupMessage,
-  encodeGroupMessage,
-  type GroupBody,
-  type MemberChangeBody,
-  type OpenedMessage,
-} from './released.ts';

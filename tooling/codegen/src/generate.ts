@@ -29,6 +29,10 @@ const pbjsOptions = [
   ['--no-verify', '--no-convert', '--no-delimited', '--no-typeurl', '--no-service'],
 ].flat();
 
+/** Matches the `IName` interfaces, which pbjs declares only for users of its earlier versions. */
+const FORMER_INTERFACES =
+  /^ *\/\*\*\n(?: *\* .*\n)+ *\*\/\n *interface I\w+ extends \S+\.\$Properties \{\n *\}\n\n/gm;
+
 /** The .proto files of a package, as paths, in a stable order. */
 export function protoFiles(packageDirectory: string): string[] {
   const directory = join(packageDirectory, 'proto');
@@ -49,7 +53,7 @@ export async function generate(packageDirectory: string): Promise<GeneratedCode>
     await runPbjs([...pbjsOptions, '--dts', '--out', join(scratch, 'commented.js'), ...files]);
     await runPbjs([...pbjsOptions, '--no-comments', '--out', join(scratch, 'bare.js'), ...files]);
     const code = readFileSync(join(scratch, 'bare.js'), 'utf8').replace(/^\/\*eslint-disable.*\*\/\n/, '');
-    const declarations = readFileSync(join(scratch, 'commented.d.ts'), 'utf8');
+    const declarations = readFileSync(join(scratch, 'commented.d.ts'), 'utf8').replace(FORMER_INTERFACES, '');
     const types = generateTypedMessages(files);
     const isInline = wantsInlineRuntime(files);
     const safe = withFastOneOfs(withSafeIntegers(code));

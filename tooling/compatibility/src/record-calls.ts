@@ -88,12 +88,12 @@ export async function recordCalls(release: Release, source: string): Promise<voi
   const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
   const keyspace: typeof Keyspace = await load('keyspace/dist/index.js');
   const { encodeClientFrame, encodeNodeFrame, encodePlain } = await load('client/dist/internal.js');
-  const { operations, isQueryNumber, kvCommands, kvQueries, kvResults } = keyspace;
+  const { operations, isQueryOpcode, kvCommands, kvQueries, kvResults } = keyspace;
   const { version } = new keyspace.KvMachine();
 
   const encode = (given: object): Omit<RecordedCall, 'result'> => {
     const { op } = given as Keyspace.KvCommand;
-    const isQuery = operations.some((row) => row.op === op && isQueryNumber(row.number));
+    const isQuery = operations.some((row) => row.op === op && isQueryOpcode(row.number));
     const bytes = isQuery
       ? kvQueries.encode(given as Keyspace.KvQuery)
       : kvCommands.encode(given as Keyspace.KvCommand);
@@ -102,7 +102,9 @@ export async function recordCalls(release: Release, source: string): Promise<voi
   };
   const setup = SETUP.map((command) => encode(command).logged);
   const taken = runCall(keyspace, setup.slice(0, -1), encode(SETUP.at(-1) ?? {}), version);
-  setup.push(...jobEndingCommands(keyspace.takenIn(taken).jobs).map((command) => encode(command).logged));
+  setup.push(
+    ...jobEndingCommands(keyspace.decodeTakenJobs(taken).jobs).map((command) => encode(command).logged),
+  );
   const laterSetup = addedUpTo(release, { '0.4.0': VERSION_5_SETUP, '0.5.0': VERSION_6_SETUP }).flat();
   setup.push(...laterSetup.map((command) => encode(command).logged));
   const keep = (given: object): RecordedCall => {

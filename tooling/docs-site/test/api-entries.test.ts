@@ -83,11 +83,6 @@ interface OpenStore { passed: Sizes }
  */
 export declare function openStore(given: OpenStore): void;
 export function bare(): void {}
-function hidden(): void {}
-export {
-  /** @deprecated It is internal. */
-  hidden,
-};
 `;
 
 const root = mkdtempSync(join(tmpdir(), 'smalti-api-'));
@@ -145,8 +140,7 @@ it('the index lists an object whose type is not exported', () => {
   expect(pages.get('docs/api/README.md')).toContain('[`Handle`](group.md#interface-handle)');
 });
 
-it('deprecated re-exports and internal entry points get no entries', () => {
-  expect(page).not.toContain('hidden');
+it('internal entry points get no entries', () => {
   const exports = { '.': { '@smalti/source': './a.ts' }, './internal': { '@smalti/source': './b.ts' } };
   const entryPoints = publicEntryPoints([
     { folder: 'packages/new', manifest: { name: '@smalti/new', exports } },

@@ -1,6 +1,6 @@
 /** The checks that need no build, keyed by the name that appears in the report. */
 
-import { checkCoreImports, checkCoreRoot } from './core-exports.ts';
+import { checkCoreRoot } from './core-exports.ts';
 import {
   checkCycles,
   checkDependenciesDeclared,
@@ -25,7 +25,6 @@ export const checks: Readonly<Record<string, Check>> = {
   'every published package has its row in the table': (repository) => checkEveryPackageHasZone(repository),
   'packages are imported by their entry points': checkEntryPoints,
   'the root of core exports only its public names': checkCoreRoot,
-  'deprecated names of core are not imported': checkCoreImports,
   'libraries that are imported are declared': checkDependenciesDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),

@@ -1,9 +1,8 @@
 /** Keeps the root of `@smalti/core` small, and keeps this repository from using its deprecated names. */
 import { parseSync } from 'oxc-parser';
-import type { Repository, SourceFile, Violation } from './repository.ts';
+import type { Repository, Violation } from './repository.ts';
 
 const CORE_INDEX_FILE = 'packages/core/src/index.ts';
-const DEPRECATED_FILE = 'packages/core/src/deprecated.ts';
 
 /**
  * The root exports the contracts, the helpers that plugins and guides use, and the types that public
@@ -37,34 +36,10 @@ const PUBLIC_NAMES = new Set(
 /** Checks that each name at the root is either in the list, or deprecated. */
 export function checkCoreRoot(repository: Repository): Violation[] {
   const unlisted = readExports(repository, CORE_INDEX_FILE).filter(({ name }) => !PUBLIC_NAMES.has(name));
-  const untagged = readExports(repository, DEPRECATED_FILE).filter(({ advice }) => advice === undefined);
-  return [...unlisted, ...untagged].map(({ path, name }) => ({
+  return unlisted.map(({ path, name }) => ({
     path,
     message: `${name} is not a public name: export it from internal.ts, or add it to PUBLIC_NAMES in tooling/repo-checks`,
   }));
-}
-
-/**
- * Checks that no file imports a deprecated name. The check searches the text, so it also covers the examples
- * in comments and pages.
- */
-export function checkCoreImports(
-  repository: Repository,
-  files: readonly SourceFile[] = repository.files,
-): Violation[] {
-  const deprecated = new Map(
-    readExports(repository, DEPRECATED_FILE).map(({ name, advice }) => [name, advice]),
-  );
-  const imports = /\{([^{}]*)\} from '@smalti\/core'|import\('@smalti\/core'\)\.(\w+)/g;
-  return files.flatMap(({ path, text }) =>
-    [...text.matchAll(imports)]
-      .flatMap(([, list, member = '']) => (list ?? member).match(/(?<!\bas )\b\w+/g) ?? [])
-      .filter((name) => deprecated.has(name))
-      .map((name) => ({
-        path,
-        message: `imports the deprecated ${name} from the root of core. ${deprecated.get(name)}`,
-      })),
-  );
 }
 
 /** Returns the names that a file exports, each with the text of its `@deprecated` tag. */

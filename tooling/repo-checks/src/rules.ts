@@ -192,12 +192,8 @@ export const portBypassingGlobals: readonly string[] = [
 export const style = {
   /** Names of files and folders under src, without extensions. */
   name: /^[a-z0-9]+(-[a-z0-9]+)*$/,
-  /**
-   * The only star exports in an `index.ts`, by file. Their targets list the deprecated names of `core`, and
-   * the types of the typed API.
-   */
+  /** The only star exports in an `index.ts`, by file. Their target lists the types of the typed API. */
   starExports: new Map([
-    ['packages/core/src/index.ts', "export * from './deprecated.ts';"],
     ['packages/collections/src/index.ts', "export type * from './types.ts';"],
     ['packages/client/src/index.ts', "export type * from '@smalti/collections/types';"],
     ['packages/smalti/src/index.ts', "export type * from '@smalti/collections/types';"],

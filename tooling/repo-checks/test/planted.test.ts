@@ -274,19 +274,10 @@ describe('manifests', () => {
 
 it.each([
   ['core/src/index.ts', `export { term } from './term.ts';`, 'term is not a public name'],
-  [
-    'core/src/deprecated.ts',
-    `/** @deprecated Internal. */ export { old } from './term.ts';`,
-    'old is not a public',
-  ],
-  ['raft/test/a.ts', `import { type Clock, old as other } from '@smalti/core';`, 'deprecated old'],
-  ['raft/src/a.ts', `export type { old } from '@smalti/core';`, 'deprecated old'],
-  ['raft/src/a.ts', `type Old = import('@smalti/core').old;`, 'deprecated old'],
   ['raft/src/a.ts', `import '@smalti/core/internal';`, 'core must be in dependencies and no peer'],
   ['storage-wal/src/a.ts', `import '@smalti/core/internal';`, 'which a plugin may not'],
 ])('guards the exports of core against %s with %s', (path, text, message) => {
   const repository = sampleRepo({
-    'packages/core/src/deprecated.ts': `export { /** @deprecated Internal. */ old } from './term.ts';`,
     [`packages/${path}`]: text,
   });
   expect(findViolations(repository)).toContainEqual(expect.stringContaining(message));

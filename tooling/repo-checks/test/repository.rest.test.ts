@@ -7,7 +7,6 @@ import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { checkCommentWidth, readFormattedSources } from '../src/comment-width.ts';
 import { checkConsumer } from '../src/consumers.ts';
-import { checkCoreImports } from '../src/core-exports.ts';
 import { checkExcerpts } from '../src/doc-parts.ts';
 import { checkExamples, extractExamples, readComments, readDocuments } from '../src/docs.ts';
 import { ADAPTERS, publishedPackages, runPublint } from '../src/manifests.ts';
@@ -40,10 +39,6 @@ describe('this repository', () => {
   it('declares every name in the walks of the architecture page', () => {
     const text = readFileSync(join(repositoryRoot, ARCHITECTURE_PAGE), 'utf8');
     expect(checkWalks({ path: ARCHITECTURE_PAGE, text }, repository).map(format)).toEqual([]);
-  });
-
-  it('has no page that imports a deprecated name of core', () => {
-    expect(checkCoreImports(repository, readDocuments(repositoryRoot)).map(format)).toEqual([]);
   });
 
   it('has examples that compile, and in a thorough run also run if they are marked to', {

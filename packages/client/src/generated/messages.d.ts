@@ -22,13 +22,6 @@ export namespace smalti {
         /** Namespace v1. */
         namespace v1 {
 
-            /**
-             * Properties of a ClientFrame.
-             * @deprecated Use smalti.client.v1.ClientFrame.$Properties instead.
-             */
-            interface IClientFrame extends smalti.client.v1.ClientFrame.$Properties {
-            }
-
             /** Represents a ClientFrame. */
             class ClientFrame {
 
@@ -88,13 +81,6 @@ export namespace smalti {
                   requests?: smalti.client.v1.Request.$Shape[]|null;
                   $unknowns?: Uint8Array[];
                 };
-            }
-
-            /**
-             * Properties of a Request.
-             * @deprecated Use smalti.client.v1.Request.$Properties instead.
-             */
-            interface IRequest extends smalti.client.v1.Request.$Properties {
             }
 
             /** Represents a Request. */
@@ -292,13 +278,6 @@ export namespace smalti {
                 );
             }
 
-            /**
-             * Properties of a Hello.
-             * @deprecated Use smalti.client.v1.Hello.$Properties instead.
-             */
-            interface IHello extends smalti.client.v1.Hello.$Properties {
-            }
-
             /** Represents a Hello. */
             class Hello {
 
@@ -391,13 +370,6 @@ export namespace smalti {
 
                 /** Shape of a Hello. */
                 type $Shape = smalti.client.v1.Hello.$Properties;
-            }
-
-            /**
-             * Properties of a Write.
-             * @deprecated Use smalti.client.v1.Write.$Properties instead.
-             */
-            interface IWrite extends smalti.client.v1.Write.$Properties {
             }
 
             /** Represents a Write. */
@@ -494,13 +466,6 @@ export namespace smalti {
                 type $Shape = smalti.client.v1.Write.$Properties;
             }
 
-            /**
-             * Properties of a Read.
-             * @deprecated Use smalti.client.v1.Read.$Properties instead.
-             */
-            interface IRead extends smalti.client.v1.Read.$Properties {
-            }
-
             /** Represents a Read. */
             class Read {
 
@@ -589,13 +554,6 @@ export namespace smalti {
                 type $Shape = smalti.client.v1.Read.$Properties;
             }
 
-            /**
-             * Properties of a Publish.
-             * @deprecated Use smalti.client.v1.Publish.$Properties instead.
-             */
-            interface IPublish extends smalti.client.v1.Publish.$Properties {
-            }
-
             /** Represents a Publish. */
             class Publish {
 
@@ -658,13 +616,6 @@ export namespace smalti {
 
                 /** Shape of a Publish. */
                 type $Shape = smalti.client.v1.Publish.$Properties;
-            }
-
-            /**
-             * Properties of a Follow.
-             * @deprecated Use smalti.client.v1.Follow.$Properties instead.
-             */
-            interface IFollow extends smalti.client.v1.Follow.$Properties {
             }
 
             /** Represents a Follow. */
@@ -753,13 +704,6 @@ export namespace smalti {
 
                 /** Shape of a Follow. */
                 type $Shape = smalti.client.v1.Follow.$Properties;
-            }
-
-            /**
-             * Properties of a NodeFrame.
-             * @deprecated Use smalti.client.v1.NodeFrame.$Properties instead.
-             */
-            interface INodeFrame extends smalti.client.v1.NodeFrame.$Properties {
             }
 
             /** Represents a NodeFrame. */
@@ -877,13 +821,6 @@ export namespace smalti {
                   stalled?: boolean|null;
                   $unknowns?: Uint8Array[];
                 };
-            }
-
-            /**
-             * Properties of a Reply.
-             * @deprecated Use smalti.client.v1.Reply.$Properties instead.
-             */
-            interface IReply extends smalti.client.v1.Reply.$Properties {
             }
 
             /** Represents a Reply. */
@@ -1025,13 +962,6 @@ export namespace smalti {
                 );
             }
 
-            /**
-             * Properties of a Welcome.
-             * @deprecated Use smalti.client.v1.Welcome.$Properties instead.
-             */
-            interface IWelcome extends smalti.client.v1.Welcome.$Properties {
-            }
-
             /** Represents a Welcome. */
             class Welcome {
 
@@ -1112,13 +1042,6 @@ export namespace smalti {
 
                 /** Shape of a Welcome. */
                 type $Shape = smalti.client.v1.Welcome.$Properties;
-            }
-
-            /**
-             * Properties of an Answer.
-             * @deprecated Use smalti.client.v1.Answer.$Properties instead.
-             */
-            interface IAnswer extends smalti.client.v1.Answer.$Properties {
             }
 
             /** Represents an Answer. */
@@ -1207,13 +1130,6 @@ export namespace smalti {
 
                 /** Shape of an Answer. */
                 type $Shape = smalti.client.v1.Answer.$Properties;
-            }
-
-            /**
-             * Properties of a Failure.
-             * @deprecated Use smalti.client.v1.Failure.$Properties instead.
-             */
-            interface IFailure extends smalti.client.v1.Failure.$Properties {
             }
 
             /** Represents a Failure. */
@@ -1308,13 +1224,6 @@ export namespace smalti {
 
                 /** Shape of a Failure. */
                 type $Shape = smalti.client.v1.Failure.$Properties;
-            }
-
-            /**
-             * Properties of a Change.
-             * @deprecated Use smalti.client.v1.Change.$Properties instead.
-             */
-            interface IChange extends smalti.client.v1.Change.$Properties {
             }
 
             /** Represents a Change. */

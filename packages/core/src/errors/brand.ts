@@ -2,14 +2,8 @@
  * Makes `instanceof` recognize a class by a brand symbol. An application may load several copies of a
  * package, each with its own classes, and `instanceof` must accept instances from all of them. Call this in a
  * static block of the class.
- *
- * @param isOlder recognizes errors from releases that had no brands.
  */
-export function brand(
-  type: { readonly prototype: object },
-  name: string,
-  isOlder: (value: object) => boolean = () => false,
-): void {
+export function brand(type: { readonly prototype: object }, name: string): void {
   const mark = Symbol.for(`@smalti/${name}`);
   Object.defineProperty(type.prototype, mark, { value: true });
   Object.defineProperty(type, Symbol.hasInstance, {
@@ -17,7 +11,7 @@ export function brand(
     value(this: unknown, value: unknown): boolean {
       if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, value);
       if (typeof value !== 'object' || value === null) return false;
-      return (value as { readonly [mark]?: true })[mark] === true || isOlder(value);
+      return (value as { readonly [mark]?: true })[mark] === true;
     },
   });
 }

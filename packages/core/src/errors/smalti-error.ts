@@ -140,7 +140,7 @@ export type ErrorCode =
  */
 export class RejectCommand extends Error {
   static {
-    brand(RejectCommand, 'RejectCommand', isUnbrandedRejection);
+    brand(RejectCommand, 'RejectCommand');
   }
 
   override readonly name = 'RejectCommand';
@@ -151,14 +151,6 @@ export class RejectCommand extends Error {
     super(message);
     this.reason = reason;
   }
-}
-
-/**
- * Recognizes a `RejectCommand` from release 0.1.0, which has no brand symbol. Mistaking it for another error
- * would stop the state machine permanently.
- */
-function isUnbrandedRejection(value: object): boolean {
-  return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;
 }
 
 /** Returns the message of a thrown value, which may be an error of another realm. */

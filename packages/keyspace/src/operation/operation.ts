@@ -1,4 +1,4 @@
-import { type Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
+import type { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import type { Cost } from './cost.ts';
 import type { Database } from './database.ts';
 import type { EventRule } from './events.ts';
@@ -56,20 +56,6 @@ export interface OperationCodec<Values, Op = string> {
   decode(reader: Latin1Reader): { readonly op: Op } & Values;
 }
 
-/** Completes the `codec` of a row. */
-export function packedCodec<Values, Op>(
-  codec: OperationCodec<Values, Op>,
-): OperationCodec<Values, Op> & { encode(number: number, operation: Values): Uint8Array } {
-  return {
-    ...codec,
-    encode(number, operation) {
-      const writer = new Latin1Writer(1 + codec.bytes(operation));
-      codec.write(writer.u8(number), operation);
-      return writer.finish();
-    },
-  };
-}
-
 /**
  * An operation is one row of the machine's table: a command or a query. Once an operation has been released,
  * its encoding and its behaviour must never change.
@@ -118,14 +104,8 @@ export interface Operation<Op extends string, F extends Fields> {
    */
   readonly mayBeNoOp?: true;
   readonly fields: F;
-  /**
-   * Replaces the field-by-field encoding, for an operation that packs its fields differently. See
-   * {@link packedCodec}.
-   */
-  readonly codec?: OperationCodec<ValuesOf<F>, NoInfer<Op>> & {
-    /** @deprecated Use `kvCommands.encode` or `kvQueries.encode`. */
-    encode(number: number, operation: ValuesOf<F>): Uint8Array;
-  };
+  /** Replaces the field-by-field encoding, for an operation that packs its fields differently. */
+  readonly codec?: OperationCodec<ValuesOf<F>, NoInfer<Op>>;
   /**
    * Returns the older operation that is sent instead while machine version `since` is not yet active. This
    * function is an entry of `FALLBACKS`.

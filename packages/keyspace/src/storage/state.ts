@@ -81,7 +81,7 @@ export class KvState {
    */
   follow(index: () => number, limits: ChangeLimits): Changes {
     if (this.#changeFeed === null) {
-      this.#changeFeed = new Changes(index, (key, type) => this.collection(key)?.type === type, limits);
+      this.#changeFeed = new Changes(index, limits);
       // An installed snapshot does not record its log index, so the feed cannot know its own start index.
       if (this.#wasReplaced) this.#changeFeed.replaced();
     }

@@ -85,7 +85,7 @@ describe('databases', () => {
   it('wake a blocked client when a swap brings its key, and not for another database', async () => {
     const machine = new KvMachine();
     let woken = 0;
-    machine.changesAt(2).wait(['s'], 'set', () => woken++);
+    machine.changesAt(2).follow('s', () => woken++);
     machine.apply(sadd(1, 's', 'a'), { time: 1_000 });
     await Promise.resolve();
     expect(woken).toBe(0);

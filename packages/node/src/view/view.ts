@@ -254,14 +254,3 @@ export interface EntryView {
   /** The score as text, because JSON has no infinity. */
   readonly score: string | null;
 }
-
-// Former names, which earlier releases exported.
-
-export type {
-  /** @deprecated Use `DemoFault`. */
-  DemoFault as Misfortune,
-  /** @deprecated Use `DemoNode`. */
-  DemoNode as RehearsedNode,
-  /** @deprecated Use `DemoView`. */
-  DemoView as RehearsalView,
-};

@@ -10,13 +10,6 @@ export namespace smalti {
         /** Namespace v1. */
         namespace v1 {
 
-            /**
-             * Properties of a SnapshotSyncMessage.
-             * @deprecated Use smalti.snapshotsync.v1.SnapshotSyncMessage.$Properties instead.
-             */
-            interface ISnapshotSyncMessage extends smalti.snapshotsync.v1.SnapshotSyncMessage.$Properties {
-            }
-
             /** Represents a SnapshotSyncMessage. */
             class SnapshotSyncMessage {
 
@@ -121,13 +114,6 @@ export namespace smalti {
                 );
             }
 
-            /**
-             * Properties of an Ask.
-             * @deprecated Use smalti.snapshotsync.v1.Ask.$Properties instead.
-             */
-            interface IAsk extends smalti.snapshotsync.v1.Ask.$Properties {
-            }
-
             /** Represents an Ask. */
             class Ask {
 
@@ -184,13 +170,6 @@ export namespace smalti {
 
                 /** Shape of an Ask. */
                 type $Shape = smalti.snapshotsync.v1.Ask.$Properties;
-            }
-
-            /**
-             * Properties of an Offer.
-             * @deprecated Use smalti.snapshotsync.v1.Offer.$Properties instead.
-             */
-            interface IOffer extends smalti.snapshotsync.v1.Offer.$Properties {
             }
 
             /** Represents an Offer. */
@@ -255,13 +234,6 @@ export namespace smalti {
 
                 /** Shape of an Offer. */
                 type $Shape = smalti.snapshotsync.v1.Offer.$Properties;
-            }
-
-            /**
-             * Properties of a Checkpoint.
-             * @deprecated Use smalti.snapshotsync.v1.Checkpoint.$Properties instead.
-             */
-            interface ICheckpoint extends smalti.snapshotsync.v1.Checkpoint.$Properties {
             }
 
             /** Represents a Checkpoint. */
@@ -346,13 +318,6 @@ export namespace smalti {
                 type $Shape = smalti.snapshotsync.v1.Checkpoint.$Properties;
             }
 
-            /**
-             * Properties of a Fetch.
-             * @deprecated Use smalti.snapshotsync.v1.Fetch.$Properties instead.
-             */
-            interface IFetch extends smalti.snapshotsync.v1.Fetch.$Properties {
-            }
-
             /** Represents a Fetch. */
             class Fetch {
 
@@ -429,13 +394,6 @@ export namespace smalti {
                 type $Shape = smalti.snapshotsync.v1.Fetch.$Properties;
             }
 
-            /**
-             * Properties of a Parts.
-             * @deprecated Use smalti.snapshotsync.v1.Parts.$Properties instead.
-             */
-            interface IParts extends smalti.snapshotsync.v1.Parts.$Properties {
-            }
-
             /** Represents a Parts. */
             class Parts {
 
@@ -504,13 +462,6 @@ export namespace smalti {
 
                 /** Shape of a Parts. */
                 type $Shape = smalti.snapshotsync.v1.Parts.$Properties;
-            }
-
-            /**
-             * Properties of a Lease.
-             * @deprecated Use smalti.snapshotsync.v1.Lease.$Properties instead.
-             */
-            interface ILease extends smalti.snapshotsync.v1.Lease.$Properties {
             }
 
             /** Represents a Lease. */

@@ -1,6 +1,5 @@
 import type { SyncTiming } from '@smalti/core';
 import { Pace } from '../pace.ts';
-import type { Request } from '../request-table.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
 /**
@@ -103,28 +102,4 @@ export class CatchUpThrottle {
     const capped = Math.ceil((busyBytesPerSecond * this.#timing.heartbeatMs) / 1000);
     return this.isBusy(now) ? Math.min(batchBytes, capped) : batchBytes;
   }
-
-  /** @deprecated Use `waitMs`. */
-  leastWaitMs(now: number): number {
-    return this.waitMs(now);
-  }
-
-  /** @deprecated Returns the `batchEntries` setting. */
-  batchEntries(_now: number): number {
-    return this.#settings.batchEntries;
-  }
-
-  /** @deprecated Returns true. Pass the leader to `choosePeer` as `lastResort`. */
-  mayAskLeader(_now: number): boolean {
-    return true;
-  }
-
-  /** @deprecated Does nothing. */
-  asked(_entries: number, _most: number, _leader: boolean): void {}
-
-  /** @deprecated Does nothing. */
-  answered(_request: Pick<Request, 'peer' | 'sentAt'>, _bytes: number, _now: number): void {}
-
-  /** @deprecated Does nothing. */
-  hurry(): void {}
 }

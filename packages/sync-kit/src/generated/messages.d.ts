@@ -10,13 +10,6 @@ export namespace smalti {
         /** Namespace v1. */
         namespace v1 {
 
-            /**
-             * Properties of an EntryMessage.
-             * @deprecated Use smalti.entries.v1.EntryMessage.$Properties instead.
-             */
-            interface IEntryMessage extends smalti.entries.v1.EntryMessage.$Properties {
-            }
-
             /** Represents an EntryMessage. */
             class EntryMessage {
 
@@ -114,13 +107,6 @@ export namespace smalti {
                 );
             }
 
-            /**
-             * Properties of an Ask.
-             * @deprecated Use smalti.entries.v1.Ask.$Properties instead.
-             */
-            interface IAsk extends smalti.entries.v1.Ask.$Properties {
-            }
-
             /** Represents an Ask. */
             class Ask {
 
@@ -183,13 +169,6 @@ export namespace smalti {
 
                 /** Shape of an Ask. */
                 type $Shape = smalti.entries.v1.Ask.$Properties;
-            }
-
-            /**
-             * Properties of an Available.
-             * @deprecated Use smalti.entries.v1.Available.$Properties instead.
-             */
-            interface IAvailable extends smalti.entries.v1.Available.$Properties {
             }
 
             /** Represents an Available. */
@@ -266,13 +245,6 @@ export namespace smalti {
 
                 /** Shape of an Available. */
                 type $Shape = smalti.entries.v1.Available.$Properties;
-            }
-
-            /**
-             * Properties of a Fetch.
-             * @deprecated Use smalti.entries.v1.Fetch.$Properties instead.
-             */
-            interface IFetch extends smalti.entries.v1.Fetch.$Properties {
             }
 
             /** Represents a Fetch. */
@@ -357,13 +329,6 @@ export namespace smalti {
                 type $Shape = smalti.entries.v1.Fetch.$Properties;
             }
 
-            /**
-             * Properties of a Run.
-             * @deprecated Use smalti.entries.v1.Run.$Properties instead.
-             */
-            interface IRun extends smalti.entries.v1.Run.$Properties {
-            }
-
             /** Represents a Run. */
             class Run {
 
@@ -444,13 +409,6 @@ export namespace smalti {
 
                 /** Shape of a Run. */
                 type $Shape = smalti.entries.v1.Run.$Properties;
-            }
-
-            /**
-             * Properties of an Unavailable.
-             * @deprecated Use smalti.entries.v1.Unavailable.$Properties instead.
-             */
-            interface IUnavailable extends smalti.entries.v1.Unavailable.$Properties {
             }
 
             /** Represents an Unavailable. */

@@ -10,13 +10,6 @@ export namespace smalti {
         /** Namespace v1. */
         namespace v1 {
 
-            /**
-             * Properties of a GroupMessage.
-             * @deprecated Use smalti.group.v1.GroupMessage.$Properties instead.
-             */
-            interface IGroupMessage extends smalti.group.v1.GroupMessage.$Properties {
-            }
-
             /** Represents a GroupMessage. */
             class GroupMessage {
 
@@ -296,13 +289,6 @@ export namespace smalti {
                 );
             }
 
-            /**
-             * Properties of a Greeting.
-             * @deprecated Use smalti.group.v1.Greeting.$Properties instead.
-             */
-            interface IGreeting extends smalti.group.v1.Greeting.$Properties {
-            }
-
             /** Represents a Greeting. */
             class Greeting {
 
@@ -389,13 +375,6 @@ export namespace smalti {
 
                 /** Shape of a Greeting. */
                 type $Shape = smalti.group.v1.Greeting.$Properties;
-            }
-
-            /**
-             * Properties of a Presence.
-             * @deprecated Use smalti.group.v1.Presence.$Properties instead.
-             */
-            interface IPresence extends smalti.group.v1.Presence.$Properties {
             }
 
             /** Represents a Presence. */
@@ -492,13 +471,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.Presence.$Properties;
             }
 
-            /**
-             * Properties of a TopicBatch.
-             * @deprecated Use smalti.group.v1.TopicBatch.$Properties instead.
-             */
-            interface ITopicBatch extends smalti.group.v1.TopicBatch.$Properties {
-            }
-
             /** Represents a TopicBatch. */
             class TopicBatch {
 
@@ -587,13 +559,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.TopicBatch.$Properties;
             }
 
-            /**
-             * Properties of a TopicCount.
-             * @deprecated Use smalti.group.v1.TopicCount.$Properties instead.
-             */
-            interface ITopicCount extends smalti.group.v1.TopicCount.$Properties {
-            }
-
             /** Represents a TopicCount. */
             class TopicCount {
 
@@ -662,13 +627,6 @@ export namespace smalti {
 
                 /** Shape of a TopicCount. */
                 type $Shape = smalti.group.v1.TopicCount.$Properties;
-            }
-
-            /**
-             * Properties of a TopicMessage.
-             * @deprecated Use smalti.group.v1.TopicMessage.$Properties instead.
-             */
-            interface ITopicMessage extends smalti.group.v1.TopicMessage.$Properties {
             }
 
             /** Represents a TopicMessage. */
@@ -747,13 +705,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.TopicMessage.$Properties;
             }
 
-            /**
-             * Properties of a TopicAck.
-             * @deprecated Use smalti.group.v1.TopicAck.$Properties instead.
-             */
-            interface ITopicAck extends smalti.group.v1.TopicAck.$Properties {
-            }
-
             /** Represents a TopicAck. */
             class TopicAck {
 
@@ -810,13 +761,6 @@ export namespace smalti {
 
                 /** Shape of a TopicAck. */
                 type $Shape = smalti.group.v1.TopicAck.$Properties;
-            }
-
-            /**
-             * Properties of a Mark.
-             * @deprecated Use smalti.group.v1.Mark.$Properties instead.
-             */
-            interface IMark extends smalti.group.v1.Mark.$Properties {
             }
 
             /** Represents a Mark. */
@@ -887,13 +831,6 @@ export namespace smalti {
 
                 /** Shape of a Mark. */
                 type $Shape = smalti.group.v1.Mark.$Properties;
-            }
-
-            /**
-             * Properties of a Memory.
-             * @deprecated Use smalti.group.v1.Memory.$Properties instead.
-             */
-            interface IMemory extends smalti.group.v1.Memory.$Properties {
             }
 
             /** Represents a Memory. */
@@ -972,13 +909,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.Memory.$Properties;
             }
 
-            /**
-             * Properties of a Question.
-             * @deprecated Use smalti.group.v1.Question.$Properties instead.
-             */
-            interface IQuestion extends smalti.group.v1.Question.$Properties {
-            }
-
             /** Represents a Question. */
             class Question {
 
@@ -1043,13 +973,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.Question.$Properties;
             }
 
-            /**
-             * Properties of a QuestionReply.
-             * @deprecated Use smalti.group.v1.QuestionReply.$Properties instead.
-             */
-            interface IQuestionReply extends smalti.group.v1.QuestionReply.$Properties {
-            }
-
             /** Represents a QuestionReply. */
             class QuestionReply {
 
@@ -1112,13 +1035,6 @@ export namespace smalti {
 
                 /** Shape of a QuestionReply. */
                 type $Shape = smalti.group.v1.QuestionReply.$Properties;
-            }
-
-            /**
-             * Properties of an Append.
-             * @deprecated Use smalti.group.v1.Append.$Properties instead.
-             */
-            interface IAppend extends smalti.group.v1.Append.$Properties {
             }
 
             /** Represents an Append. */
@@ -1207,13 +1123,6 @@ export namespace smalti {
 
                 /** Shape of an Append. */
                 type $Shape = smalti.group.v1.Append.$Properties;
-            }
-
-            /**
-             * Properties of an AppendReply.
-             * @deprecated Use smalti.group.v1.AppendReply.$Properties instead.
-             */
-            interface IAppendReply extends smalti.group.v1.AppendReply.$Properties {
             }
 
             /** Represents an AppendReply. */
@@ -1308,13 +1217,6 @@ export namespace smalti {
 
                 /** Shape of an AppendReply. */
                 type $Shape = smalti.group.v1.AppendReply.$Properties;
-            }
-
-            /**
-             * Properties of a Heartbeat.
-             * @deprecated Use smalti.group.v1.Heartbeat.$Properties instead.
-             */
-            interface IHeartbeat extends smalti.group.v1.Heartbeat.$Properties {
             }
 
             /** Represents a Heartbeat. */
@@ -1423,13 +1325,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.Heartbeat.$Properties;
             }
 
-            /**
-             * Properties of a HeartbeatReply.
-             * @deprecated Use smalti.group.v1.HeartbeatReply.$Properties instead.
-             */
-            interface IHeartbeatReply extends smalti.group.v1.HeartbeatReply.$Properties {
-            }
-
             /** Represents a HeartbeatReply. */
             class HeartbeatReply {
 
@@ -1530,13 +1425,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.HeartbeatReply.$Properties;
             }
 
-            /**
-             * Properties of a Vote.
-             * @deprecated Use smalti.group.v1.Vote.$Properties instead.
-             */
-            interface IVote extends smalti.group.v1.Vote.$Properties {
-            }
-
             /** Represents a Vote. */
             class Vote {
 
@@ -1613,13 +1501,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.Vote.$Properties;
             }
 
-            /**
-             * Properties of a TimeoutNow.
-             * @deprecated Use smalti.group.v1.TimeoutNow.$Properties instead.
-             */
-            interface ITimeoutNow extends smalti.group.v1.TimeoutNow.$Properties {
-            }
-
             /** Represents a TimeoutNow. */
             class TimeoutNow {
 
@@ -1676,13 +1557,6 @@ export namespace smalti {
 
                 /** Shape of a TimeoutNow. */
                 type $Shape = smalti.group.v1.TimeoutNow.$Properties;
-            }
-
-            /**
-             * Properties of a Removed.
-             * @deprecated Use smalti.group.v1.Removed.$Properties instead.
-             */
-            interface IRemoved extends smalti.group.v1.Removed.$Properties {
             }
 
             /** Represents a Removed. */
@@ -1747,13 +1621,6 @@ export namespace smalti {
 
                 /** Shape of a Removed. */
                 type $Shape = smalti.group.v1.Removed.$Properties;
-            }
-
-            /**
-             * Properties of a MemberRequest.
-             * @deprecated Use smalti.group.v1.MemberRequest.$Properties instead.
-             */
-            interface IMemberRequest extends smalti.group.v1.MemberRequest.$Properties {
             }
 
             /** Represents a MemberRequest. */
@@ -1886,13 +1753,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.MemberRequest.$Properties;
             }
 
-            /**
-             * Properties of a MemberChange.
-             * @deprecated Use smalti.group.v1.MemberChange.$Properties instead.
-             */
-            interface IMemberChange extends smalti.group.v1.MemberChange.$Properties {
-            }
-
             /** Represents a MemberChange. */
             class MemberChange {
 
@@ -1975,13 +1835,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.MemberChange.$Properties;
             }
 
-            /**
-             * Properties of a MemberReply.
-             * @deprecated Use smalti.group.v1.MemberReply.$Properties instead.
-             */
-            interface IMemberReply extends smalti.group.v1.MemberReply.$Properties {
-            }
-
             /** Represents a MemberReply. */
             class MemberReply {
 
@@ -2062,13 +1915,6 @@ export namespace smalti {
 
                 /** Shape of a MemberReply. */
                 type $Shape = smalti.group.v1.MemberReply.$Properties;
-            }
-
-            /**
-             * Properties of a CheckpointReport.
-             * @deprecated Use smalti.group.v1.CheckpointReport.$Properties instead.
-             */
-            interface ICheckpointReport extends smalti.group.v1.CheckpointReport.$Properties {
             }
 
             /** Represents a CheckpointReport. */
@@ -2195,13 +2041,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.CheckpointReport.$Properties;
             }
 
-            /**
-             * Properties of a VoteReply.
-             * @deprecated Use smalti.group.v1.VoteReply.$Properties instead.
-             */
-            interface IVoteReply extends smalti.group.v1.VoteReply.$Properties {
-            }
-
             /** Represents a VoteReply. */
             class VoteReply {
 
@@ -2296,13 +2135,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.VoteReply.$Properties;
             }
 
-            /**
-             * Properties of a ReadIndex.
-             * @deprecated Use smalti.group.v1.ReadIndex.$Properties instead.
-             */
-            interface IReadIndex extends smalti.group.v1.ReadIndex.$Properties {
-            }
-
             /** Represents a ReadIndex. */
             class ReadIndex {
 
@@ -2365,13 +2197,6 @@ export namespace smalti {
 
                 /** Shape of a ReadIndex. */
                 type $Shape = smalti.group.v1.ReadIndex.$Properties;
-            }
-
-            /**
-             * Properties of a ReadIndexReply.
-             * @deprecated Use smalti.group.v1.ReadIndexReply.$Properties instead.
-             */
-            interface IReadIndexReply extends smalti.group.v1.ReadIndexReply.$Properties {
             }
 
             /** Represents a ReadIndexReply. */
@@ -2450,13 +2275,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.ReadIndexReply.$Properties;
             }
 
-            /**
-             * Properties of a Forward.
-             * @deprecated Use smalti.group.v1.Forward.$Properties instead.
-             */
-            interface IForward extends smalti.group.v1.Forward.$Properties {
-            }
-
             /** Represents a Forward. */
             class Forward {
 
@@ -2531,13 +2349,6 @@ export namespace smalti {
 
                 /** Shape of a Forward. */
                 type $Shape = smalti.group.v1.Forward.$Properties;
-            }
-
-            /**
-             * Properties of a ForwardReply.
-             * @deprecated Use smalti.group.v1.ForwardReply.$Properties instead.
-             */
-            interface IForwardReply extends smalti.group.v1.ForwardReply.$Properties {
             }
 
             /** Represents a ForwardReply. */
@@ -2626,13 +2437,6 @@ export namespace smalti {
 
                 /** Shape of a ForwardReply. */
                 type $Shape = smalti.group.v1.ForwardReply.$Properties;
-            }
-
-            /**
-             * Properties of a CatchUp.
-             * @deprecated Use smalti.group.v1.CatchUp.$Properties instead.
-             */
-            interface ICatchUp extends smalti.group.v1.CatchUp.$Properties {
             }
 
             /** Represents a CatchUp. */
@@ -2777,13 +2581,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.CatchUp.$Properties;
             }
 
-            /**
-             * Properties of a SyncMessage.
-             * @deprecated Use smalti.group.v1.SyncMessage.$Properties instead.
-             */
-            interface ISyncMessage extends smalti.group.v1.SyncMessage.$Properties {
-            }
-
             /** Represents a SyncMessage. */
             class SyncMessage {
 
@@ -2872,13 +2669,6 @@ export namespace smalti {
                 type $Shape = smalti.group.v1.SyncMessage.$Properties;
             }
 
-            /**
-             * Properties of a SyncReceipt.
-             * @deprecated Use smalti.group.v1.SyncReceipt.$Properties instead.
-             */
-            interface ISyncReceipt extends smalti.group.v1.SyncReceipt.$Properties {
-            }
-
             /** Represents a SyncReceipt. */
             class SyncReceipt {
 
@@ -2935,13 +2725,6 @@ export namespace smalti {
 
                 /** Shape of a SyncReceipt. */
                 type $Shape = smalti.group.v1.SyncReceipt.$Properties;
-            }
-
-            /**
-             * Properties of a SyncOffers.
-             * @deprecated Use smalti.group.v1.SyncOffers.$Properties instead.
-             */
-            interface ISyncOffers extends smalti.group.v1.SyncOffers.$Properties {
             }
 
             /** Represents a SyncOffers. */
@@ -3012,13 +2795,6 @@ export namespace smalti {
 
                 /** Shape of a SyncOffers. */
                 type $Shape = smalti.group.v1.SyncOffers.$Properties;
-            }
-
-            /**
-             * Properties of a SyncOffer.
-             * @deprecated Use smalti.group.v1.SyncOffer.$Properties instead.
-             */
-            interface ISyncOffer extends smalti.group.v1.SyncOffer.$Properties {
             }
 
             /** Represents a SyncOffer. */
@@ -3095,13 +2871,6 @@ export namespace smalti {
 
                 /** Shape of a SyncOffer. */
                 type $Shape = smalti.group.v1.SyncOffer.$Properties;
-            }
-
-            /**
-             * Properties of a Birth.
-             * @deprecated Use smalti.group.v1.Birth.$Properties instead.
-             */
-            interface IBirth extends smalti.group.v1.Birth.$Properties {
             }
 
             /** Represents a Birth. */

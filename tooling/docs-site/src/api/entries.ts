@@ -90,7 +90,7 @@ export async function readApi(root: string, entryPoints: ReadonlyMap<string, str
   return api;
 }
 
-/** Lists the exported symbols, without deprecated re-exports. */
+/** Lists the exported symbols. */
 function findExports(
   root: string,
   program: ts.Program,
@@ -105,7 +105,6 @@ function findExports(
     for (const exported of checker.getExportsOfModule(module)) {
       if (SELECTED_EXPORTS[entryPoint]?.includes(exported.name) === false) continue;
       const isAlias = (exported.flags & ts.SymbolFlags.Alias) !== 0;
-      if (isAlias && exported.declarations?.some(ts.getJSDocDeprecatedTag)) continue;
       const target = isAlias ? checker.getAliasedSymbol(exported) : exported;
       // A wrapper that loads a function lazily has that function's name and type, and shares its entry.
       const wrapped =

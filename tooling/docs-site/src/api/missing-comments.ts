@@ -95,8 +95,5 @@ function isDocumented(reflection: DeclarationReflection): boolean {
 
 function hasDescription({ comment }: Reflection): boolean {
   if (comment === undefined) return false;
-  return (
-    comment.summary.length > 0 ||
-    comment.blockTags.some(({ tag }) => tag === '@returns' || tag === '@deprecated')
-  );
+  return comment.summary.length > 0 || comment.blockTags.some(({ tag }) => tag === '@returns');
 }

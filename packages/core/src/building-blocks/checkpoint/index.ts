@@ -40,38 +40,3 @@ export { StateSection } from './state-sections.ts';
 export { type Tree, TreeBuilder } from './tree-builder.ts';
 export { openRoot, verifyCheckpoint } from './verify.ts';
 export { type Walk, type WalkAnswer, type WalkStep, walkTree } from './walk.ts';
-
-// Former names, which earlier releases exported.
-
-export type {
-  /** @deprecated Use `CheckpointCutterOptions`. */
-  CheckpointCutterOptions as CheckpointParts,
-} from './checkpoint-cutter.ts';
-export {
-  /** @deprecated Use `ChunkMemory`. */
-  type ChunkMemory as PartMemory,
-  /** @deprecated Use `ReusedChunkMemory`. */
-  ReusedChunkMemory as ReusedPartMemory,
-} from './chunk-memory.ts';
-export {
-  /** @deprecated Use `isCachedAsVerified`. */
-  isCachedAsVerified as isVerified,
-  /** @deprecated Use `nameOfChunk`. */
-  nameOfChunk as nameOfPart,
-  /** @deprecated Use `toChunkName`. */
-  toChunkName as toPartName,
-} from './chunk-name.ts';
-export {
-  /** @deprecated Use `ChunkPlan`. */
-  ChunkPlan as PartPlan,
-  /** @deprecated Use `ChunkPlanOptions`. */
-  type ChunkPlanOptions as PartPlanParts,
-} from './chunk-plan.ts';
-export {
-  /** @deprecated Use `DamagedChunk`. */
-  DamagedChunk as DamagedPart,
-} from './damaged-chunk.ts';
-export type {
-  /** @deprecated Use `CutChunk`. */
-  CutChunk as CutPart,
-} from './split-item.ts';

@@ -39,12 +39,3 @@ export {
   yieldToForeground,
 } from './steps.ts';
 export { decodeText, encodeText } from './text-file.ts';
-
-// Former names, which earlier releases exported.
-
-export {
-  /** @deprecated Use `TimeSlice`. */
-  TimeSlice as Stint,
-  /** @deprecated Use `TimeSliceLimits`. */
-  type TimeSliceLimits as StintBounds,
-} from './steps.ts';

@@ -37,24 +37,3 @@ export { type HandshakeResult, type HandshakeStep, Opener, type OpenerDeps } fro
 export { BondRefused, type RefusalOptions } from './refusals.ts';
 export type { ByteStream } from './stream/stream-link.ts';
 export { StreamLinks, type StreamLinksOptions } from './stream/stream-links.ts';
-
-// Former names, which earlier releases exported.
-
-export type {
-  /** @deprecated Use `SwitchboardDeps`. */
-  SwitchboardDeps as SwitchboardParts,
-} from './bonding/switchboard.ts';
-export type {
-  /** @deprecated Use `AcceptorDeps`. */
-  AcceptorDeps as AcceptorParts,
-} from './handshake/acceptor.ts';
-export type {
-  /** @deprecated Use `HandshakeResult`. */
-  HandshakeResult as Proven,
-  /** @deprecated Use `OpenerDeps`. */
-  OpenerDeps as OpenerParts,
-} from './handshake/opener.ts';
-export type {
-  /** @deprecated Use `RefusalOptions`. */
-  RefusalOptions as RefusalManner,
-} from './refusals.ts';

@@ -51,16 +51,6 @@ const RECORD_OVERHEAD_BYTES = 128;
 /** A subscriber to the changes of a key. */
 interface Subscriber {
   readonly wake: () => void;
-  /**
-   * The collection type that a queued waiter needs; only the first waiter for a type is woken. Null for a
-   * watcher, which is always woken.
-   */
-  readonly type: Type | null;
-  /**
-   * The name of a separate wait queue within the waiters for `type`. The first waiter in that queue is woken
-   * regardless of what the key holds.
-   */
-  readonly queue?: string | undefined;
 }
 
 /** The changes of a transaction that may still be rolled back. */
@@ -91,7 +81,6 @@ interface KeyHistory {
 export class Changes {
   /** The limits may be raised at any time. */
   limits: ChangeLimits;
-  readonly #hasType: (key: string, type: Type) => boolean;
   /** All retained changes, in order. */
   readonly #retained = new Fifo<KeyChange>();
   /**
@@ -127,14 +116,10 @@ export class Changes {
   #uncommitted: UncommittedChanges | null = null;
   readonly #now: () => number;
 
-  /**
-   * @param now returns the index of the entry that is being applied, or was applied last.
-   * @param holds returns whether a collection of that type is at the key.
-   */
-  constructor(now: () => number, holds: (key: string, type: Type) => boolean, limits = CHANGE_LIMITS) {
+  /** @param now returns the index of the entry that is being applied, or was applied last. */
+  constructor(now: () => number, limits = CHANGE_LIMITS) {
     this.#now = now;
     this.#lastEvicted = { index: now(), ordinal: Number.POSITIVE_INFINITY };
-    this.#hasType = holds;
     this.limits = limits;
   }
 
@@ -207,20 +192,9 @@ export class Changes {
    * unsubscribes.
    */
   follow(key: string, wake: () => void): () => void {
-    return this.#subscribe([key], { wake, type: null });
-  }
-
-  /**
-   * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if
-   * such a collection exists, at the end of an event loop turn in which the key changed or another waiter
-   * left. A waiter that then finds nothing keeps its position.
-   * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if
-   * the collection is gone.
-   * @returns a function that leaves the queue.
-   * @deprecated Use {@link follow}, and order the waiters yourself.
-   */
-  wait(keys: readonly string[], type: Type, wake: () => void, queue?: string): () => void {
-    return this.#subscribe(keys, { wake, type, queue });
+    const subscriber = { wake };
+    this.#subscribers.set(key, (this.#subscribers.get(key) ?? new Set<Subscriber>()).add(subscriber));
+    return () => this.#unsubscribe(key, subscriber);
   }
 
   /** Records a change to the key: see {@link Change}. */
@@ -359,24 +333,9 @@ export class Changes {
       this.#histories.delete(key);
   }
 
-  #subscribe(keys: readonly string[], follower: Subscriber): () => void {
-    for (const key of keys) {
-      const all = this.#subscribers.get(key) ?? new Set();
-      this.#subscribers.set(key, all.add(follower));
-    }
-    return () => {
-      for (const key of keys) this.#unsubscribe(key, follower);
-    };
-  }
-
-  #unsubscribe(key: string, follower: Subscriber): void {
+  #unsubscribe(key: string, subscriber: Subscriber): void {
     const all = this.#subscribers.get(key);
-    if (all?.delete(follower) !== true) return;
-    // A departing waiter may not have consumed all the data, so the next waiter in the queue must check too.
-    if (all.size > 0) {
-      if (follower.type !== null) this.#scheduleWake(key);
-      return;
-    }
+    if (all?.delete(subscriber) !== true || all.size > 0) return;
     this.#subscribers.delete(key);
     this.#dropIfUnused(key);
   }
@@ -394,19 +353,8 @@ export class Changes {
     const keys = [...this.#keysToWake];
     this.#keysToWake.clear();
     this.#isWakeScheduled = false;
-    for (const key of keys) {
-      const served = new Set<string>();
-      // A subscriber that unsubscribes during this loop is not called.
-      for (const { type, wake, queue } of this.#subscribers.get(key) ?? []) {
-        if (type !== null) {
-          const name = type + (queue ?? '');
-          if (served.has(name)) continue;
-          served.add(name);
-          if (queue === undefined && !this.#hasType(key, type)) continue;
-        }
-        wake();
-      }
-    }
+    // A subscriber that unsubscribes during this loop is not called.
+    for (const key of keys) for (const { wake } of this.#subscribers.get(key) ?? []) wake();
   }
 }
 

@@ -1,5 +1,4 @@
-import { type ItemCursor, invariant, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
-import { itemCursor } from '@smalti/core/internal';
+import { type ItemCursor, invariant, type SnapshotSpan } from '@smalti/core';
 import {
   currentExpiry,
   currentKey,
@@ -129,16 +128,6 @@ export class PackedMap {
     this.#changeCount++;
     this.#dropOrMerge(range);
     return before;
-  }
-
-  /**
-   * Appends a snapshot item. Returns false, and changes nothing, if its key does not sort after all others.
-   * @throws DecodeError if its value is invalid.
-   * @deprecated Use {@link appendFrom}.
-   */
-  append(item: SnapshotItem): boolean {
-    const cursor = itemCursor([item]);
-    return cursor.next() && this.precedes(cursor) && !this.appendFrom(cursor, { add() {} });
   }
 
   /** Returns true if all keys sort before the cursor's current key. */

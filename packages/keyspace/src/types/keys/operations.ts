@@ -2,7 +2,7 @@ import { DecodeError } from '@smalti/core';
 import { contentAt, type Database } from '../../operation/database.ts';
 import { emitExpiry, emitsExpiry } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, rest, text } from '../../operation/fields.ts';
-import { defineCommand, defineQuery, packedCodec } from '../../operation/operation.ts';
+import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { INVALID_EXPIRY, type KvResult, NO, NONE, OK, YES } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../../operation/touches.ts';
@@ -166,7 +166,7 @@ const scan = defineQuery({
   // replica examine many keys, again and again.
   step: false,
   fields: { after: optional(rest), count: natural },
-  codec: packedCodec<Readonly<{ after: string | null; count: number }>, 'scan'>({
+  codec: {
     bytes: ({ after, count }) => 1 + natural.bytes(count) + (after?.length ?? 0),
     write: (writer, { after, count }) =>
       writer
@@ -180,7 +180,7 @@ const scan = defineQuery({
       if (form > 1) throw new DecodeError(`unknown scan form ${form}`, 1);
       return { op: 'scan', after: form === 1 ? reader.rest() : null, count };
     },
-  }),
+  },
   run: (database, { after, count }) => ({ kind: 'page', ...database.page(after, count) }),
 });
 

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import { type Field, list, optional, text, type ValueOf } from '../../operation/fields.ts';
-import { packedCodec } from '../../operation/operation.ts';
+import type { OperationCodec } from '../../operation/operation.ts';
 import { jobExtras, jobTerms, milliseconds, record } from '../jobs/fields.ts';
 import { originFromNumber, originToNumber, type ValueOrigin } from '../jobs/value-origin.ts';
 
@@ -40,10 +40,10 @@ export const setFields: typeof requiredFields & { origin?: Field<ValueOrigin> } 
 };
 
 /** Encodes `setschedules`. The origin is one trailing byte, which is left out if there is no origin. */
-export const setCodec = packedCodec<
+export const setCodec: OperationCodec<
   ValueOf<typeof required> & { readonly origin?: ValueOrigin },
   'setschedules'
->({
+> = {
   bytes: (command) =>
     required.bytes(command) + (command.origin === undefined ? 0 : originField.bytes(command.origin)),
   write(writer, command) {
@@ -54,4 +54,4 @@ export const setCodec = packedCodec<
     const command = { op: 'setschedules', ...required.read(reader) } as const;
     return reader.remaining === 0 ? command : { ...command, origin: originField.read(reader) };
   },
-});
+};

@@ -2,7 +2,7 @@ import { DecodeError } from '@smalti/core';
 import type { Database } from '../../operation/database.ts';
 import { emitSet } from '../../operation/events.ts';
 import { boolean, expiry, integer, oneOf, rest, text } from '../../operation/fields.ts';
-import { defineCommand, packedCodec } from '../../operation/operation.ts';
+import { defineCommand } from '../../operation/operation.ts';
 import { INVALID_EXPIRY, type KvResult, NONE, OK } from '../../operation/result.ts';
 import { writesKey } from '../../operation/touches.ts';
 import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
@@ -11,14 +11,6 @@ import { fieldBytes, type Latin1Reader } from '../../storage/values/latin1-bytes
 
 /** The condition of a `set`: always, only if the key is absent (`nx`), or only if it exists (`xx`). */
 export type KvSetIf = 'always' | 'nx' | 'xx';
-
-type SetFields = Readonly<{
-  when: KvSetIf;
-  expiry: KvInteger | 'keep' | 'never';
-  get: boolean;
-  key: string;
-  value: string;
-}>;
 
 const SET_CONDITIONS: readonly KvSetIf[] = ['always', 'nx', 'xx'];
 /** The kinds of expiry. Only `in` is followed by 8 more bytes. */
@@ -39,7 +31,7 @@ export const set = defineCommand({
   batches: ({ get }) => !get,
   fields: { when: oneOf(SET_CONDITIONS), expiry, get: boolean, key: text, value: rest },
   events: ({ key, expiry }, at) => emitSet(at(key), typeof expiry === 'number' || typeof expiry === 'bigint'),
-  codec: packedCodec<SetFields, 'set'>({
+  codec: {
     bytes: ({ key, value, expiry }) =>
       1 +
       (expiry === 'keep' || expiry === 'never' ? 0 : integer.bytes(expiry)) +
@@ -59,7 +51,7 @@ export const set = defineCommand({
       const expiry = decodeExpiry(reader, (options & ~GET_BIT) >> 2);
       return { op: 'set', when, expiry, get: options >= GET_BIT, key: reader.field(), value: reader.rest() };
     },
-  }),
+  },
   answerBytes: (database, { key, get }) => (get ? lengthAt(database, key) : 0),
   run(database, { key, value, when, expiry, get }) {
     const before = get ? stringAt(database, key) : null;

@@ -49,11 +49,7 @@ describe('changes', () => {
 
   it('are lost only to a reader that is too far behind', () => {
     let index = 0;
-    const changes = new Changes(
-      () => index,
-      () => true,
-      { records: 10, bytes: 10_000 },
-    );
+    const changes = new Changes(() => index, { records: 10, bytes: 10_000 });
     const [busy, quiet] = [changes.follow('busy', () => {}), changes.follow('quiet', () => {})];
     const { place } = changes;
     for (index = 1; index <= 30; index++) changes.add('busy', 'm', String(index));
@@ -70,11 +66,7 @@ describe('changes', () => {
   });
 
   it('give a key a new state token, even if its change was evicted before any reader asked', () => {
-    const changes = new Changes(
-      () => 1,
-      () => true,
-      { records: 2, bytes: 10_000 },
-    );
+    const changes = new Changes(() => 1, { records: 2, bytes: 10_000 });
     const [changed, unchanged] = [changes.stateOf('changed'), changes.stateOf('unchanged')];
     for (const key of ['changed', 'other', 'other', 'other']) changes.add(key, 'm', 'v');
     expect(changes.stateOf('changed')).not.toBe(changed);
@@ -111,38 +103,11 @@ describe('a subscriber of a key', () => {
     await Promise.resolve();
     expect(woken).toEqual(['h']);
   });
-
-  it('that blocks on it is woken in turn: by a change, by a waiter that leaves, or by a new state', async () => {
-    const machine = new KvMachine();
-    const woken: string[] = [];
-    const wait = (name: string, type: 'hash' | 'list') => {
-      return machine.changes.wait(['k', 'other'], type, () => woken.push(name));
-    };
-    const [first, , list] = [wait('first', 'hash'), wait('second', 'hash'), wait('list', 'list')];
-    machine.apply(set('k', 'v'), { time: 0 });
-    await Promise.resolve();
-    expect(woken).toEqual([]);
-    machine.apply({ op: 'del', keys: ['k'] }, { time: 0 });
-    machine.apply(hset('k', ['a', '1']), { time: 0 });
-    await Promise.resolve();
-    expect(woken).toEqual(['first']);
-    first();
-    list();
-    await Promise.resolve();
-    expect(woken).toEqual(['first', 'second']);
-    machine.installSnapshot(machine.createSnapshot());
-    await Promise.resolve();
-    expect(woken).toEqual(['first', 'second', 'second']);
-  });
 });
 
 describe('a transaction whose values exceed the limit of the feed', () => {
   const feed = () => {
-    const changes = new Changes(
-      () => 7,
-      () => false,
-      { records: 100, bytes: 1_000 },
-    );
+    const changes = new Changes(() => 7, { records: 100, bytes: 1_000 });
     changes.follow('k', () => {});
     changes.add('k', null, 'before', 'string');
     return changes;

@@ -29,11 +29,7 @@ class Replica {
 
   constructor(random: SimRandom) {
     const limits = { records: 2 + random.below(20), bytes: Number.POSITIVE_INFINITY };
-    this.feed = new SmallFeed(
-      () => this.#machineIndex,
-      () => true,
-      limits,
-    );
+    this.feed = new SmallFeed(() => this.#machineIndex, limits);
     if (random.chance(0.5)) this.feed.maxHeld = limits.records;
   }
 

@@ -1,9 +1,16 @@
 import type { SnapshotItem } from '@smalti/core';
+import { itemCursor } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it, vi } from 'vitest';
 import { Block } from '../../../src/storage/packed/block.ts';
 import { PackedMap } from '../../../src/storage/packed/index.ts';
 import { expiryOf, type KvItem, LONG_TEXT_BYTES } from '../../../src/storage/values/item.ts';
+
+/** Appends a snapshot item as a load does. Returns false if its key does not sort after all others. */
+function append(map: PackedMap, item: { key: Uint8Array; value: Uint8Array }): boolean {
+  const cursor = itemCursor([item]);
+  return cursor.next() && map.precedes(cursor) && !map.appendFrom(cursor, { add() {} });
+}
 
 /** A packed map paired with a naive reference model. */
 class MapWithModel {
@@ -46,7 +53,7 @@ class MapWithModel {
     // A map restored from the snapshot items alone equals the original.
     const copy = new PackedMap();
     const items = itemsFrom(packed, 0);
-    for (const item of items) expect(copy.append(item)).toBe(true);
+    for (const item of items) expect(append(copy, item)).toBe(true);
     expect([...copy.entries()]).toEqual(sorted);
     expect([copy.size, copy.memory]).toEqual([packed.size, packed.memory]);
     const skipped = sorted.length >> 1;
@@ -240,7 +247,7 @@ it('yields each key once and in order, despite concurrent writes', () => {
 it('refuses to append an item whose key is not after all others', () => {
   const map = new PackedMap();
   const item = (key: string) => ({ key: Buffer.from(`\x01${key}`, 'latin1'), value: Buffer.from('\0v') });
-  expect(['b', 'b', 'a', 'b\0', '', 'c', 'bb'].map((key) => map.append(item(key)))).toEqual([
+  expect(['b', 'b', 'a', 'b\0', '', 'c', 'bb'].map((key) => append(map, item(key)))).toEqual([
     ...[true, false, false, true, false, true, false],
   ]);
   expect([...map.keys()]).toEqual(['b', 'b\0', 'c']);

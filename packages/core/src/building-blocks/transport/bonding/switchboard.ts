@@ -51,11 +51,6 @@ export class Switchboard {
     this.refusals = new RefusalReporter(deps.clock, deps.logger, this.#groups);
   }
 
-  /** @deprecated The former name of {@link refusals}. */
-  get desk(): RefusalReporter {
-    return this.refusals;
-  }
-
   /** The groups that are open, in the order in which they were opened. */
   get groups(): Iterable<AttachedGroup> {
     return this.#groups;
