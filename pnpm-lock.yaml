@@ -9,6 +9,9 @@ catalogs:
     '@aws-sdk/credential-provider-node':
       specifier: 3.973.2
       version: 3.973.2
+    '@exodus/bytes':
+      specifier: 1.16.0
+      version: 1.16.0
     '@fastify/cookie':
       specifier: 11.1.6
       version: 11.1.6
@@ -291,6 +294,9 @@ importers:
       '@changesets/cli':
         specifier: 3.0.3
         version: 3.0.3
+      '@exodus/bytes':
+        specifier: 1.16.0
+        version: 1.16.0(@noble/hashes@2.4.0)
       '@hono/node-server':
         specifier: 2.1.9
         version: 2.1.9(hono@4.13.19)
@@ -888,6 +894,9 @@ importers:
 
   packages/node:
     dependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@2.4.0)
       '@smalti/auto-sync':
         specifier: workspace:*
         version: link:../auto-sync
@@ -1062,6 +1071,9 @@ importers:
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+      '@opentelemetry/core':
+        specifier: 'catalog:'
+        version: 3.1.2(@opentelemetry/api@1.10.0)
       '@opentelemetry/exporter-prometheus':
         specifier: 'catalog:'
         version: 0.302.0(@opentelemetry/api@1.10.0)

@@ -29,6 +29,7 @@ catalogMode: strict
 
 catalog:
   "@aws-sdk/credential-provider-node": 3.973.2
+  "@exodus/bytes": 1.16.0
   "@fastify/cookie": 11.1.6
   "@fastify/session": 11.2.2
   "@hono/node-server": 2.1.9

@@ -7,7 +7,6 @@ export { runAdmin } from './admin/run-admin.ts';
 export { runBackup, runVerify } from './backup/run-backup.ts';
 export { runDump } from './backup/run-dump.ts';
 export { runRestore } from './backup/run-restore.ts';
-export { Latencies } from './bench/latencies.ts';
 export { runBench } from './bench/run-bench.ts';
 export { runCopy } from './copy/run-copy.ts';
 export { type CopiedCluster, indexStampFor } from './dump/index-stamp.ts';

@@ -1,7 +1,7 @@
+import { createHistogram } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RedisAccess } from '../requests/redis-socket.ts';
 import { type BenchKeys, randomText } from './bench-keys.ts';
-import { Latencies } from './latencies.ts';
 import { LoadConnection } from './load-connection.ts';
 
 /** The kind of workload. */
@@ -46,12 +46,12 @@ export async function runTrial(
     (_, number) => new LoadClient(number, trial, keys, addresses, access),
   );
   await Promise.all(clients.map((client) => client.connect()));
-  const latencies = new Latencies();
+  const latenciesUs = createHistogram();
   const errors: Record<string, number> = {};
   const began = performance.now();
   const isOver = (): boolean => signal.aborted || performance.now() - began >= trial.ms;
   const answered: OnReply = (line, ms) => {
-    if (line !== null && !line.startsWith('-')) latencies.record(ms);
+    if (line !== null && !line.startsWith('-')) latenciesUs.record(Math.max(1, Math.ceil(ms * 1_000)));
     else {
       const code = line === null ? 'LOST' : (line.slice(1).split(' ')[0] ?? '');
       errors[code] = (errors[code] ?? 0) + 1;
@@ -59,8 +59,9 @@ export async function runTrial(
   };
   await Promise.all(clients.map((client) => client.run(isOver, answered)));
   const seconds = (performance.now() - began) / 1_000;
-  const [p50, p99] = [latencies.quantile(0.5), latencies.quantile(0.99)];
-  return { ...trial, done: latencies.count, perSecond: latencies.count / seconds, p50, p99, errors };
+  const done = latenciesUs.count;
+  const percentileMs = (percent: number) => (done === 0 ? null : latenciesUs.percentile(percent) / 1_000);
+  return { ...trial, done, perSecond: done / seconds, p50: percentileMs(50), p99: percentileMs(99), errors };
 }
 
 /**

@@ -23,7 +23,6 @@ const ENCODINGS: readonly (readonly [string, (text: string) => Buffer])[] = [
   ['with the line ends of Windows', (text) => utf8(text.replaceAll('\n', '\r\n'))],
   ['in UTF-16, as by Windows PowerShell', (text) => utf16le(BOM + text.replaceAll('\n', '\r\n'))],
   ['in UTF-16, big end first', (text) => utf16be(BOM + text)],
-  ['in UTF-16 without a mark', utf16le],
 ];
 
 function file(content: Uint8Array): string {
@@ -37,6 +36,11 @@ describe('a file has the same meaning however it is saved', () => {
     expect(readConfig(file(save('{\n  "data": "Bücher"\n}\n')))).toEqual({ data: 'Bücher' });
     expect(adminToken('--token-file', file(save(`${'t'.repeat(20)}\n`)))).toBe('t'.repeat(20));
   });
+});
+
+it('a file in UTF-16 without a byte order mark is refused', () => {
+  expect(() => readConfig(file(utf16le('{}')))).toThrow(/is not valid JSON/);
+  expect(() => adminToken('--token-file', file(utf16le('t'.repeat(20))))).toThrow(/not printable ASCII/);
 });
 
 describe('a token file', () => {
@@ -67,23 +71,30 @@ describe('a config file that is not JSON', () => {
 
 describe('a key file', () => {
   const key = 'k'.repeat(32);
-  const bytesOf = (content: Uint8Array) => readKeyFile(file(content)).keys.map((each) => Buffer.from(each));
+  const [little, big] = ['k\0'.repeat(32), '\0k'.repeat(32)];
 
-  it('yields the same bytes as in the first release, because they identify groups', () => {
-    expect(bytesOf(utf8(`${key}\r\n`))).toEqual([utf8(key)]);
-    expect(bytesOf(utf8(`${BOM}${key}\r\n`))).toEqual([utf8(BOM + key)]);
-    expect(bytesOf(utf16le(BOM + key))).toEqual([utf16le(BOM + key)]);
-    expect(bytesOf(utf8('Schlüssel der Gruppe'))).toEqual([utf8('Schlüssel der Gruppe')]);
+  // Each row has the bytes of a file as a latin1 string, and the keys that all releases have read from it.
+  it.each([
+    ['ASCII with CRLF', `${key}\r\n`, [key]],
+    ['UTF-8', 'Schl\xc3\xbcssel der Gruppe\n', ['Schl\xc3\xbcssel der Gruppe']],
+    ['UTF-8 that ends in the byte A0', `${key}\xc3\xa0\n`, [`${key}\xc3`]],
+    ['UTF-8 with a mark', `\xef\xbb\xbf${key}\r\n${key}\r\n`, [`\xef\xbb\xbf${key}`, key]],
+    ['Latin-1', 'Schl\xfcssel der Gruppe\n', ['Schl\xfcssel der Gruppe']],
+    ['UTF-16LE with a mark', `\xff\xfe${little}`, [`\xff\xfe${little}`]],
+    ['UTF-16LE without a mark', little, [little]],
+    ['UTF-16BE with a mark and CRLF', `\xfe\xff${big}\0\r\0\n`, [`\xfe\xff${big}\0\r\0`]],
+    ['UTF-16BE without a mark', `${big}\0\n`, [`${big}\0`]],
+    ['binary data', `\0\xff\x80${key}\x1b`, [`\0\xff\x80${key}\x1b`]],
+    ['CR line endings', `${key}\r${key}\r`, [`${key}\r${key}`]],
+  ])('in %s keeps the bytes of its keys, because they identify groups', (_, content, keys) => {
+    const read = readKeyFile(file(Buffer.from(content, 'latin1')));
+    expect(read.keys.map((each) => Buffer.from(each).toString('latin1'))).toEqual(keys);
   });
 
   it.each([
-    ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /a byte order mark, .* a different key/],
-    ['in UTF-16', utf16le(BOM + key), /UTF-16, .* a different key/],
-    [
-      'with letters that have several Unicode encodings',
-      utf8('Schlüssel der Gruppe'),
-      /non-ASCII characters/,
-    ],
+    ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /not plain ASCII, .* a different key/],
+    ['in UTF-16', utf16le(BOM + key), /not plain ASCII, .* a different key/],
+    ['with letters that have several Unicode encodings', utf8('Schlüssel der Gruppe'), /not plain ASCII/],
     [
       'with the line endings of classic Mac OS',
       utf8(`${key}\r${'l'.repeat(32)}\r`),
@@ -96,7 +107,7 @@ describe('a key file', () => {
 
   it('is refused with the reason if it never held a valid key', () => {
     expect(() => readKeyFile(file(utf16le(`${BOM}${key}\r\n`)))).toThrow(
-      /is text in UTF-16: save it as plain ASCII/,
+      /line 2 must have 16 to 1024 bytes, but has 1: write each key on one line of plain ASCII/,
     );
   });
 });

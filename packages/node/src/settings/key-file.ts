@@ -8,7 +8,6 @@ import {
   secretWarnings,
   withUnescaped,
 } from './secret-lines.ts';
-import { detectEncoding, type TextEncoding } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 export const MIN_KEY_BYTES = 16;
@@ -52,14 +51,12 @@ export function readKeyFile(file: string): GroupKeys {
       );
     if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is larger than 64 KiB');
     exposed = isExposed(stat);
+    // Never decode the bytes, because a group may have been bootstrapped with them.
     content = readFileSync(file, 'latin1');
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError('--key-file', file, whyUnreadable(error, NEW_SECRET_ADVICE));
   }
-  // Never re-encode the bytes, because a group may have been bootstrapped with them.
-  const bytes = Buffer.from(content, 'latin1');
-  const encoding = detectEncoding(bytes);
   const lines = splitLines(content);
   const { secrets: texts, comments } = secretLines(lines);
   if (texts.length === 0)
@@ -68,9 +65,7 @@ export function readKeyFile(file: string): GroupKeys {
     throw new UsageError('--key-file', file, `contains more than ${MAX_KEYS} keys: each line counts as one`);
   for (const text of texts) {
     if (text.length < MIN_KEY_BYTES || text.length > MAX_KEY_BYTES) {
-      if (encoding !== 'utf-8')
-        throw new UsageError('--key-file', file, `is ${ENCODING_NAMES[encoding]}: ${ENCODING_ADVICE}`);
-      const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}`;
+      const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}: write each key on one line of plain ASCII`;
       throw new UsageError(
         '--key-file',
         file,
@@ -80,7 +75,7 @@ export function readKeyFile(file: string): GroupKeys {
   }
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
-  const doubt = keyWarning(texts, encoding) ?? misreadLinesWarning(content);
+  const doubt = keyWarning(texts) ?? misreadLinesWarning(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
   return {
     keys,
@@ -157,22 +152,14 @@ function isExposed({ mode, uid }: Stats): boolean {
   return (mode & (isOwn ? 0o077 : 0o037)) !== 0;
 }
 
-const ENCODING_NAMES: Readonly<Record<Exclude<TextEncoding, 'utf-8'>, string>> = {
-  'utf-8 with a byte order mark': 'text with a byte order mark',
-  'utf-16le': 'text in UTF-16',
-  'utf-16be': 'text in UTF-16',
-};
-const ENCODING_ADVICE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
-
-function keyWarning(texts: readonly string[], encoding: TextEncoding): string | null {
+function keyWarning(texts: readonly string[]): string | null {
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
   if (isPlain) return null;
-  const other = texts.some((text) => text.includes('\r'))
+  const what = texts.some((text) => text.includes('\r'))
     ? 'has CR line endings, which do not separate keys'
-    : 'has non-ASCII characters';
-  const what = encoding === 'utf-8' ? other : `is ${ENCODING_NAMES[encoding]}`;
+    : 'is not plain ASCII';
   return (
     `the key file ${what}, and every byte is part of the key: the same text saved differently is a different ` +
-    `key. Copy this exact file to all members; for a new group, ${ENCODING_ADVICE}`
+    `key. Copy this exact file to all members; for a new group, save it as plain ASCII, without a byte order mark`
   );
 }

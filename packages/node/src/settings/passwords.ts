@@ -55,7 +55,7 @@ function findProblem(password: string): string | null {
 }
 
 /**
- * Like `parsePasswords`, for the bytes of a file in any common text encoding.
+ * Like `parsePasswords`, for the bytes of a file.
  * @throws UsageError.
  */
 export function decodePasswords(

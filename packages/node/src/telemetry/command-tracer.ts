@@ -37,17 +37,14 @@ export class CommandTracer implements KvTracer {
     header: string | undefined,
     work: () => Promise<Answer>,
   ): Promise<Answer> {
-    const parent = parseTraceParent(header);
     const api = this.#api;
-    if (parent === null || api === null) return work();
+    if (header === undefined || api === null) return work();
     const place = ignoringFailure(() => {
       const active = api.context.active();
       // If the program instruments HTTP, the request already has a span.
       if (api.trace.getSpan(active) !== undefined) return { kind: SPAN_KIND.internal, context: active };
-      return {
-        kind: SPAN_KIND.server,
-        context: api.trace.setSpanContext(active, { ...parent, isRemote: true }),
-      };
+      const context = api.propagation.extract(active, { traceparent: header });
+      return api.trace.getSpan(context) === undefined ? undefined : { kind: SPAN_KIND.server, context };
     });
     return place === undefined ? work() : this.#runInSpan(operation, place.kind, place.context, work);
   }
@@ -87,22 +84,4 @@ function recordFailure(span: OpenTelemetrySpan, error: unknown): void {
   ignoringFailure(() => span.setAttribute('smalti.outcome', ending));
   ignoringFailure(() => span.setAttribute('error.type', typeof code === 'string' ? code : 'INTERNAL'));
   ignoringFailure(() => span.setStatus({ code: STATUS_ERROR }));
-}
-
-/** The remote parent span of a request, as defined by W3C Trace Context. */
-interface TraceParent {
-  readonly traceId: string;
-  readonly spanId: string;
-  readonly traceFlags: number;
-}
-
-const TRACEPARENT_PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
-
-/** Parses a `traceparent` header. Returns null if it is missing or invalid. */
-function parseTraceParent(header: string | undefined): TraceParent | null {
-  const [, version, traceId = '', spanId = '', flags = '', more] =
-    TRACEPARENT_PATTERN.exec(header?.trim() ?? '') ?? [];
-  if (version === undefined || version === 'ff' || (version === '00' && more !== undefined)) return null;
-  if (/^0+$/.test(traceId) || /^0+$/.test(spanId)) return null;
-  return { traceId, spanId, traceFlags: Number.parseInt(flags, 16) };
 }

@@ -52,19 +52,12 @@ interface TracerProvider {
 }
 
 /** Identifies a span that was started elsewhere. */
-interface SpanContext {
-  readonly traceId: string;
-  readonly spanId: string;
-  readonly traceFlags: number;
-  readonly isRemote: boolean;
-}
-
 /** The exports of `@opentelemetry/api`. */
 export interface OpenTelemetryApi {
   readonly context: { active(): object };
+  readonly propagation: { extract(context: object, carrier: Record<string, string>): object };
   readonly trace: {
     getSpan(context: object): object | undefined;
-    setSpanContext(context: object, span: SpanContext): object;
     getTracerProvider(): TracerProvider;
   };
   readonly metrics: { getMeter(name: string, version: string): OpenTelemetryMeter };

@@ -32,6 +32,8 @@ const OTHER_FORMATS: readonly (readonly [pattern: RegExp, description: string])[
     /^(?:\.{1,2}|~|[A-Z]:)[\\/][\w./\\-]+$|^(?=.*[._-])(?:\/[\w.-]+)+$|^(?:\/[a-z\d]+)+$|^[\w.-]+[\\/][\w./\\-]+\.(?:pem|key|pub|crt|cer|der|json|jwks?|txt)$/,
     'the name of a file: give the content of the file, or name the file with --ticket-key-file',
   ],
+  // The zero bytes would hide a public key from all other patterns.
+  [/(?:\0.){8}/s, 'UTF-16 without a byte order mark: save it as UTF-8'],
   [/^eyJ[\w-]+\.eyJ/, `a ticket or another JSON Web Token: ${SECRET_ADVICE}`],
   [/^pk_(?:test|live)_|^SHA256:[\w+/]{43}=?$/, `a publishable key or a fingerprint: ${SECRET_ADVICE}`],
   [/^\$(?:\{\w+\}|[A-Z_]+)$|^%[A-Z_]+%$|^\{\{[\w.]+\}\}$/, 'a variable that was not replaced by its value'],

@@ -19,6 +19,7 @@ describe('a key file', () => {
     ['an EC key in base64url', spki(ec.publicKey).toString('base64url')],
     ['an Ed25519 key in hex', spki(ed.publicKey).toString('hex')],
     ['a binary key', decodeText(spki(ed.publicKey))],
+    ['a key in UTF-16 without a byte order mark', decodeText(Buffer.from(line, 'utf16le'))],
     ['a key in PKCS #1', rsa.publicKey.export({ type: 'pkcs1', format: 'der' }).toString('base64')],
     ['a private key in base64', ed.privateKey.export({ type: 'pkcs8', format: 'der' }).toString('base64')],
     ['a PEM body without its first and last line', pem.split('\n').slice(1, -2).join('\r\n')],

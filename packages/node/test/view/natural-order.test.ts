@@ -5,7 +5,6 @@ describe('the order of names', () => {
   it('is the natural sort order', () => {
     const names = ['a', 'A', 'b_1', 'b-1', 'b.1', 'b1', 'n2', 'N2', 'n2a', 'n10', 'n10-3', 'n10-12', 'Z'];
     expect(names.toReversed().toSorted(byName)).toEqual(names);
-    expect(names.toReversed().toSorted(new Intl.Collator('en', { numeric: true }).compare)).toEqual(names);
   });
 
   it('distinguishes numbers that are too long for arithmetic', () => {

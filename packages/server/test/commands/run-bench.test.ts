@@ -1,4 +1,4 @@
-import { type BenchSettings, Latencies, runBench } from '@smalti/cli/internal';
+import { type BenchSettings, runBench } from '@smalti/cli/internal';
 import { freePort } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -96,22 +96,5 @@ describe('smalti bench', () => {
     const { code, error } = await run({ http: [`127.0.0.1:${await freePort()}`] });
     expect(code).toBe(1);
     expect(error).toMatch(/^smalti: UNREACHABLE .* To run a group on this machine: smalti start\n$/);
-  });
-});
-
-describe('latencies', () => {
-  it('are rounded up slightly, and never down', () => {
-    const latencies = new Latencies();
-    expect(latencies.quantile(0.5)).toBeNull();
-    for (let ms = 1; ms <= 1_000; ms++) latencies.record(ms);
-    for (const [share, ms] of [
-      [0.5, 500],
-      [0.99, 990],
-      [1, 1_000],
-    ] as const) {
-      const reported = latencies.quantile(share) as number;
-      expect(reported).toBeGreaterThanOrEqual(ms);
-      expect(reported).toBeLessThanOrEqual(ms * 1.021);
-    }
   });
 });

@@ -45,6 +45,16 @@ async function call(method: string, path: string, body?: unknown, bearer: string
   return { status: response.status, json, asks: response.headers.get('www-authenticate') };
 }
 
+it('reads a body as UTF-8, with or without a byte order mark, and in no other encoding', async () => {
+  const messageFor = async (encoding: BufferEncoding): Promise<string> => {
+    const body = Buffer.from('\ufeff{"größe": "1"}', encoding);
+    const headers = { authorization: `Bearer ${token}` };
+    return (await fetch(`http://127.0.0.1:${port}/admin/members`, { method: 'POST', body, headers })).text();
+  };
+  expect(await messageFor('utf8')).toMatch(/unknown field .*größe/);
+  expect(await messageFor('utf16le')).toContain('the body must be JSON');
+});
+
 function refused(reason: string): SmaltiError {
   return new SmaltiError('MEMBERSHIP_REFUSED', 'no', { outcome: 'not-applied', details: { reason } });
 }

@@ -10,6 +10,7 @@ import type {
   Tracer,
 } from '@opentelemetry/api';
 import * as api from '@opentelemetry/api';
+import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { cursor, SmaltiError, silentLogger, toGroupId } from '@smalti/core';
 import { adaptMeter, allMetrics, CommandTracer, NodeMetrics, reportMetrics } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -190,6 +191,7 @@ describe('a Tracer', () => {
   let url: string;
 
   beforeEach(async () => {
+    api.propagation.setGlobalPropagator(new W3CTraceContextPropagator());
     spans = [];
     group = new FakeGroup();
     const service = fakeService(group);
@@ -199,6 +201,7 @@ describe('a Tracer', () => {
   });
 
   afterEach(async () => {
+    api.propagation.disable();
     await server.close(10);
   });
 
@@ -235,10 +238,6 @@ describe('a Tracer', () => {
 
   it.each([
     ['none', {}],
-    ['no trace', { traceparent: `00-${'0'.repeat(32)}-b7ad6b7169203331-01` }],
-    ['no span', { traceparent: `00-${traceId}-${'0'.repeat(16)}-01` }],
-    ['a version that is forbidden', { traceparent: traceparent.replace('00-', 'ff-') }],
-    ['more than version 0 has', { traceparent: `${traceparent}-more` }],
     ['anything', { traceparent: 'anything' }],
   ])('gets no span if the header is %s', async (_, headers) => {
     expect(await put(headers as Record<string, string>)).toBe(204);

@@ -33,7 +33,7 @@ export function milliseconds(ms: number): string {
 
 /** Formats a list of names: `a`, `a and b`, `a, b and c`. */
 export function list(names: readonly string[]): string {
-  return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+  return new Intl.ListFormat('en-GB').format(names);
 }
 
 /** Formats a count with its noun: `1 job`, `2 jobs`. */

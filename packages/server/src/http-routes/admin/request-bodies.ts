@@ -1,6 +1,6 @@
 import { type Member, toIncarnation, toPeerId } from '@smalti/core';
 import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
-import { decodeText, whyUnreachable } from '@smalti/node/internal';
+import { whyUnreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
 import { badRequest } from '../../http-requests/http-error.ts';
@@ -13,6 +13,7 @@ const MAX_MEMBER_BODY_BYTES = 4_096;
 const MAX_SKIP_BODY_BYTES = 6 * MAX_SKIP_REASON_BYTES + 64;
 const MEMBER_FIELDS = ['id', 'incarnation', 'address', 'preference'];
 const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
+const UTF8 = new TextDecoder();
 
 type MemberFields = Readonly<Record<string, string | undefined>>;
 
@@ -23,7 +24,7 @@ type MemberFields = Readonly<Record<string, string | undefined>>;
  * @throws HttpError `BAD_REQUEST`.
  */
 export async function readNewMember(context: Context<HttpEnv>, status: GroupStatus): Promise<Member> {
-  const wanted = parseMember(decodeText(await readBody(context, MAX_MEMBER_BODY_BYTES)));
+  const wanted = parseMember(UTF8.decode(await readBody(context, MAX_MEMBER_BODY_BYTES)));
   const { id = '' } = wanted;
   const known = [...status.members, ...status.bonds].filter((each) => {
     return each.id === id && (wanted.incarnation === undefined || each.incarnation === wanted.incarnation);
@@ -81,7 +82,7 @@ function parseMember(text: string): MemberFields {
  */
 export async function readSkipRequest(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
-  return { index, reason: parseReason(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
+  return { index, reason: parseReason(UTF8.decode(await readBody(context, MAX_SKIP_BODY_BYTES))) };
 }
 
 function parseReason(text: string): string {

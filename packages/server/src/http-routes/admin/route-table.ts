@@ -68,19 +68,16 @@ export function adminRoutes(service: NodeService, token: string | null, deps: Ad
  * `POST /admin/schedules/run and /delete`.
  */
 function listRoutes(): string {
+  const all = new Intl.ListFormat('en-GB');
   const groups = new Map<string, string[]>();
   for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {
     const methods = ADMIN_ROUTES.filter((route) => route.path === path).map((route) => route.method);
-    const start = `${joinList(methods, ' and ')} ${parentOf(path)}`;
+    const start = `${all.format(methods)} ${parentOf(path)}`;
     groups.set(start, [...(groups.get(start) ?? []), path.slice(parentOf(path).length)]);
   }
   const deleteLast = (a: string, b: string): number => Number(a === '/delete') - Number(b === '/delete');
-  const texts = [...groups].map(([start, actions]) => start + joinList(actions.sort(deleteLast), ' and '));
-  return joinList(texts, ', or ');
-}
-
-function joinList(items: readonly string[], lastSeparator: string): string {
-  return items.length < 2 ? items.join('') : items.slice(0, -1).join(', ') + lastSeparator + items.at(-1);
+  const texts = [...groups].map(([start, actions]) => start + all.format(actions.sort(deleteLast)));
+  return new Intl.ListFormat('en', { type: 'disjunction' }).format(texts);
 }
 
 /** Removes the last segment of a path, unless only `/admin` would remain. */
