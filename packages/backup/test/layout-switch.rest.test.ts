@@ -45,46 +45,7 @@ function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' 
   };
 }
 
-/** Returns the leader of a new cluster that has backed up in layout 1, because a member is not connected. */
-async function awaitMember(): Promise<Leader> {
-  const leader = new Leader();
-  leader.members = [{ id: 'n2', reason: 'unconnected' }];
-  expect(await layoutOf(leader, false)).toBe(1);
-  await leader.save();
-  return leader;
-}
-
 describe('the choice of the layout', () => {
-  it('is 1 until the last member is upgraded, even on request', async () => {
-    const leader = new Leader(undefined, { isRequested: true });
-    leader.members = [{ id: 'n2', reason: 'old' }];
-    await leader.save();
-    expect([leader.keys(/^v2/), leader.writer.status.waitsFor]).toEqual([
-      [],
-      expect.stringContaining('n2 must be upgraded'),
-    ]);
-    leader.members = [];
-    expect(await leader.writer.prepare(signal)).toBe(true);
-    expect(leader.writer.minCheckpointIndex).toBe(leader.commit);
-    await leader.save();
-    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
-  });
-
-  it('waits ten seconds for unconnected members, but only in a new cluster that keeps running', async () => {
-    const switched = new Leader();
-    await switched.save();
-    const [fresh, stopping, old, next] = [new Leader(), new Leader(), await upgrade(), switched.elect()];
-    for (const each of [fresh, stopping, old, next]) each.members = [{ id: 'n2', reason: 'unconnected' }];
-    expect([
-      await layoutOf(fresh),
-      await layoutOf(stopping, false),
-      await layoutOf(old),
-      await layoutOf(next),
-    ]).toEqual([null, 1, 1, 2]);
-    fresh.now += 10_000;
-    expect(await layoutOf(fresh)).toBe(1);
-  });
-
   it('does not return to 1 while a restarted leader has not applied the switch', async () => {
     const first = await upgrade();
     await first.save();
@@ -179,14 +140,8 @@ describe('the choice of the layout', () => {
     expect(source.plan([manifest.root], Infinity)).toHaveLength(1);
   });
 
-  it.each([
-    ['put', false],
-    ['get', false],
-    ['put', true],
-    ['get', true],
-    ['list', true],
-  ] as const)('is 1 while the store refuses %s under v2/ (requested: %s)', async (method, isRequested) => {
-    const leader = isRequested ? await upgrade() : Object.assign(await awaitMember(), { members: [] });
+  it.each(['put', 'get', 'list'] as const)('is 1 while the store refuses %s under v2/', async (method) => {
+    const leader = await upgrade();
     const allow = deny(leader, /^v2\//, method);
     await leader.save();
     expect([leader.epochs, leader.keys(NEW_KEY), leader.writer.status.waitsFor]).toEqual([
@@ -199,14 +154,6 @@ describe('the choice of the layout', () => {
     expect([await layoutOf(leader), leader.keys(NEW_KEY)]).toEqual([2, []]);
   });
 
-  it('leaves no key that older releases refuse, if the check of the access cannot clean up', async () => {
-    const leader = Object.assign(await awaitMember(), { members: [] });
-    deny(leader, /^v2\//, 'get', 'delete');
-    await leader.save();
-    expect([leader.writer.status.layout, leader.keys(NEW_KEY)]).toEqual([1, []]);
-    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
-  });
-
   it('is 2 in a store that refuses deletions', async () => {
     const leader = await upgrade();
     deny(leader, /^/, 'delete');
@@ -217,48 +164,6 @@ describe('the choice of the layout', () => {
     const leader = await upgrade(undefined, { isRequested: true });
     deny(leader, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list', 'get', 'put', 'delete');
     expect(await layoutOf(leader)).toBe(2);
-  });
-});
-
-describe('a new cluster that has begun in layout 1 while it awaited a member', () => {
-  it('stores a marker whose key every later release must know', async () => {
-    expect((await awaitMember()).keys(/^v2/)).toEqual([`v2/awaiting-${CLUSTER}-8`]);
-  });
-
-  it('switches once the member connects, also days and terms later, and removes its marker', async () => {
-    const second = (await awaitMember()).elect();
-    second.members = [{ id: 'n2', reason: 'unconnected' }];
-    await second.workForDays();
-    const third = second.elect();
-    await third.save();
-    expect([third.writer.status.layout, third.keys('awaiting')]).toEqual([2, []]);
-    expect((await third.verifiedRanges()).at(-1)?.[1]).toBe(third.commit);
-  });
-
-  it('stays there if the member runs an older release, even in a store that refuses deletions', async () => {
-    const leader = await awaitMember();
-    deny(leader, /^/, 'delete');
-    leader.members = [{ id: 'n2', reason: 'old' }];
-    await leader.flush();
-    expect(leader.keys(/^v2/)).toContain(`v2/awaiting-${CLUSTER}-old`);
-    leader.members = [];
-    expect([await layoutOf(leader.elect('rehearsal')), await layoutOf(leader)]).toEqual([1, 1]);
-  });
-
-  it('stays there after a leader of an older release has written', async () => {
-    const leader = await awaitMember();
-    const [copy, rolledBack] = [leader.elect('rehearsal'), leader.elect()];
-    rolledBack.write(1);
-    await rolledBack.uploadLog();
-    await copy.save();
-    expect([await layoutOf(copy.elect()), await layoutOf(rolledBack.elect())]).toEqual([1, 1]);
-  });
-
-  it('stays there if another cluster has begun to write layout 1 meanwhile', async () => {
-    const leader = await awaitMember();
-    leader.archive.objects.set(`v1/${NEIGHBOUR}/a`, Uint8Array.of(1));
-    leader.members = [];
-    expect(await layoutOf(leader)).toBe(1);
   });
 });
 
@@ -352,8 +257,9 @@ describe('the handover', () => {
 
   it("keeps a deposed leader's last upload before the end", async () => {
     const deposed = await upgrade();
-    deposed.members = [{ id: 'n2', reason: 'old' }];
+    const allow = deny(deposed, NEW_KEY, 'put');
     await deposed.flush();
+    allow();
     const next = deposed.elect();
     await next.save();
     next.write(3);

@@ -16,7 +16,6 @@ export class Leader extends Replica implements AncestryPort {
   host = 'production';
   origin: ClusterOrigin | null = null;
   epochs: Epoch[] = [];
-  members: ReturnType<AncestryPort['blockers']> = [];
   /** The index at which the state machine has stopped, or null if it applies every entry. */
   stoppedAt: number | null = null;
   recordedEpoch: string | null = null;
@@ -73,10 +72,6 @@ export class Leader extends Replica implements AncestryPort {
       epochs,
       origin: this.origin,
     };
-  }
-
-  blockers(): ReturnType<AncestryPort['blockers']> {
-    return this.members;
   }
 
   async switchLayout(): Promise<void> {

@@ -177,18 +177,8 @@ export class ArchiveWriter {
   }
 
   async #findObstacleInGroup(applied: Ancestry): Promise<Obstacle | null> {
-    const group = this.#group;
-    if (!(await group.isInTerm(applied)))
-      return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
-    const blockers = group.ancestry.blockers();
-    if (blockers.length === 0) return null;
-    const reasons = blockers.map(({ id, reason }) =>
-      reason === 'old'
-        ? `member ${id} must be upgraded to a release after 0.6.0`
-        : `member ${id} is not connected`,
-    );
-    const kind = blockers.some(({ reason }) => reason === 'old') ? 'lasting' : 'brief';
-    return { reason: reasons.join(', '), kind };
+    if (await this.#group.isInTerm(applied)) return null;
+    return { reason: 'the leader has not applied its log yet', kind: 'unapplied' };
   }
 
   async #uploadCheckpoint(upload: Upload): Promise<ArchivedCheckpoint> {

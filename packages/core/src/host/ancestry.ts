@@ -54,11 +54,9 @@ export interface Ancestry {
 export interface AncestryPort {
   /** Returns null until this replica has applied enough entries after its checkpoint to know the ancestry. */
   current(): Ancestry | null;
-  /** Returns the members that prevent the switch. A group that has switched has none. */
-  blockers(): readonly { readonly id: string; readonly reason: 'old' | 'unconnected' }[];
   /**
    * Logs the switch unless the group has switched, and resolves once it is applied. Rejects if this node does
-   * not lead, or is blocked.
+   * not lead.
    */
   switchLayout(signal: AbortSignal): Promise<void>;
   /**

@@ -1,5 +1,5 @@
 import { type AnyCheckedMachine, type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
-import { type Ancestry, type AncestryPort, type EntryDraft, keyOf, membersOf } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort, EntryDraft } from '@smalti/core/internal';
 import { waitFor } from '../api/wait-for.ts';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
@@ -9,8 +9,6 @@ import type { ClockUse, LeaderIdentity } from '../engine/state/core.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 import type { Ticker } from '../machine/ticker.ts';
-import { MIN_LAYOUT_2_PROTOCOL } from '../members/presences.ts';
-import type { Bonds } from '../peers/bonds.ts';
 import { AncestryInLog, MAX_EPOCHS } from './ancestry-in-log.ts';
 
 /** A table keeps this many epochs even if the archive has them, so that the leader can replace lost ones. */
@@ -19,10 +17,7 @@ const MIN_TABLE_EPOCHS = 64;
 const MAX_EPOCH_BYTES = 128;
 
 export interface AncestryKeeperDeps {
-  readonly context: Pick<
-    GroupContext,
-    'self' | 'platform' | 'limits' | 'consensus' | 'propose' | 'note' | 'wake'
-  >;
+  readonly context: Pick<GroupContext, 'platform' | 'limits' | 'consensus' | 'propose' | 'note' | 'wake'>;
   readonly cluster: ClusterId;
   readonly identity: LeaderIdentity;
   readonly machine: Pick<AnyCheckedMachine, 'calendarLead' | 'checkReads'>;
@@ -34,7 +29,6 @@ export interface AncestryKeeperDeps {
   readonly applier: Pick<Applier, 'at' | 'version' | 'stopped' | 'fail'>;
   readonly ticker: Pick<Ticker, 'isChangingCalendarOffset'>;
   readonly skipsInLog: Pick<SkipsInLog, 'lastEpochsIndex'>;
-  readonly bonds: Pick<Bonds, 'get'>;
   readonly retry: Pick<Retry, 'schedule'>;
 }
 
@@ -52,9 +46,7 @@ interface PendingCall {
  * writer of the archive.
  *
  * On a leader, it also creates the log records that the ancestry needs: the `table` that preserves it across
- * a checkpoint, and the `switch` to layout 2 of the archive, which begins the first epoch. It proposes the
- * switch only while every member is connected and runs a release that logs epochs, because an older leader
- * would end them.
+ * a checkpoint, and the `switch` to layout 2 of the archive, which begins the first epoch.
  */
 export class AncestryKeeper implements AncestryPort {
   readonly inLog: AncestryInLog;
@@ -117,16 +109,6 @@ export class AncestryKeeper implements AncestryPort {
     if (this.#awaitsFirstOffset) return null;
     const leadMs = this.#hasSwitched ? state.leadMs : this.leadMs;
     return leadMs === null ? null : { ...state, index: this.#deps.applier.at.index, time, leadMs };
-  }
-
-  blockers(): ReturnType<AncestryPort['blockers']> {
-    const { context, bonds } = this.#deps;
-    if (this.logHasEpochs) return [];
-    return membersOf(context.consensus.configuration).flatMap((member) => {
-      const protocol = bonds.get(keyOf(member))?.protocol;
-      if (keyOf(member) === context.self || (protocol ?? 0) >= MIN_LAYOUT_2_PROTOCOL) return [];
-      return [{ id: member.id, reason: protocol === undefined ? 'unconnected' : 'old' } as const];
-    });
   }
 
   switchLayout(signal: AbortSignal): Promise<void> {
@@ -224,15 +206,6 @@ export class AncestryKeeper implements AncestryPort {
 
   #proposeSwitch(): void {
     const { context, cluster, identity, ticker } = this.#deps;
-    const [blocker] = this.blockers();
-    if (blocker !== undefined) {
-      const advice =
-        blocker.reason === 'old' ? 'upgrade it to a release after 0.6.0' : 'start it or remove it';
-      throw new SmaltiError(
-        'OFFLINE',
-        `the member ${blocker.id} prevents the switch to archive layout 2: ${advice}`,
-      );
-    }
     // The record holds the calendar offset at its own index, so no other offset may be in flight.
     const { leadMs } = this;
     if (leadMs === null || ticker.isChangingCalendarOffset || context.consensus.changing) {
@@ -275,7 +248,6 @@ export class AncestryKeeper implements AncestryPort {
 export function createAncestryPort(keeper: () => AncestryPort | undefined): AncestryPort {
   return {
     current: () => keeper()?.current() ?? null,
-    blockers: () => keeper()?.blockers() ?? [],
     switchLayout: (signal) => keeper()?.switchLayout(signal) ?? Promise.reject(notLeadingError()),
     appendEntry: (signal) => keeper()?.appendEntry(signal) ?? Promise.reject(notLeadingError()),
     noteRecorded: (epoch) => keeper()?.noteRecorded(epoch),

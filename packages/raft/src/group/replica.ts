@@ -184,7 +184,6 @@ export class Replica implements ReplicaComponents {
       applier: this.applier,
       ticker: this.#ticker,
       skipsInLog: this.#skipsInLog,
-      bonds: group.bonds,
       retry: this.#retry,
     });
   }

@@ -279,7 +279,6 @@ export class ModelNode {
         const { entry, epochs = [] } = log.at(index) ?? {};
         return { index, time: entry?.stamp ?? 0, leadMs: this.#leadMs, epochs, origin: null };
       },
-      blockers: () => [],
       switchLayout: propose(() => log.switchLayout()),
       appendEntry: propose(() => log.appendEmpty()),
       noteRecorded: () => {},

@@ -33,13 +33,6 @@ async function switchedCluster(options: TallyOptions): Promise<TallyCluster> {
   return cluster;
 }
 
-/** The activation would keep older nodes out, whether or not the group has switched. */
-function clusterBeforeActivation(): Promise<TallyCluster> {
-  const cluster = tallyCluster({ tap: {} });
-  cluster.tap.maxProtocol = 5;
-  return cluster.ready();
-}
-
 async function agreedAncestry(cluster: TallyCluster): Promise<Ancestry> {
   await cluster.untilLeader();
   await cluster.converge();
@@ -256,21 +249,12 @@ it('a group logs no calendar offset until it needs dates, and dates nothing befo
 });
 
 describe('the switch', () => {
-  it('waits for every member, needs a new checkpoint, and is logged once', async () => {
-    const cluster = await clusterBeforeActivation();
+  it('does not wait for an absent member, needs a new checkpoint, and is logged once', async () => {
+    const cluster = await tallyCluster().ready();
     const [[{ id }, other], { group }] = [await cluster.followers(), await cluster.untilLeader()];
-    const [port, { sim, tap }] = [ancestryOf(group), cluster];
+    const [port, { sim }] = [ancestryOf(group), cluster];
     await expect(ancestryOf(other.group).switchLayout(signal)).rejects.toThrow('does not lead');
     cluster.kill(id);
-    await cluster.until('it is missed', () => port.blockers()[0]?.reason === 'unconnected');
-    tap.oldProtocol = 4;
-    tap.oldProtocolNodes.add(id);
-    await cluster.boot(id);
-    await cluster.until('it is old', () => port.blockers()[0]?.reason === 'old');
-    await expect(sim.complete(port.switchLayout(signal))).rejects.toThrow(`${id} prevents the switch`);
-    tap.oldProtocolNodes.clear();
-    await cluster.restart(id);
-    await cluster.until('it is upgraded', () => port.blockers().length === 0);
     await sim.complete(group.checkpoints.take());
     const { index } = await agreedAncestry(cluster);
     await sim.complete(Promise.all([port.switchLayout(signal), port.switchLayout(signal)]));
@@ -278,29 +262,7 @@ describe('the switch', () => {
     expect(await agreedAncestry(cluster)).toMatchObject({ index: index + 2, epochs: [{ first: index + 1 }] });
     expect((await sim.complete(group.checkpoints.take())).marker.index).toBe(index + 3);
     expect((await agreedAncestry(cluster)).index).toBe(index + 5);
-    for (const each of [id, other.id]) cluster.kill(each);
+    cluster.kill(other.id);
     await expect(sim.complete(port.appendEntry(signal))).rejects.toThrow('does not lead');
-    expect(port.blockers()).toEqual([]);
-  });
-
-  it('counts on a node that has only stored it, until the others are upgraded again', async () => {
-    const cluster = await clusterBeforeActivation();
-    const [followers, leader] = [await cluster.followers(), await cluster.untilLeader()];
-    dropMessages(cluster, 'append');
-    ancestryOf(leader.group)
-      .switchLayout(signal)
-      .catch(() => {});
-    await cluster.sim.runFor(200);
-    for (const id of cluster.ids) cluster.kill(id);
-    dropMessages(cluster);
-    cluster.tap.oldProtocol = 4;
-    for (const { id } of followers) cluster.tap.oldProtocolNodes.add(id);
-    for (const id of cluster.ids) await cluster.boot(id);
-    await cluster.sim.runFor(10_000);
-    expect(cluster.member(leader.id).group.status().bonds).toEqual([]);
-    expect(ancestryOf((await cluster.untilLeader()).group).current()?.epochs).toEqual([]);
-    cluster.tap.oldProtocolNodes.clear();
-    for (const { id } of followers) await cluster.restart(id);
-    expect((await agreedAncestry(cluster)).epochs).toEqual([]);
   });
 });
