@@ -9,4 +9,4 @@ export { newerStatesOf } from './layouts/archived-history.ts';
 export { type ForgetPlan, planForget } from './layouts/forget.ts';
 export type { NewerState } from './layouts/newer-states.ts';
 export { ArchiveWriter, type ArchiveWriterOptions } from './layouts/writer.ts';
-export type { ExpiryMemory, ExpiryNote } from './upload/deferred-expiry.ts';
+export type { ExpiryMemory, PendingExpiry } from './upload/deferred-expiry.ts';

@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { Ancestry } from '@smalti/core/internal';
 import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type ExpiryMemory, onlyNoted, toExpiryNote } from '../upload/deferred-expiry.ts';
+import { type ExpiryMemory, filterByPendingExpiry, toPendingExpiry } from '../upload/deferred-expiry.ts';
 import type {
   HistoryKeeper,
   ListedHistory,
@@ -210,16 +210,16 @@ export class EpochKeeper implements HistoryKeeper {
     expired: ExpiredObjects,
     sweep: (objects: ExpiredObjects) => Promise<void>,
   ): Promise<void> {
-    const note = this.#memory.expiry;
-    const notedAt = note === null ? undefined : this.#archived.get(note.epoch)?.storedAt;
-    if (note !== null && notedAt !== undefined && line.lastIndexIn(note.epoch) >= 0) {
+    const pending = this.#memory.expiry;
+    const epochStoredAt = pending === null ? undefined : this.#archived.get(pending.epoch)?.storedAt;
+    if (pending !== null && epochStoredAt !== undefined && line.lastIndexIn(pending.epoch) >= 0) {
       const uploadTimes = [...(generations.at(-1)?.storedAt.values() ?? [])];
-      if (!uploadTimes.some((time) => time - notedAt >= this.#deleteAfterMs)) return;
-      await sweep(onlyNoted(expired, note));
+      if (!uploadTimes.some((time) => time - epochStoredAt >= this.#deleteAfterMs)) return;
+      await sweep(filterByPendingExpiry(expired, pending));
     }
     // An earlier leader's epoch may be older than a copy.
     const epoch = this.group.announcedAt === null ? undefined : this.ownLine()?.tip.epoch;
-    if (epoch !== undefined) this.#memory.expiry = toExpiryNote(epoch, expired);
+    if (epoch !== undefined) this.#memory.expiry = toPendingExpiry(epoch, expired);
   }
 
   async #prune(line: Line, listing: ObjectListing & EpochListing, signal: AbortSignal): Promise<void> {

@@ -56,7 +56,7 @@ export interface RecordedHistory {
   /** True if the listing began while {@link HistoryKeeper.delaysDeletion} was true. */
   readonly delaysDeletion: boolean;
   /**
-   * Runs `sweep` on the expired objects that may go although deletion is delayed, and notes the others for a
+   * Runs `sweep` on the expired objects that may go although deletion is delayed, and lists the others for a
    * later leader.
    */
   sweepDeferred?(expired: ExpiredObjects, sweep: (objects: ExpiredObjects) => Promise<void>): Promise<void>;

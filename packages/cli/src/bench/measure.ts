@@ -8,7 +8,7 @@ import { LoadConnection } from './load-connection.ts';
 export type Workload = 'writes' | 'strong reads' | 'half of each';
 
 /** The parameters of one measurement. */
-export interface Trial {
+export interface Measurement {
   readonly work: Workload;
   readonly connections: number;
   readonly size: number;
@@ -16,8 +16,8 @@ export interface Trial {
   readonly ms: number;
 }
 
-/** The results of a trial. */
-export interface TrialResult extends Trial {
+/** The results of a measurement. */
+export interface MeasurementResult extends Measurement {
   /** The number of commands that succeeded. */
   readonly done: number;
   readonly perSecond: number;
@@ -32,24 +32,25 @@ export interface TrialResult extends Trial {
 const RECONNECT_DELAY_MS = 100;
 
 /**
- * Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early.
+ * Runs the measurement's clients in a closed loop, spread evenly over the nodes. The signal ends the
+ * measurement early.
  */
-export async function runTrial(
-  trial: Trial,
+export async function runMeasurement(
+  measurement: Measurement,
   addresses: readonly string[],
   access: RedisAccess,
   keys: BenchKeys,
   signal: AbortSignal,
-): Promise<TrialResult> {
+): Promise<MeasurementResult> {
   const clients = Array.from(
-    { length: trial.connections },
-    (_, number) => new LoadClient(number, trial, keys, addresses, access),
+    { length: measurement.connections },
+    (_, number) => new LoadClient(number, measurement, keys, addresses, access),
   );
   await Promise.all(clients.map((client) => client.connect()));
   const latenciesUs = createHistogram();
   const errors: Record<string, number> = {};
   const began = performance.now();
-  const isOver = (): boolean => signal.aborted || performance.now() - began >= trial.ms;
+  const isOver = (): boolean => signal.aborted || performance.now() - began >= measurement.ms;
   const answered: OnReply = (line, ms) => {
     if (line !== null && !line.startsWith('-')) latenciesUs.record(Math.max(1, Math.ceil(ms * 1_000)));
     else {
@@ -61,7 +62,14 @@ export async function runTrial(
   const seconds = (performance.now() - began) / 1_000;
   const done = latenciesUs.count;
   const percentileMs = (percent: number) => (done === 0 ? null : latenciesUs.percentile(percent) / 1_000);
-  return { ...trial, done, perSecond: done / seconds, p50: percentileMs(50), p99: percentileMs(99), errors };
+  return {
+    ...measurement,
+    done,
+    perSecond: done / seconds,
+    p50: percentileMs(50),
+    p99: percentileMs(99),
+    errors,
+  };
 }
 
 /**
@@ -72,7 +80,7 @@ type OnReply = (line: string | null, ms: number) => void;
 
 /** One closed-loop client. If its connection is lost, it continues on the next node. */
 class LoadClient {
-  readonly #trial: Trial;
+  readonly #measurement: Measurement;
   readonly #keys: BenchKeys;
   readonly #value: string;
   readonly #addresses: readonly string[];
@@ -83,19 +91,19 @@ class LoadClient {
 
   constructor(
     number: number,
-    trial: Trial,
+    measurement: Measurement,
     keys: BenchKeys,
     addresses: readonly string[],
     access: RedisAccess,
   ) {
-    this.#trial = trial;
+    this.#measurement = measurement;
     this.#keys = keys;
-    this.#value = randomText(trial.size);
+    this.#value = randomText(measurement.size);
     this.#addresses = addresses;
     this.#access = access;
     this.#nextAddressIndex = number;
     // Each client starts at a different key, and cycles through all keys.
-    this.#nextKeyNumber = Math.floor((number * keys.count) / trial.connections);
+    this.#nextKeyNumber = Math.floor((number * keys.count) / measurement.connections);
   }
 
   /** Connects to the next node. Never rejects. */
@@ -105,7 +113,7 @@ class LoadClient {
   }
 
   async run(isOver: () => boolean, answered: OnReply): Promise<void> {
-    // A trial measures at least one pipeline, even if this process is paused for the trial's whole time.
+    // At least one pipeline is sent, even if this process is paused for the whole measurement.
     do {
       const connection = this.#connection;
       if (connection !== null && !connection.isLost) {
@@ -121,7 +129,7 @@ class LoadClient {
 
   /** Sends one pipeline of commands, and waits for all replies. */
   #runPipeline(connection: LoadConnection, answered: OnReply): Promise<void> {
-    const { pipeline } = this.#trial;
+    const { pipeline } = this.#measurement;
     const commands = Array.from({ length: pipeline }, () => this.#nextCommand());
     return new Promise((resolve) => {
       const sentAt = performance.now();
@@ -136,7 +144,7 @@ class LoadClient {
 
   #nextCommand(): string {
     const number = this.#nextKeyNumber++;
-    const { work } = this.#trial;
+    const { work } = this.#measurement;
     const reads = work === 'strong reads' || (work === 'half of each' && number % 2 === 0);
     return reads ? this.#keys.get(number) : this.#keys.set(number, this.#value);
   }

@@ -7,7 +7,7 @@ import { showBytes, table } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
-import { runTrial, type Trial, type TrialResult, type Workload } from './measure.ts';
+import { type Measurement, type MeasurementResult, runMeasurement, type Workload } from './measure.ts';
 
 const WORKLOADS: readonly Workload[] = ['writes', 'strong reads', 'half of each'];
 
@@ -15,7 +15,8 @@ const TABLE_HEADER = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50
 
 /**
  * Benchmarks a running group with temporary keys, which it removes afterwards. Returns the exit code.
- * @param signal ends the benchmark early. The keys are still removed, and the completed trials are reported.
+ * @param signal ends the benchmark early. The keys are still removed, and the completed measurements are
+ * reported.
  */
 export async function runBench(
   settings: BenchSettings,
@@ -31,17 +32,17 @@ export async function runBench(
 
   const access = { password, tls, timeoutMs };
   const keys = new BenchKeys(settings.keys, () => connectToAny(resp, access));
-  const trials = planTrials(settings);
-  const measured: TrialResult[] = [];
+  const measurements = planMeasurements(settings);
+  const measured: MeasurementResult[] = [];
   let wrong: Failure | null = null;
   try {
-    printNotice(`${resp.join(', ')}: ${describeBenchmark(await keys.databaseSize(), keys, trials)}`);
-    await measureAll(trials, keys, signal, async (trial, number) => {
+    printNotice(`${resp.join(', ')}: ${describeBenchmark(await keys.databaseSize(), keys, measurements)}`);
+    await measureAll(measurements, keys, signal, async (measurement, number) => {
       const { statusLine } = output;
-      statusLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, statusLine.width));
-      const result = await runTrial(trial, resp, access, keys, signal);
+      statusLine?.show(`${number} of ${measurements.length}: ${measurement.work}`.slice(0, statusLine.width));
+      const result = await runMeasurement(measurement, resp, access, keys, signal);
       statusLine?.show('');
-      // An interrupted trial is not meaningful.
+      // An interrupted measurement is not meaningful.
       if (!signal.aborted) measured.push(result);
     });
   } catch (error) {
@@ -53,20 +54,20 @@ export async function runBench(
   return wrong === null ? ExitCode.done : printFailure(wrong, false, output);
 }
 
-/** Writes the keys, runs all trials, and removes the keys even after a failure. */
+/** Writes the keys, runs all measurements, and removes the keys even after a failure. */
 async function measureAll(
-  trials: readonly Trial[],
+  measurements: readonly Measurement[],
   keys: BenchKeys,
   signal: AbortSignal,
-  run: (trial: Trial, number: number) => Promise<void>,
+  run: (measurement: Measurement, number: number) => Promise<void>,
 ): Promise<void> {
   try {
     let size = 0;
-    for (const [i, trial] of trials.entries()) {
+    for (const [i, measurement] of measurements.entries()) {
       if (signal.aborted) return;
-      if (trial.size !== size) await keys.fill(randomText(trial.size));
-      size = trial.size;
-      await run(trial, i + 1);
+      if (measurement.size !== size) await keys.fill(randomText(measurement.size));
+      size = measurement.size;
+      await run(measurement, i + 1);
     }
   } finally {
     await keys.remove();
@@ -74,7 +75,7 @@ async function measureAll(
 }
 
 /** Returns every combination of the settings and the workloads. */
-function planTrials({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Trial[] {
+function planMeasurements({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Measurement[] {
   return sizes.flatMap((size) =>
     connections.flatMap((count) =>
       pipelines.flatMap((pipeline) =>
@@ -85,9 +86,13 @@ function planTrials({ connections, sizes, pipelines, seconds }: BenchSettings): 
 }
 
 /** Describes what the benchmark is about to do, and how it affects other clients of the group. */
-function describeBenchmark(others: number, { count, prefix }: BenchKeys, trials: readonly Trial[]): string {
-  const bytes = count * Math.max(...trials.map(({ size }) => size));
-  const seconds = trials.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
+function describeBenchmark(
+  others: number,
+  { count, prefix }: BenchKeys,
+  measurements: readonly Measurement[],
+): string {
+  const bytes = count * Math.max(...measurements.map(({ size }) => size));
+  const seconds = measurements.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
   const there =
     others === 0
       ? ''
@@ -116,7 +121,7 @@ function withAdvice(failure: Failure): Failure {
 }
 
 /** Formats the results as a table. */
-function showResults(measured: readonly TrialResult[]): string {
+function showResults(measured: readonly MeasurementResult[]): string {
   const rows = measured.map(({ work, connections, size, pipeline, perSecond, p50, p99, errors }) => [
     work,
     String(connections),
@@ -134,7 +139,7 @@ function showMs(ms: number | null): string {
   return ms === null ? '-' : ms.toFixed(ms < 10 ? 2 : 0);
 }
 
-function showErrors(errors: TrialResult['errors']): string {
+function showErrors(errors: MeasurementResult['errors']): string {
   const all = Object.entries(errors).map(([code, count]) => `${count} ${code}`);
   return all.length === 0 ? '0' : all.join(', ');
 }

@@ -25,7 +25,7 @@ interface HistoryPoint {
  * A replica with paging, and the correct behaviour at each point of its history. That comes from a replica
  * that reads no checkpoint.
  */
-class PagingTrial {
+class PagingFixture {
   readonly replica: AnyReplica;
   readonly random: SimRandom;
   readonly #factory: AnyMachineFactory;
@@ -101,7 +101,7 @@ class PagingTrial {
 function pagingCase(
   id: string,
   title: string,
-  run: (trial: PagingTrial) => void,
+  run: (fixture: PagingFixture) => void,
   caches = [CACHE_BYTES],
 ): MachineCase {
   return {
@@ -112,59 +112,59 @@ function pagingCase(
     run(factory, seed) {
       if (new Replica(factory).snapshotMachine.openSnapshot === undefined)
         skip('the state machine has no openSnapshot');
-      for (const cacheBytes of caches) run(new PagingTrial(factory, seed, cacheBytes));
+      for (const cacheBytes of caches) run(new PagingFixture(factory, seed, cacheBytes));
     },
   };
 }
 
 /** Cases for state machines that read their checkpoint through a view. */
 export const pagingCases: readonly MachineCase[] = [
-  pagingCase('open', 'changes nothing in openSnapshot, and equals the view after the install', (trial) => {
-    const { replica } = trial;
+  pagingCase('open', 'changes nothing in openSnapshot, and equals the view after the install', (fixture) => {
+    const { replica } = fixture;
     for (let round = 0; round < 4; round++) {
-      trial.run();
+      fixture.run();
       const before = replica.render(0);
-      trial.skip();
-      const point = trial.storeCheckpoint();
+      fixture.skip();
+      const point = fixture.storeCheckpoint();
       // The runtime may refuse an install after it has opened the view.
       const view = replica.checkpoints.open(point.checkpoint);
       replica.snapshotMachine.openSnapshot?.(view, point.version)?.release();
       view.release();
       same(replica.render(0), before, 'the state after openSnapshot without an install');
-      trial.install(point);
+      fixture.install(point);
     }
   }),
   pagingCase(
     'spans',
     'gives the root of a full cut through its spans, with and without a cache',
-    (trial) => {
-      while (!trial.isOver) {
-        trial.run();
+    (fixture) => {
+      while (!fixture.isOver) {
+        fixture.run();
         same(
-          trial.replica.store().name,
-          trial.storeCheckpoint().checkpoint.name,
+          fixture.replica.store().name,
+          fixture.storeCheckpoint().checkpoint.name,
           'the root of a cut through the spans',
         );
       }
     },
     [CACHE_BYTES, 0],
   ),
-  pagingCase('stored', 'keeps the changes after a snapshot when that snapshot is stored', (trial) => {
+  pagingCase('stored', 'keeps the changes after a snapshot when that snapshot is stored', (fixture) => {
     for (let round = 0; round < 6; round++) {
-      trial.run();
-      const snapshot = trial.replica.takeSnapshot();
-      trial.run();
-      trial.replica.store(snapshot, round % 2 === 1);
-      trial.compare('stored');
+      fixture.run();
+      const snapshot = fixture.replica.takeSnapshot();
+      fixture.run();
+      fixture.replica.store(snapshot, round % 2 === 1);
+      fixture.compare('stored');
     }
   }),
-  pagingCase('held', 'keeps its other snapshots readable after stored and after an install', (trial) => {
-    const { replica } = trial;
+  pagingCase('held', 'keeps its other snapshots readable after stored and after an install', (fixture) => {
+    const { replica } = fixture;
     const held: { readonly snapshot: Snapshot; readonly items: readonly string[] }[] = [];
     const hold = (): void => {
-      trial.run();
-      held.push({ snapshot: replica.takeSnapshot(), items: trial.items });
-      trial.run();
+      fixture.run();
+      held.push({ snapshot: replica.takeSnapshot(), items: fixture.items });
+      fixture.run();
     };
     for (let round = 0; round < 3; round++) {
       hold();
@@ -172,66 +172,66 @@ export const pagingCases: readonly MachineCase[] = [
       hold();
       replica.store(stored);
     }
-    trial.install(trial.storeCheckpoint());
+    fixture.install(fixture.storeCheckpoint());
     for (const [i, { snapshot, items }] of held.entries()) {
       same(readAllItems(snapshot).map(formatItem), items, `snapshot ${i + 1}, after later ones were stored`);
       snapshot.release();
     }
   }),
-  pagingCase('overlay', 'counts its changes in overlayBytes until they are stored', (trial) => {
-    const { replica } = trial;
+  pagingCase('overlay', 'counts its changes in overlayBytes until they are stored', (fixture) => {
+    const { replica } = fixture;
     const overlayBytes = (): number => replica.snapshotMachine.overlayBytes ?? 0;
     let max = 0;
     for (let round = 0; round < 8; round++) {
-      trial.run();
+      fixture.run();
       max = Math.max(max, overlayBytes());
       replica.store(replica.takeSnapshot(), round % 2 === 1);
       same(overlayBytes(), 0, 'overlayBytes after all changes were stored');
     }
     check(max > 0, 'overlayBytes stays 0, so no checkpoint would ever be written to free its changes');
   }),
-  pagingCase('release', 'releases each view that neither its state nor a snapshot reads', (trial) => {
-    const { replica } = trial;
+  pagingCase('release', 'releases each view that neither its state nor a snapshot reads', (fixture) => {
+    const { replica } = fixture;
     const after = (what: string): void => {
       const { openViews } = replica.checkpoints;
       check(openViews <= 1, `after ${what} it holds ${openViews} views, whose chunks can never be deleted`);
     };
     for (const isRepair of [false, true, false]) {
-      trial.run();
+      fixture.run();
       const abandoned = replica.takeSnapshot();
-      trial.run();
+      fixture.run();
       replica.store();
       abandoned.release();
       after('stored');
-      trial.skip();
-      trial.install(trial.storeCheckpoint(), isRepair);
+      fixture.skip();
+      fixture.install(fixture.storeCheckpoint(), isRepair);
       after('an install');
     }
   }),
-  pagingCase('changes', 'undoes its later commands when it installs an earlier checkpoint', (trial) => {
-    const { replica } = trial;
+  pagingCase('changes', 'undoes its later commands when it installs an earlier checkpoint', (fixture) => {
+    const { replica } = fixture;
     for (let round = 0; round < 4; round++) {
-      trial.run();
-      const earlier = trial.storeCheckpoint();
-      trial.run();
-      const [stored, snapshot] = [trial.storeCheckpoint(), replica.takeSnapshot()];
-      trial.run();
+      fixture.run();
+      const earlier = fixture.storeCheckpoint();
+      fixture.run();
+      const [stored, snapshot] = [fixture.storeCheckpoint(), replica.takeSnapshot()];
+      fixture.run();
       replica.store(snapshot, round >= 2);
-      trial.install(round % 2 === 0 ? stored : earlier);
+      fixture.install(round % 2 === 0 ? stored : earlier);
     }
   }),
   pagingCase(
     'rebuild',
     'replaces its whole state if changesSince returns null, and goes on from there',
-    (trial) => {
+    (fixture) => {
       for (let round = 0; round < 3; round++) {
-        trial.run();
-        trial.skip();
-        trial.install(trial.storeCheckpoint(), true);
-        trial.run();
+        fixture.run();
+        fixture.skip();
+        fixture.install(fixture.storeCheckpoint(), true);
+        fixture.run();
         same(
-          trial.replica.store().name,
-          trial.storeCheckpoint().checkpoint.name,
+          fixture.replica.store().name,
+          fixture.storeCheckpoint().checkpoint.name,
           'the root of the next checkpoint',
         );
       }
@@ -240,14 +240,14 @@ export const pagingCases: readonly MachineCase[] = [
   pagingCase(
     'failed-read',
     'is right again after a failed read and the install that repairs it',
-    (trial) => {
-      const { replica } = trial;
+    (fixture) => {
+      const { replica } = fixture;
       const { checkpoints } = replica;
       for (let round = 0; round < 6; round++) {
-        trial.run();
+        fixture.run();
         replica.store();
-        const { steps } = trial.skip();
-        const point = trial.storeCheckpoint();
+        const { steps } = fixture.skip();
+        const point = fixture.storeCheckpoint();
         checkpoints.isUnreadable = true;
         try {
           if (round % 2 === 0) replica.run(steps);
@@ -256,7 +256,7 @@ export const pagingCases: readonly MachineCase[] = [
           if (checkpoints.views.damage === null) throw error;
         }
         checkpoints.isUnreadable = false;
-        trial.install(point);
+        fixture.install(point);
       }
     },
     [0],

@@ -124,5 +124,5 @@ function readStep(reader: Latin1Reader): KvStep {
 }
 
 function isStep(op: string): boolean {
-  return op !== 'transaction' && operationOf(op).step !== false;
+  return op !== 'transaction' && operationOf(op).allowedInTransaction !== false;
 }

@@ -53,8 +53,8 @@ function checkScriptStep(row: AnyOperation): void {
   if (!isScriptStep(row)) throw new DecodeError(`${row.op} cannot be an effect of a script`, 0);
 }
 
-function isScriptStep({ op, number, step }: AnyOperation): boolean {
-  return op !== 'eval' && op !== 'effects' && step !== false && !isQueryOpcode(number);
+function isScriptStep({ op, number, allowedInTransaction }: AnyOperation): boolean {
+  return op !== 'eval' && op !== 'effects' && allowedInTransaction !== false && !isQueryOpcode(number);
 }
 
 const commands = [
@@ -143,7 +143,7 @@ const ROW_DEFAULTS: Record<keyof AnyOperation | 'client', undefined> = {
   copiedBytes: undefined,
   lighter: undefined,
   priority: undefined,
-  step: undefined,
+  allowedInTransaction: undefined,
   mayBeNoOp: undefined,
   fields: undefined,
   codec: undefined,

@@ -97,7 +97,7 @@ export interface Operation<Op extends string, F extends Fields> {
   /** Default: `normal`. A renewal is declared in `client`. */
   priority?(operation: ValuesOf<F>): Priority;
   /** False if the operation cannot be a step of a transaction. */
-  readonly step?: false;
+  readonly allowedInTransaction?: false;
   /**
    * Set if the command often changes nothing, and a script's effects may then leave it out. The command must
    * write only through `Database.change`, and must have no events unless it has written a key.

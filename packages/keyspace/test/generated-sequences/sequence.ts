@@ -43,7 +43,7 @@ export function isQuery(op: string): boolean {
 }
 
 export function isStep(op: string): boolean {
-  return op !== 'transaction' && operationOf(op).step !== false;
+  return op !== 'transaction' && operationOf(op).allowedInTransaction !== false;
 }
 
 /** Returns true for an operation that a script can issue. */

@@ -496,7 +496,7 @@ export class TaskRunner {
   }
 
   async #execute(...call: TaskCall): Promise<unknown> {
-    // A slow command parks its session, in which no claim and no result may wait.
+    // A slow command defers its session, in which no claim and no result may wait.
     const session = call[0] === '@fire' ? this.#freeSession() : 0;
     // After a claim, a call that a full queue refuses would use up the attempt. Others wait for the next
     // poll.

@@ -1,7 +1,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogPoint } from '@smalti/backup';
-import type { ExpiryMemory, ExpiryNote } from '@smalti/backup/internal';
+import type { ExpiryMemory, PendingExpiry } from '@smalti/backup/internal';
 import { NODE_FILES } from '../data-directory/layout.ts';
 
 const MAX_RECORDED_ELECTIONS = 32;
@@ -13,7 +13,7 @@ interface ArchiveRecord {
   /** The last checkpoint that this node has uploaded. */
   readonly uploaded: (LogPoint & { readonly location: string }) | null;
   /** The expired objects that this node could not delete yet. */
-  readonly expiry?: ExpiryNote | null;
+  readonly expiry?: PendingExpiry | null;
 }
 
 /**

@@ -163,7 +163,7 @@ function measureEntries(): void {
  */
 function* operationCases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
   const table: Record<string, () => readonly object[]> = expensiveArguments(filledCount, plan.seed, 20_000);
-  for (const { op, number, step } of operations) {
+  for (const { op, number, allowedInTransaction } of operations) {
     const all = table[op]?.();
     if (all === undefined)
       throw new Error(`add the most expensive arguments of ${op} to expensive-arguments.ts`);

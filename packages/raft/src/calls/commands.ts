@@ -34,6 +34,7 @@ import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.
 import { toRequestEnd } from './command-results.ts';
 import { Deadlines } from './deadlines.ts';
 import type { HandleCalls } from './handle-calls.ts';
+import { HandleOrder } from './handle-order.ts';
 import {
   checkAndCountBytes,
   commandIdOf,
@@ -46,7 +47,6 @@ import {
   type RequestKind,
   type Settle,
 } from './request.ts';
-import { SessionBarriers } from './session-barriers.ts';
 
 /** The number of settled requests that may accumulate before the queue is swept. */
 const SWEEP_THRESHOLD = 1024;
@@ -61,8 +61,8 @@ export const ENVELOPE_BUFFER_BYTES = 16 * 1024;
 export const MAX_LOST_LEADERS = 2;
 
 interface Preparation extends Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> {
-  /** True if the leader may park any command, and not only one that it must prepare. */
-  readonly parksAll?: boolean;
+  /** True if the leader may defer any command, and not only one that it must prepare. */
+  readonly defersAll?: boolean;
   /** Receives each command that has reached {@link MAX_LOST_LEADERS}. */
   reportAbandoned?(command: Uint8Array): void;
 }
@@ -82,15 +82,15 @@ export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => Smal
 export class Commands implements PendingCommands {
   /** Identifies this run of the process in envelopes that have no session. */
   readonly origin: string;
-  /** True if every command starts a barrier: see {@link SessionBarriers}. */
-  readonly hasBarriers: boolean;
+  /** True if {@link HandleOrder} covers every command, and not only those that must be prepared. */
+  readonly keepsHandleOrder: boolean;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
   readonly #preparer: Preparation | undefined;
   /** The number of pending requests that the leader must prepare. */
   #unpreparedCount = 0;
-  /** Null if the leader parks no command. */
-  readonly #barriers: SessionBarriers | null;
+  /** Null if the leader defers no command. */
+  readonly #handleOrder: HandleOrder | null;
   readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
   #sweepAtLength = SWEEP_THRESHOLD;
@@ -119,9 +119,9 @@ export class Commands implements PendingCommands {
       this.requeue(requests);
       context.wake();
     };
-    this.hasBarriers = preparer?.parksAll === true;
-    const mayPark = this.hasBarriers || preparer?.slowCommands !== undefined;
-    this.#barriers = mayPark ? new SessionBarriers(release, this.hasBarriers) : null;
+    this.keepsHandleOrder = preparer?.defersAll === true;
+    const mayDefer = this.keepsHandleOrder || preparer?.slowCommands !== undefined;
+    this.#handleOrder = mayDefer ? new HandleOrder(release, this.keepsHandleOrder) : null;
     this.origin = origin;
     this.#context = context;
     this.#admission = admission;
@@ -192,7 +192,7 @@ export class Commands implements PendingCommands {
       request.unprepared = true;
       this.#unpreparedCount += 1;
     }
-    if (this.#barriers?.holds(request) !== true) this.#enqueue(request);
+    if (this.#handleOrder?.holds(request) !== true) this.#enqueue(request);
     if (!this.#hasSentThisTurn) this.#wake();
     request.deadline =
       timeoutMs === undefined ? this.#defaultDeadline : this.#deadlines.deadlineAfter(timeoutMs);
@@ -651,7 +651,7 @@ export class Commands implements PendingCommands {
     request.state = 'done';
     this.#pending.delete(request.number);
     if (request.unprepared) this.#unpreparedCount -= 1;
-    this.#barriers?.settled(request);
+    this.#handleOrder?.settled(request);
     this.#admission.release(request.calls?.pending ?? null, request.bytes);
     this.#settleRequest(request, error, settlement);
   }

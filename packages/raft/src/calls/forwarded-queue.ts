@@ -8,21 +8,30 @@ import type { Rounds } from './rounds/rounds.ts';
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 export interface ForwardedBatch {
   readonly sender: MemberKey;
-  /** Null if the sender no longer waits for the reply. */
-  from: MemberKey | null;
+  /** The sender, or null once its connection has ended and it no longer waits for the reply. */
+  replyTo: MemberKey | null;
+  /** The number that the sender gave the batch. It counts up on each connection. */
   readonly id: number;
   /** The batch's position among all that this node has accepted. */
-  readonly serial: number;
+  readonly arrivalNumber: number;
   readonly term: Term;
+  /** The encoded commands, each with the identity of its client session. Each becomes one log entry. */
   envelopes: readonly Uint8Array[];
   readonly bytes: number;
-  /** True if one of the commands must be prepared. Such a batch may be appended in pieces. */
+  /**
+   * True if the leader must run one of the commands before it can log it, as it does with a script. Such a
+   * batch may be appended in pieces.
+   */
   readonly unprepared: boolean;
-  /** True if the sender keeps its handles in order, whichever of its client sessions the leader parks. */
-  readonly hasBarriers: boolean;
-  /** The number of this batch's envelopes that are already in the log, and the log index of the first one. */
+  /**
+   * True if the sender itself keeps the commands of each handle in order across client sessions. The leader
+   * may then defer one of those sessions, and let the others overtake it.
+   */
+  readonly keepsHandleOrder: boolean;
+  /** The number of this batch's envelopes that are already in the log. */
   appendedCount: number;
-  first: Index;
+  /** The log index of the first envelope, or 0 until that is appended. */
+  firstIndex: Index;
 }
 
 export type ForwardedQueueContext = Pick<GroupContext, 'consensus' | 'limits' | 'send'>;
@@ -34,8 +43,10 @@ const OVERHEAD_BYTES = 256;
  * Holds the batches of commands that followers have forwarded to this leader, in order of arrival, and
  * replies to their senders.
  *
- * After one batch of a sender is refused, all that follow are refused too, so that later commands cannot
- * overtake the refused ones. The sender ends the refusals by skipping a batch number.
+ * A *refusal* promises the sender that none of a batch is in the log, so that it can safely resend the batch.
+ * The sender may have further batches in flight, which must not overtake the refused one. So each batch whose
+ * id directly follows a refused id is refused too. When the sender resends, it skips one id to end that
+ * chain.
  */
 export class ForwardedQueue {
   readonly #context: ForwardedQueueContext;
@@ -44,7 +55,7 @@ export class ForwardedQueue {
   readonly #replies: ForwardReplies;
   #batches: ForwardedBatch[] = [];
   #bytes = 0;
-  #lastSerial = 0;
+  #lastArrivalNumber = 0;
   /** The term of the last accepted batch. */
   #lastAcceptedTerm: Term | null = null;
   /** The last refused batch of each sender. */
@@ -65,15 +76,15 @@ export class ForwardedQueue {
     return this.#batches.length === 0;
   }
 
-  /** True if one of the queued commands must be prepared. */
+  /** True if the leader must run one of the queued commands before it can log it. */
   get hasUnprepared(): boolean {
     return this.#batches.some((batch) => batch.unprepared);
   }
 
   /** Returns a function that returns true once the batches that are queued now have all left the queue. */
-  watch(): () => boolean {
-    const last = this.#lastSerial;
-    return () => !this.#batches.some(({ serial }) => serial <= last);
+  watchDrain(): () => boolean {
+    const last = this.#lastArrivalNumber;
+    return () => !this.#batches.some(({ arrivalNumber }) => arrivalNumber <= last);
   }
 
   /** Queues or refuses a batch. */
@@ -82,21 +93,21 @@ export class ForwardedQueue {
     term: Term,
     id: number,
     envelopes: readonly Uint8Array[],
-    hasBarriers = false,
+    keepsHandleOrder = false,
   ): void {
     const { consensus, limits } = this.#context;
     const refused = this.#lastRefused.get(from);
-    const mayTake =
+    const isAcceptable =
       !(refused?.term === term && refused.id + 1 === /* mark: follows-refusal */ id) &&
       !this.#replies.hasUnsentRefusal(from) &&
       consensus.leads &&
       consensus.term === term &&
       envelopes.length > 0;
-    // The last accepted batch may exceed the limit.
+    // The size of this batch is not counted, so that a batch above the limit is still accepted.
     const full =
       this.#bytes >= limits.maxPendingBytes || (!this.isEmpty && !hasCapacity(this.#backlog.capacity));
-    if (!mayTake || full) {
-      this.refuse({ from, term, id }, mayTake ? { full } : {});
+    if (!isAcceptable || full) {
+      this.refuse({ replyTo: from, term, id }, isAcceptable ? { full } : {});
       return;
     }
     this.#lastRefused.delete(from);
@@ -106,16 +117,16 @@ export class ForwardedQueue {
     const unprepared = envelopes.some((envelope) => this.#rounds.needsPreparation(envelope));
     this.#batches.push({
       sender: from,
-      from,
+      replyTo: from,
       id,
-      serial: ++this.#lastSerial,
+      arrivalNumber: ++this.#lastArrivalNumber,
       term,
       envelopes: ownPieces(envelopes),
       bytes,
       unprepared,
-      hasBarriers,
+      keepsHandleOrder,
       appendedCount: 0,
-      first: 0 as Index,
+      firstIndex: 0 as Index,
     });
     this.#bytes += bytes;
   }
@@ -127,17 +138,17 @@ export class ForwardedQueue {
   forget(peer: MemberKey): void {
     this.#lastRefused.delete(peer);
     this.#replies.forget(peer);
-    for (const batch of this.#batches) if (batch.from === peer) batch.from = null;
+    for (const batch of this.#batches) if (batch.replyTo === peer) batch.replyTo = null;
   }
 
-  /** Refuses the queued batches after a change of leader or term, or the install of a checkpoint. */
+  /** Abandons the queued batches after a change of leader or term, or the install of a checkpoint. */
   leaderLost(): void {
     const queued = this.#batches.splice(0);
     this.#bytes = 0;
     for (const batch of queued) this.abandon(batch);
     const { leads, term } = this.#context.consensus;
-    // The followers of a node that still leads rely on its replies, and on the refusal of their later
-    // batches.
+    // If this node still leads in the same term, its followers still wait for their replies, and their later
+    // batches must still be refused.
     if (leads && term === this.#lastAcceptedTerm) return;
     this.#lastRefused.clear();
     this.#replies.forgetAll();
@@ -173,17 +184,16 @@ export class ForwardedQueue {
    * @param index the log index of the first envelope that was appended now.
    */
   recordAppended(batch: ForwardedBatch, index: Index, end: number): void {
-    if (batch.appendedCount === 0) batch.first = index;
+    if (batch.appendedCount === 0) batch.firstIndex = index;
     batch.appendedCount = end;
-    const { from, term, id, first, envelopes } = batch;
+    const { replyTo, term, id, firstIndex, envelopes } = batch;
     if (end < envelopes.length) this.requeue([batch]);
-    else if (from !== null) this.#replies.sendOrQueue(from, { term, id, first });
+    else if (replyTo !== null) this.#replies.sendOrQueue(replyTo, { term, id, first: firstIndex });
   }
 
   /**
-   * Gives up a batch. A refusal promises that none of the batch is in the log, so a partly appended batch is
-   * never refused. If this node still leads, it appends the rest; otherwise the sender resends the batch to
-   * the next leader.
+   * Refuses a batch, unless a part of it is already in the log. Such a batch returns to the queue if this
+   * node still leads in its term. Otherwise it gets no reply, and the sender resends it to the next leader.
    */
   abandon(batch: ForwardedBatch): void {
     const { leads, term } = this.#context.consensus;
@@ -191,25 +201,27 @@ export class ForwardedQueue {
     else if (leads && term === batch.term) this.requeue([batch]);
   }
 
-  refuse({ from, term, id }: Pick<ForwardedBatch, 'from' | 'term' | 'id'>, cause: RefusalCause = {}): void {
-    if (from === null) return;
-    const last = this.#lastRefused.get(from);
-    if (last?.term !== term || last.id < id) this.#lastRefused.set(from, { term, id });
-    this.#replies.sendOrQueue(from, { term, id, first: 0 as Index, ...cause });
+  /** Sends the refusal of a batch that is not in the queue, and of which nothing is in the log. */
+  refuse(batch: Pick<ForwardedBatch, 'replyTo' | 'term' | 'id'>, cause: RefusalCause = {}): void {
+    const { replyTo, term, id } = batch;
+    if (replyTo === null) return;
+    const last = this.#lastRefused.get(replyTo);
+    if (last?.term !== term || last.id < id) this.#lastRefused.set(replyTo, { term, id });
+    this.#replies.sendOrQueue(replyTo, { term, id, first: 0 as Index, ...cause });
   }
 
   /**
-   * Refuses a batch that has an invalid envelope. The sender resends its later batches too, so none of them
-   * may stay in the queue.
+   * Refuses a batch that has an invalid envelope, and the queued batches that arrived after it on the same
+   * connection, because the sender resends those too.
    */
-  reject(batch: ForwardedBatch, cause: RefusalCause): void {
+  refuseWithLater(batch: ForwardedBatch, cause: RefusalCause): void {
     this.refuse(batch, cause);
-    const follows = ({ sender, from }: ForwardedBatch): boolean =>
-      sender === batch.sender && from === batch.from;
-    for (const later of this.#batches.filter(follows)) {
+    const isFromSameConnection = ({ sender, replyTo }: ForwardedBatch): boolean =>
+      sender === batch.sender && replyTo === batch.replyTo;
+    for (const later of this.#batches.filter(isFromSameConnection)) {
       this.#bytes -= later.bytes;
       this.refuse(later);
     }
-    this.#batches = this.#batches.filter((each) => !follows(each));
+    this.#batches = this.#batches.filter((each) => !isFromSameConnection(each));
   }
 }

@@ -87,7 +87,7 @@ export class Forwarding {
       }
       const id = this.#lastBatchId + 1;
       const envelopes = requests.flatMap((request) => request.envelopes);
-      const barriers = this.#commands.hasBarriers || undefined;
+      const barriers = this.#commands.keepsHandleOrder || undefined;
       if (!this.#context.send(leader, { type: 'forward', term, id, envelopes, barriers })) {
         this.#commands.requeue(requests);
         return;

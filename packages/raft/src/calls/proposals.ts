@@ -93,7 +93,10 @@ export class Proposals {
     isEmpty: () => this.#commands.queued === 0 && this.forwarded.isEmpty,
     hasUnprepared: () => this.#commands.hasUnprepared || this.forwarded.hasUnprepared,
     watch: () => {
-      const [newestOwn, haveForwardedLeft] = [this.#commands.newestRequestNumber, this.forwarded.watch()];
+      const [newestOwn, haveForwardedLeft] = [
+        this.#commands.newestRequestNumber,
+        this.forwarded.watchDrain(),
+      ];
       return () => !this.#commands.hasQueued(newestOwn) && haveForwardedLeft();
     },
   };
@@ -138,7 +141,7 @@ export class Proposals {
    */
   #append(round: Round, { drafts, own, ownAt, slices }: Proposal): void {
     const batches = slices.map(({ batch }) => batch);
-    const writers = batches.flatMap(({ from }) => (from === null ? [] : [from]));
+    const writers = batches.flatMap(({ replyTo }) => (replyTo === null ? [] : [replyTo]));
     const entries = this.#context.propose(drafts, writers, round.position);
     const head = entries?.[0];
     round.end(head === undefined ? 'refused' : 'appended');
@@ -189,7 +192,8 @@ export class Proposals {
       // The sequence number of a refused request must still be consumed, so the request gets other envelopes.
       if (!Array.isArray(checked)) this.#commands.refuse(request, checked.error);
       const envelopes = Array.isArray(checked) ? checked : request.envelopes;
-      if (addDrafts(round, drafts, envelopes, 0, this.#commands.hasBarriers) === envelopes.length) continue;
+      if (addDrafts(round, drafts, envelopes, 0, this.#commands.keepsHandleOrder) === envelopes.length)
+        continue;
       this.#commands.requeue(own.slice(at));
       return own.slice(0, at);
     }
@@ -222,7 +226,7 @@ export class Proposals {
       if (batch === undefined) break;
       const at = drafts.length;
       if (batch.appendedCount === 0 && !this.#accept(batch)) continue;
-      const end = addDrafts(round, drafts, batch.envelopes, batch.appendedCount, batch.hasBarriers);
+      const end = addDrafts(round, drafts, batch.envelopes, batch.appendedCount, batch.keepsHandleOrder);
       if (end === batch.appendedCount) this.forwarded.requeue([batch]);
       else taken.push({ batch, at, end });
       if (end < batch.envelopes.length) break;
@@ -244,7 +248,7 @@ export class Proposals {
     }
     const reason = checked.error.message.slice(0, MAX_REASON_LENGTH);
     this.#context.note('warn', `refuses what ${batch.sender} has forwarded: ${reason}`);
-    this.forwarded.reject(batch, { rejected: checked.position, reason });
+    this.forwarded.refuseWithLater(batch, { rejected: checked.position, reason });
     return false;
   }
 }
@@ -258,9 +262,9 @@ function addDrafts(
   drafts: EntryDraft[],
   envelopes: readonly Uint8Array[],
   start: number,
-  hasBarriers: boolean,
+  keepsHandleOrder: boolean,
 ): number {
   let at = start;
-  while (at < envelopes.length && round.add(drafts, envelopes[at] as Uint8Array, hasBarriers)) at += 1;
+  while (at < envelopes.length && round.add(drafts, envelopes[at] as Uint8Array, keepsHandleOrder)) at += 1;
   return at;
 }

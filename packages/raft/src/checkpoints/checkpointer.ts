@@ -482,12 +482,12 @@ export class Checkpointer {
   }
 
   /** A counter that grows while a checkpoint advances, or a commit behind which its writes may be queued. */
-  get steps(): number {
-    return this.writer.steps + this.#keptCheckpoints.steps;
+  get progressCount(): number {
+    return this.writer.progressCount + this.#keptCheckpoints.progressCount;
   }
 
   /** The state of the checkpoint that is being written. */
-  get writer(): Pick<CheckpointWriter, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
+  get writer(): Pick<CheckpointWriter, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'progressCount'> {
     return this.#writer;
   }
 

@@ -25,7 +25,7 @@ export class KeptCheckpoints {
    * A counter that grows while the store checks a checkpoint that is flagged as agreed. The first check after
    * a start is long.
    */
-  steps = 0;
+  progressCount = 0;
   readonly #store: SnapshotStore;
   readonly #context: Pick<GroupContext, 'note' | 'fail' | 'wake'>;
   /** Called when the newest agreed checkpoint on this disk changes. */
@@ -200,7 +200,7 @@ export class KeptCheckpoints {
         if (error?.code === 'STORAGE_RANGE') this.#onIncomplete(manifest, error.details.part);
         done(error);
       },
-      () => this.steps++,
+      () => this.progressCount++,
     );
   }
 

@@ -44,7 +44,7 @@ export interface ReplayLagDeps {
   /** Returns true once every strategy has failed in the current sync session. */
   hasSyncFailed(): boolean;
   /** Returns a counter that grows while a sync session advances. */
-  syncSteps(): number;
+  syncProgress(): number;
 }
 
 /** The number of committed entries that were not applied when a checkpoint was agreed. */
@@ -60,7 +60,7 @@ interface Fetch {
   /** The index of the oldest checkpoint that the session may install. */
   readonly index: Index;
   /** Set while applying waits for the fetch. */
-  hold: { steps: number; idleChecks: number } | null;
+  hold: { progressCount: number; idleChecks: number } | null;
 }
 
 /**
@@ -152,7 +152,7 @@ export class ReplayLag {
     const session = driver.repair(anchor) === null ? driver.syncSession : null;
     if (session === null) return;
     const { index } = anchor.at;
-    const hold = this.#deps.isOnline() ? null : { steps: this.#deps.syncSteps(), idleChecks: 0 };
+    const hold = this.#deps.isOnline() ? null : { progressCount: this.#deps.syncProgress(), idleChecks: 0 };
     this.#fetch = { sessionNumber: session.sessionNumber, index, hold };
     this.#checkTimer.schedule();
     context.note(
@@ -187,8 +187,11 @@ export class ReplayLag {
   #checkProgress(): void {
     const fetch = this.#fetch;
     if (fetch?.hold == null) return;
-    const steps = this.#deps.syncSteps();
-    fetch.hold = { steps, idleChecks: steps === fetch.hold.steps ? fetch.hold.idleChecks + 1 : 0 };
+    const progressCount = this.#deps.syncProgress();
+    fetch.hold = {
+      progressCount,
+      idleChecks: progressCount === fetch.hold.progressCount ? fetch.hold.idleChecks + 1 : 0,
+    };
     if (fetch.hold.idleChecks < MAX_IDLE_CHECKS) this.#checkTimer.schedule();
     else this.#resumeApplying(fetch);
   }

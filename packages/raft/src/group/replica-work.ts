@@ -24,7 +24,7 @@ export interface ReplicaWorkDeps {
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
   readonly checkpoints: Pick<
     Checkpointer,
-    'steps' | 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'
+    'progressCount' | 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'
   > | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
   readonly isLoading?: () => boolean;
@@ -43,7 +43,7 @@ const NO_PROGRESS = {
   fetched: 0,
   arrivals: 0,
   viewReads: 0,
-  checkpointSteps: 0,
+  checkpointProgress: 0,
 };
 
 /** Returns true if the counter has changed since the previous sample. */
@@ -56,7 +56,7 @@ type HasCounterChanged = (counter: keyof typeof NO_PROGRESS) => boolean;
 export class ReplicaWork implements WorkSource {
   readonly #deps: ReplicaWorkDeps;
   #lastCounters = NO_PROGRESS;
-  #syncSteps = 0;
+  #syncProgress = 0;
   #fetchCount = 0;
   #arrivalCount = 0;
   /** True if the previous sample found a pending log write. */
@@ -67,17 +67,17 @@ export class ReplicaWork implements WorkSource {
   }
 
   /**
-   * Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing
-   * data.
+   * Records that a catch-up, an install or a repair has advanced. `hasFetched` is true if it has stored
+   * missing data.
    */
   syncAdvanced(hasFetched = false): void {
-    this.#syncSteps += 1;
+    this.#syncProgress += 1;
     if (hasFetched) this.#fetchCount += 1;
   }
 
-  /** The number of steps that {@link syncAdvanced} has recorded. */
-  get syncSteps(): number {
-    return this.#syncSteps;
+  /** The number of calls of {@link syncAdvanced}. */
+  get syncProgress(): number {
+    return this.#syncProgress;
   }
 
   /** Records that more bytes of a large message from the leader have arrived. */
@@ -103,11 +103,11 @@ export class ReplicaWork implements WorkSource {
       commit: driver.commit,
       applied: applier.at.index,
       searched: skipsInLog.searchedEntries,
-      sync: this.#syncSteps,
+      sync: this.#syncProgress,
       fetched: this.#fetchCount,
       arrivals: this.#arrivalCount,
       viewReads: views?.coldReads ?? 0,
-      checkpointSteps: checkpoints?.steps ?? 0,
+      checkpointProgress: checkpoints?.progressCount ?? 0,
     };
     const moved: HasCounterChanged = (counter) => this.#lastCounters[counter] !== before[counter];
     const store = this.#mustStore() ? this.#sampleLogWrites(moved) : null;
@@ -185,7 +185,7 @@ export class ReplicaWork implements WorkSource {
     if (pager?.isFailing)
       return { hasAdvanced: false, waitsFor: 'a checkpoint that does not fail (its log has the error)' };
     return {
-      hasAdvanced: moved('checkpointSteps') || writer?.isThrottled === true,
+      hasAdvanced: moved('checkpointProgress') || writer?.isThrottled === true,
       waitsFor: 'its disk to write a checkpoint',
     };
   }

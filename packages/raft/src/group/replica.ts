@@ -256,7 +256,7 @@ export class Replica implements ReplicaComponents {
       isStuck: () =>
         driver.isDiskFull || checkpoints.writer.waitsForSpace || this.stallDetector.stall !== null,
       hasSyncFailed: () => group.sync?.status().failure != null,
-      syncSteps: () => this.work.syncSteps,
+      syncProgress: () => this.work.syncProgress,
     });
   }
 
@@ -579,7 +579,7 @@ export class Replica implements ReplicaComponents {
       driver: this.driver,
       fetch: {
         sync: () => group.sync?.summary() ?? null,
-        steps: () => this.work.syncSteps,
+        progressCount: () => this.work.syncProgress,
         isInstalling: () => installer.isBusy,
         stopEarlyLoad: () => installer.stopEarlyLoad(),
       },

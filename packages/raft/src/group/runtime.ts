@@ -187,7 +187,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
         ? options.preparer
         : {
             wants: () => service.logsWrites,
-            parksAll: true,
+            defersAll: true,
             reportAbandoned: (command: Uint8Array) => service.reportAbandoned(command),
           };
     this.commands = new Commands(options.boot, this, this.admission, preparation);

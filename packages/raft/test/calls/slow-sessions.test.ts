@@ -17,59 +17,59 @@ function envelope(session: number, sequence: number, part = 0, of = 1): Uint8Arr
   return encodeEnvelope({ type: 'command', ...place, part, of, command: Uint8Array.of(sequence) });
 }
 
-function offer(parked: SlowSessions, payload: Uint8Array) {
+function offer(deferred: SlowSessions, payload: Uint8Array) {
   const drafts: EntryDraft[] = [];
-  parked.draftOrPark(drafts, payload, UNPREPARED_ROUND);
+  deferred.draftOrDefer(drafts, payload, UNPREPARED_ROUND);
   return drafts[0];
 }
 
 /** Returns sessions in which the first command of session 1 is slow. */
 function withSlowCommand() {
   const slow = envelope(1, 1);
-  const parked = new SlowSessions(
+  const deferred = new SlowSessions(
     () => 0,
     (payload) => payload === slow,
   );
-  expect(offer(parked, slow)?.kind).toBe(EntryKind.empty);
-  parked.endProposal(true);
-  return parked;
+  expect(offer(deferred, slow)?.kind).toBe(EntryKind.empty);
+  deferred.endProposal(true);
+  return deferred;
 }
 
-function drained(parked: SlowSessions, capacity = CAPACITY, isAppended = true) {
+function drained(deferred: SlowSessions, capacity = CAPACITY, isAppended = true) {
   const drafts: EntryDraft[] = [];
-  parked.drain(drafts, UNPREPARED_ROUND, capacity);
-  parked.endProposal(isAppended);
+  deferred.drain(drafts, UNPREPARED_ROUND, capacity);
+  deferred.endProposal(isAppended);
   return drafts.map(({ payload }) => payload);
 }
 
-it('parks only the session of a slow command, and releases it in order', () => {
-  const parked = withSlowCommand();
-  const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map((each) => offer(parked, each)?.kind);
+it('defers only the session of a slow command, and releases it in order', () => {
+  const deferred = withSlowCommand();
+  const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map((each) => offer(deferred, each)?.kind);
   expect(kinds).toEqual([EntryKind.empty, EntryKind.command, EntryKind.empty]);
-  expect(drained(parked)).toEqual([]);
-  parked.removeSlow();
-  expect(drained(parked)).toEqual([envelope(1, 2), envelope(1, 3)]);
-  expect([parked.isEmpty, parked.bytes]).toEqual([true, 0]);
+  expect(drained(deferred)).toEqual([]);
+  deferred.removeSlow();
+  expect(drained(deferred)).toEqual([envelope(1, 2), envelope(1, 3)]);
+  expect([deferred.isEmpty, deferred.bytes]).toEqual([true, 0]);
 });
 
-it('forgets what a refused proposal has parked, and keeps what it has drained', () => {
-  const parked = withSlowCommand();
-  offer(parked, envelope(1, 2));
-  parked.endProposal(true);
+it('forgets what a refused proposal has deferred, and keeps what it has drained', () => {
+  const deferred = withSlowCommand();
+  offer(deferred, envelope(1, 2));
+  deferred.endProposal(true);
   // The sender takes this one back, and may report that it was not applied.
-  offer(parked, envelope(1, 3));
-  parked.endProposal(false);
-  parked.removeSlow();
-  expect(drained(parked, CAPACITY, false)).toEqual([envelope(1, 2)]);
-  expect(drained(parked)).toEqual([envelope(1, 2)]);
-  expect(parked.isEmpty).toBe(true);
+  offer(deferred, envelope(1, 3));
+  deferred.endProposal(false);
+  deferred.removeSlow();
+  expect(drained(deferred, CAPACITY, false)).toEqual([envelope(1, 2)]);
+  expect(drained(deferred)).toEqual([envelope(1, 2)]);
+  expect(deferred.isEmpty).toBe(true);
 });
 
 it('never ends a proposal within an atomic run', () => {
-  const parked = withSlowCommand();
+  const deferred = withSlowCommand();
   const run = [0, 1, 2].map((part) => envelope(1, 2, part, 3));
-  for (const each of [...run, envelope(1, 3)]) offer(parked, each);
-  parked.endProposal(true);
-  parked.removeSlow();
-  expect(drained(parked, { ...CAPACITY, entries: 1 })).toEqual(run);
+  for (const each of [...run, envelope(1, 3)]) offer(deferred, each);
+  deferred.endProposal(true);
+  deferred.removeSlow();
+  expect(drained(deferred, { ...CAPACITY, entries: 1 })).toEqual(run);
 });

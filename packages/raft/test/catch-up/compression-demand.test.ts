@@ -68,7 +68,7 @@ it('ends a compression that two pauses have started on a fast link', () => {
   expect(receiver.receive(770, 1000)).toBeGreaterThan(760);
 });
 
-it('spends little on its trials on a slow link', () => {
+it('spends little on its probes on a slow link', () => {
   expect(new Receiver().receive(900, 100)).toBeLessThan(3);
 });
 
@@ -80,7 +80,7 @@ it('does not count the wait before the first large message', () => {
   expect(receiver.receive(10, 1000)).toBe(10);
 });
 
-it('keeps compression for a strategy that starts with large replies, until a plain trial shows a fast link', () => {
+it('keeps compression for a strategy that starts with large replies, until a plain probe shows a fast link', () => {
   const receiver = new Receiver();
   receiver.demand.recordMessage(1e6, 250_000);
   expect(receiver.receive(10, 100)).toBe(0);

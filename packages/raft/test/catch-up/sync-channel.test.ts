@@ -201,19 +201,19 @@ describe('sending', () => {
 
   it('tries plain messages ever more rarely on a link of 200 Mbit/s', () => {
     const harness = new ChannelHarness();
-    const trialsAtMib: number[] = [];
+    const probesAtMib: number[] = [];
     for (let mib = 0, wasPlain = false; mib < 160; mib++) {
       harness.send(1, MIB);
       const isPlain = harness.jobs.length === 0;
       if (!isPlain) harness.finish(MIB / 4);
-      if (isPlain && !wasPlain) trialsAtMib.push(mib);
+      if (isPlain && !wasPlain) probesAtMib.push(mib);
       wasPlain = isPlain;
       const { bytes, receipt = 0 } = harness.sent.pop() as SyncMessage;
       harness.now += bytes.length / 25_000;
       harness.channel.recordReceipt(receipt);
     }
-    // Between two trials, 10 and then 26 MiB on the wire carry four times as many plain bytes.
-    expect(trialsAtMib).toEqual([1, 47, 157]);
+    // Between two probes, 10 and then 26 MiB on the wire carry four times as many plain bytes.
+    expect(probesAtMib).toEqual([1, 47, 157]);
   });
 
   it.each([

@@ -15,7 +15,7 @@ it('a load is dropped for the first fetch, but not for the fetches of later sess
     store: { manifests: () => [manifest], get: () => attempts++ },
     fetch: {
       sync: () => ({ session: {}, totals: { sessions } }),
-      steps: () => sim.now,
+      progressCount: () => sim.now,
       isInstalling: () => false,
       stopEarlyLoad() {},
     },

@@ -8,7 +8,7 @@ const HEALTHY = {
   isQuarantined: false,
   isStuck: false,
   hasSyncFailed: false,
-  syncSteps: 0,
+  syncProgress: 0,
 };
 
 /** Returns a follower that is 300 entries behind, in a group that agrees on a checkpoint after each 100. */
@@ -42,7 +42,7 @@ function createFollower(given: Partial<typeof HEALTHY> = {}) {
     isQuarantined: () => state.isQuarantined,
     isStuck: () => state.isStuck,
     hasSyncFailed: () => state.hasSyncFailed,
-    syncSteps: () => state.syncSteps,
+    syncProgress: () => state.syncProgress,
   } as unknown as ReplayLagDeps);
   let now = 0;
   lag.poll(now);
@@ -99,7 +99,7 @@ describe('a fetch', () => {
 
   it('holds applying only while it advances, and ends when the replay has passed it', () => {
     const { lag, state, applier, agree, checkProgress } = createFetchingFollower();
-    while (++state.syncSteps < 20) checkProgress();
+    while (++state.syncProgress < 20) checkProgress();
     expect(lag.holdsApplying).toBe(true);
     for (let i = 0; i < 6; i++) checkProgress();
     expect(applier.advance).toHaveBeenCalledOnce();

@@ -19,7 +19,7 @@ function idleReplica() {
     applier: { at: { index: 1 }, paused: false, stopped: false },
     checkpoints: {
       writer: { isIdle: true, isThrottled: false, waitsForSpace: false },
-      steps: 0,
+      progressCount: 0,
       pager: { isWaiting: false, isFailing: false },
       isQuarantined: false,
     },
@@ -72,7 +72,7 @@ const STEPS = {
   'receives a large entry': ({ work }) => work.entriesArriving(),
   'fetches chunks': ({ work }) => work.syncAdvanced(true),
   'verifies chunks': ({ work }) => work.syncAdvanced(),
-  'writes a checkpoint': ({ checkpoints }) => checkpoints.steps++,
+  'writes a checkpoint': ({ checkpoints }) => checkpoints.progressCount++,
   'reads its paged state': ({ views }) => views.coldReads++,
   'searches its log': ({ skipsInLog }) => skipsInLog.searchedEntries++,
 } satisfies Record<string, (replica: Replica) => unknown>;

@@ -33,7 +33,9 @@ const RANDOM_OPERATIONS = operations
   .flatMap((row) => randomOperations(row, 2))
   .filter((each) => touchesOf(each).length > 0);
 const QUERIES = RANDOM_OPERATIONS.filter(isQuery);
-const STEPS = RANDOM_OPERATIONS.filter((each) => operations.find(({ op }) => op === each.op)?.step !== false);
+const STEPS = RANDOM_OPERATIONS.filter(
+  (each) => operations.find(({ op }) => op === each.op)?.allowedInTransaction !== false,
+);
 const keepLock = { op: 'acquire', name: 'k0', holder: 'h', ttl: 1_000, permits: 1, note: '', when: 'held' };
 const observeQueue = { observe: encodePlain({ op: 'jobs', name: 'k0', after: null, dead: 0 }) };
 

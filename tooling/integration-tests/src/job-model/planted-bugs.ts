@@ -122,7 +122,7 @@ export const BUGS: readonly Bug[] = [
     'delay-counts-as-waiting': {
       what: 'A job that waits for another counts its delay as waiting',
       seed: 4,
-      marks: { 'parked-job-waits': 'createdAt(job.id)' },
+      marks: { 'blocked-job-waits': 'createdAt(job.id)' },
     },
     'run-counts-as-waiting': {
       what: 'A job whose lease has expired counts its run as waiting',

@@ -1,5 +1,5 @@
 /**
- * A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue
+ * A job of the model. A `delayed` job has neither become ready nor joined the wait queue
  * (`line`) of its key. A job is `behind` while it waits for a started job with its deduplication key.
  */
 export interface ModelJob {
@@ -16,7 +16,7 @@ export interface ModelJob {
   errors: number[];
   isCancelling: boolean;
   state:
-    | 'parked'
+    | 'delayed'
     | 'behind'
     | 'line'
     | 'ready'
@@ -45,7 +45,7 @@ const byId = (a: ModelJob, b: ModelJob): number => (a.id < b.id ? -1 : 1);
 const byTime = (a: ModelJob, b: ModelJob): number => a.at - b.at || byId(a, b);
 
 export const RATE_WINDOW_MS = 60;
-export const LIVE_STATES = ['parked', 'behind', 'line', 'ready', 'running', 'suspect'] as const;
+export const LIVE_STATES = ['delayed', 'behind', 'line', 'ready', 'running', 'suspect'] as const;
 
 /** A job queue without indexes: every rule is a scan over one list. */
 export class QueueModel {
@@ -80,7 +80,7 @@ export class QueueModel {
     if (state === 'completed' || state === 'cancelled') return keepsResult ? state : undefined;
     if (state === 'removed') return undefined;
     if ((state === 'running' && at > this.time) || state === 'dead') return state;
-    return (state === 'parked' || state === 'ready') && at > this.time ? 'delayed' : 'waiting';
+    return (state === 'delayed' || state === 'ready') && at > this.time ? 'delayed' : 'waiting';
   }
 
   /** The number of jobs that the rate limit allows to start now. */
@@ -114,7 +114,7 @@ export class QueueModel {
   /** The earliest time at which `take` has something to do, but not earlier than now. */
   get due(): number | null {
     const { nextStart } = this;
-    const times = this.jobsIn('ready', 'running', 'parked').map(({ state, at, isTracked }) =>
+    const times = this.jobsIn('ready', 'running', 'delayed').map(({ state, at, isTracked }) =>
       Math.max(at, this.time, this.pausedUntil, state === 'ready' || !isTracked ? nextStart : 0),
     );
     const first = Math.min(...times);
@@ -123,7 +123,7 @@ export class QueueModel {
 
   /** The next time at which the state that the API reports changes without a command. */
   get nextChange(): number {
-    const times = this.jobsIn('ready', 'running', 'parked').map(({ at }) => at);
+    const times = this.jobsIn('ready', 'running', 'delayed').map(({ at }) => at);
     return Math.min(...times.filter((at) => at > this.time));
   }
 
@@ -153,7 +153,7 @@ export class QueueModel {
     const isBehind = this.started.has(job.dedupKey) && this.dedup.get(job.dedupKey) === job.id;
     job.at = at;
     job.state = isBehind ? 'behind' : 'ready';
-    if (at > this.time && (needsSlot || isBehind || job.priority > 0)) job.state = 'parked';
+    if (at > this.time && (needsSlot || isBehind || job.priority > 0)) job.state = 'delayed';
     if (job.state !== 'ready' || !needsSlot) return;
     job.hasSlot = this.#hasFreeSlot(job.key) && this.#waitingForKey(job.key).length === 0;
     if (job.hasSlot) return;
@@ -163,7 +163,7 @@ export class QueueModel {
 
   /** Gives a job that has not started other options. */
   replace(job: ModelJob, options: Partial<ModelJob>, at: number): void {
-    job.state = 'parked';
+    job.state = 'delayed';
     this.#releaseSlot(job);
     this.enqueue(Object.assign(job, options), at);
   }
@@ -186,7 +186,7 @@ export class QueueModel {
         .filter(({ at }) => at <= this.time)
         .sort(byTime);
     for (const job of due('running')) if (job.isTracked) this.#recoverLostJob(job, isOld);
-    for (const job of due('parked')) this.#placeJob(job, job.at);
+    for (const job of due('delayed')) this.#placeJob(job, job.at);
     const isolated = suspect ? due('suspect')[0] : undefined;
     const taken: ModelJob[] = [];
     const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowedStarts, this.freeSlots);

@@ -157,9 +157,9 @@ export const BUGS: readonly Bug[] = [
         what: 'A slow script runs at the index of its first entry, but is applied at its last',
         marks: { 'split-index': '1' },
       },
-      'parked-session-goes-on': {
+      'deferred-session-goes-on': {
         what: "A session's later commands are appended while its slow script waits",
-        marks: { 'session-is-parked': 'false' },
+        marks: { 'session-is-deferred': 'false' },
         symptom: /commands timed out|hardly any script/,
       },
       'log-not-held': {
@@ -213,7 +213,7 @@ export const BUGS: readonly Bug[] = [
     {
       'other-session-overtakes': {
         what: "A handle's command in another session overtakes its slow script",
-        marks: { 'other-session-waits': 'barrierKeyOf(request)' },
+        marks: { 'other-session-waits': 'sessionOf(request)' },
       },
     },
   ),

@@ -69,7 +69,7 @@ async function start(join: JoinExtras = {}) {
       return sim.now - since;
     },
     /** Makes the followers forward as release 0.6.0 does. */
-    hideBarriers() {
+    hideHandleOrder() {
       cluster.tap.arrive = (deliver, _lane, bytes) => {
         const { cluster: id, body } = decodeMessage(bytes);
         if (body.type === 'forward') bytes.set([...encodeMessage(id, body).subarray(0, -1), 0]);
@@ -143,12 +143,12 @@ describe('slow commands', () => {
   });
 
   it.each([true, false])(
-    "are not overtaken by their handle's other session (barriers announced: %s)",
+    "are not overtaken by their handle's other session (order announced: %s)",
     async (isAnnounced) => {
-      const { sim, leader, follower, runs, command, hideBarriers } = await start();
+      const { sim, leader, follower, runs, command, hideHandleOrder } = await start();
       const as = { session: await sim.complete(follower.group.openSession()), sequence: 1 };
-      if (!isAnnounced) hideBarriers();
-      // A sender without barriers forwards the sessions of one handle as this one forwards two handles.
+      if (!isAnnounced) hideHandleOrder();
+      // A sender that keeps no order forwards the sessions of one handle as this one forwards two handles.
       const second = isAnnounced ? follower.group : follower.group.handle();
       const calls = [
         ...times(3, () => follower.group.execute(command('a', 'slow', 200))),
@@ -160,10 +160,10 @@ describe('slow commands', () => {
     },
   );
 
-  it('keep their order if their session moves to a sender without barriers', async () => {
-    const { sim, leader, follower, runs, command, hideBarriers } = await start();
+  it('keep their order if their session moves to a sender that keeps no order', async () => {
+    const { sim, leader, follower, runs, command, hideHandleOrder } = await start();
     const session = await sim.complete(leader.group.openSession());
-    hideBarriers();
+    hideHandleOrder();
     const calls = [1, 2].map((sequence) =>
       leader.group.execute(command('a', 'slow', 200), { as: { session, sequence } }),
     );
@@ -174,7 +174,7 @@ describe('slow commands', () => {
     expect(runs).toEqual(['slow', 'slow', 'last']);
   });
 
-  it('run once on the next leader if they were parked', async () => {
+  it('run once on the next leader if they were deferred', async () => {
     const { cluster, sim, leader, follower, runs, command } = await start();
     const calls = times(4, (i) => follower.group.execute(command('a', `${i}`, 200), PATIENT));
     await sim.runFor(100);

@@ -23,7 +23,7 @@ describe('the state machine', () => {
   }, () => {
     const reached = new Set(runSeeds(SEEDS, (seed) => [...new QueueRun(seed).run()]).flat());
     expect([...reached].sort().join()).toBe(
-      'behind,cancelled,completed,dead,line,parked,ready,removed,running,suspect',
+      'behind,cancelled,completed,dead,delayed,line,ready,removed,running,suspect',
     );
   });
 

@@ -26,7 +26,7 @@ Object.assign(backend, {
  * member.
  */
 const isSlow = (file: string) =>
-  /(leaks|changes|change-chains|corrections|runs|contention|fairness|expiry|parked-steps|thorough)\.test\.ts$/.test(
+  /(leaks|changes|change-chains|corrections|runs|contention|fairness|expiry|suspended-jobs|thorough)\.test\.ts$/.test(
     file,
   );
 const files = readdirSync(SUITE, { recursive: true, encoding: 'utf8' }).filter(

@@ -187,7 +187,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'bounds the preparation of commands, which only the scenarios of scripts and services have': [
     'raft/prepared-round',
     'raft/log-end-fork',
-    'raft/parked-sessions',
+    'raft/deferred-sessions',
     'raft/slow-commands',
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',

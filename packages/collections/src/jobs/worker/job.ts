@@ -21,7 +21,7 @@ import type { JsonForm } from '../model/json-form.ts';
 import type { TraceContext } from '../model/tracing.ts';
 import type { JobLease } from './job-lease.ts';
 import { retryDelayMs } from './retry-delay.ts';
-import { Steps } from './steps.ts';
+import { JobSteps } from './steps.ts';
 
 /** The options of {@link Job.done}. */
 export interface DoneOptions extends CallOptions {
@@ -79,7 +79,7 @@ export class Job<V> {
   readonly #lease: JobLease;
   readonly #codec: Values<V>;
   #decoded: { readonly value: V } | null = null;
-  #steps: Steps | undefined;
+  #steps: JobSteps | undefined;
   #createdAt: Date | undefined;
   #failedAttempts: readonly FailedAttempt[] | undefined;
   #traceContext: TraceContext | undefined;
@@ -185,7 +185,7 @@ export class Job<V> {
    *   256 KiB, or if the job exceeds 1,000 steps or 1 MiB of step results.
    */
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<JsonForm<T>> {
-    this.#steps ??= new Steps(this.#lease);
+    this.#steps ??= new JobSteps(this.#lease);
     this.#lease.steps = this.#steps;
     const result = this.#steps.run(name, run).catch((error) => {
       // Once the attempt is over, the handler may never await this step. Its error must not end the process.

@@ -1,10 +1,12 @@
 import type { Clock } from '@smalti/core';
 import { continuous, Notifier } from '../../waiting/deadline.ts';
 
-/** A worker parks no further job once it has this many, or once their values and results have this size. */
-const MAX_PARKED_JOBS = 100;
-const MAX_PARKED_BYTES = 16 * 1024 * 1024;
-/** After a job was parked, no other begins its steps for this long, or until a job completes. */
+/**
+ * A worker suspends no further job once it has this many, or once their values and results have this size.
+ */
+const MAX_SUSPENDED_JOBS = 100;
+const MAX_SUSPENDED_BYTES = 16 * 1024 * 1024;
+/** After a job was suspended, no other begins its steps for this long, or until a job completes. */
 const CONGESTION_MS = 10_000;
 
 /** The lease of a job, as far as its slot depends on it. */
@@ -15,12 +17,12 @@ interface Lease {
 }
 
 /**
- * The concurrency slots of one worker. A job whose step cannot be recorded for lack of memory is *parked*: it
- * keeps its lease and its result, but leaves its slot to jobs that may free memory. Handlers can therefore
+ * The concurrency slots of one worker. A job whose step cannot be recorded for lack of memory is *suspended*:
+ * it keeps its lease and its result, but leaves its slot to jobs that may free memory. Handlers can therefore
  * interleave even with a `concurrency` of 1.
  *
  * If no job can finish within the memory reserve, jobs with steps wait for memory while the others run. A
- * parked job still counts against `queueConcurrency`, and against the limit of its key.
+ * suspended job still counts against `queueConcurrency`, and against the limit of its key.
  */
 export class Slots {
   /** Fires when a slot may have become free. */
@@ -29,8 +31,8 @@ export class Slots {
   readonly #concurrency: number;
   /** The leases of the running handlers, and the promises of those that have outlasted their attempts. */
   readonly #holders = new Set<object>();
-  /** The bytes that each parked job keeps in this process. */
-  readonly #parkedBytes = new Map<Lease, number>();
+  /** The bytes that each suspended job keeps in this process. */
+  readonly #suspendedBytes = new Map<Lease, number>();
   readonly #waitingLeases = new Set<Lease>();
   #lastWait = Promise.resolve();
   #congestedUntil = Number.NEGATIVE_INFINITY;
@@ -46,11 +48,11 @@ export class Slots {
   }
 
   /**
-   * True if jobs should not begin their steps. They would be parked too, ahead of the half-finished jobs that
-   * can free memory.
+   * True if jobs should not begin their steps. They would be suspended too, ahead of the half-finished jobs
+   * that can free memory.
    */
   get isCongested(): boolean {
-    return !this.#canPark || this.#clock.now() < this.#congestedUntil;
+    return !this.#canSuspend || this.#clock.now() < this.#congestedUntil;
   }
 
   isHeldBy(lease: Lease): boolean {
@@ -81,7 +83,7 @@ export class Slots {
   /** Forgets a job whose attempt has ended. */
   release(lease: Lease): void {
     this.#holders.delete(lease);
-    this.#parkedBytes.delete(lease);
+    this.#suspendedBytes.delete(lease);
     this.#waitingLeases.delete(lease);
     this.changed.notify();
   }
@@ -95,17 +97,17 @@ export class Slots {
     });
   }
 
-  /** Parks a job that holds a slot, unless too many are parked. */
-  park(lease: Lease, bytes: number): void {
-    if (!(/* mark: parks-job */ this.#canPark) || !this.#holders.delete(lease)) return;
-    this.#parkedBytes.set(lease, bytes);
+  /** Suspends a job that holds a slot, unless too many are suspended. */
+  suspend(lease: Lease, bytes: number): void {
+    if (!(/* mark: suspends-job */ this.#canSuspend) || !this.#holders.delete(lease)) return;
+    this.#suspendedBytes.set(lease, bytes);
     this.#congestedUntil = this.#clock.now() + CONGESTION_MS;
     this.changed.notify();
   }
 
-  /** Like {@link acquire} for a parked job. It does nothing for any other. */
+  /** Like {@link acquire} for a suspended job. It does nothing for any other. */
   resume(lease: Lease): Promise<void> | undefined {
-    return this.#parkedBytes.delete(lease) ? this.acquire(lease) : undefined;
+    return this.#suspendedBytes.delete(lease) ? this.acquire(lease) : undefined;
   }
 
   /** Records that a job has completed, which frees memory. */
@@ -113,9 +115,9 @@ export class Slots {
     this.#congestedUntil = Number.NEGATIVE_INFINITY;
   }
 
-  get #canPark(): boolean {
+  get #canSuspend(): boolean {
     let bytes = 0;
-    for (const each of this.#parkedBytes.values()) bytes += each;
-    return this.#parkedBytes.size < MAX_PARKED_JOBS && bytes < MAX_PARKED_BYTES;
+    for (const each of this.#suspendedBytes.values()) bytes += each;
+    return this.#suspendedBytes.size < MAX_SUSPENDED_JOBS && bytes < MAX_SUSPENDED_BYTES;
   }
 }

@@ -49,7 +49,7 @@ interface SettleWaiter {
  * Every attempt sees the results in the order of their records. For that, one record is in flight at a time,
  * and one call returns in each turn of the event loop.
  */
-export class Steps {
+export class JobSteps {
   readonly #lease: JobLease;
   readonly #clock: Clock;
   readonly #earlierResults = new Map<string, { readonly result: string; readonly position: number }>();
@@ -255,7 +255,7 @@ export class Steps {
         const { code, message } = error as SmaltiError;
         warnOnce(at, 'step', () => `a step waits until its result can be stored: ${message}`);
         const isFull = code === 'OUT_OF_MEMORY';
-        if (isFull) lease.slots?.park(lease, this.#heldBytes);
+        if (isFull) lease.slots?.suspend(lease, this.#heldBytes);
         const pauseMs = backoffMs(RECORD_RETRY_MS, isFull ? refusals++ : 0, MAX_RECORD_RETRY_MS);
         await waitForAny(this.#clock, pauseMs, abortEvent(at.client.ended));
         if (lease.isLost) lease.checkActive();

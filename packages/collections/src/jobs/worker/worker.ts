@@ -163,7 +163,7 @@ export class Worker<V> {
     const slots = this.#slots;
     const checkSubject = subjectGuard(this.#taker.at.client);
     const interrupt = {
-      // A parked job may resume in the last free slot while the worker waits for jobs.
+      // A suspended job may resume in the last free slot while the worker waits for jobs.
       holds: () => slots.free <= 0 || (!this.#process.isIsolating && this.#taker.hasSuspects),
       changed: this.#process.isolationEnded.listen,
     };
@@ -251,7 +251,7 @@ export class Worker<V> {
     let end: () => Promise<void>;
     let sent: Promise<void>;
     try {
-      // A parked job may have resumed while this job was being taken.
+      // A suspended job may have resumed while this job was being taken.
       const slot = this.#slots.acquire(lease);
       if (slot !== undefined) await slot;
       // Synchronous work in an earlier job of the batch may have used up this lease.

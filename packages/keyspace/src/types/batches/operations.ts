@@ -35,7 +35,7 @@ const openbatch = defineCommand({
   touches: declareRight('batch'),
   grows: true,
   copiedBytes: () => RUN_OVERHEAD_BYTES,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, keepMs: milliseconds },
   events: null,
@@ -57,7 +57,7 @@ const cancelbatch = defineCommand({
   number: 250,
   since: 6,
   touches: touchesBatch,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { batch: runReferenceField, before: optional(text), running: boolean },
   events: null,
@@ -90,7 +90,7 @@ const getbatch = defineQuery({
   number: 251,
   since: 6,
   touches: touchesBatch,
-  step: false,
+  allowedInTransaction: false,
   fields: { batch: runReferenceField, after: text, count: natural },
   run({ system }, { batch, after, count }) {
     const run = BatchRun.find(system, batch);
@@ -125,7 +125,7 @@ const listbatches = defineQuery({
   number: 252,
   since: 6,
   touches: touchesAll,
-  step: false,
+  allowedInTransaction: false,
   fields: { before: optional(position), count: natural },
   run({ system }, { before, count }) {
     const { content } = new StoredPart(system, RUNS_KEY, 'hash');

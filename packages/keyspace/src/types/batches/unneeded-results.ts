@@ -56,7 +56,7 @@ export const dropresults = defineCommand({
   number: 208,
   since: 7,
   touches: touchesAll,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { runs: list(position) },
   events: null,

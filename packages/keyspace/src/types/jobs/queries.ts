@@ -11,7 +11,7 @@ import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, type DeadRecord, decodeDeadJob, type JobRecord } from './job-record.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
-import { decodeRecord, PARKED_SCORE, PRIORITY_STEP, priorityBandOf, StoredQueue } from './stored-queue.ts';
+import { BLOCKED_SCORE, decodeRecord, PRIORITY_STEP, priorityBandOf, StoredQueue } from './stored-queue.ts';
 import {
   JOB_STATES,
   type JobEventPage,
@@ -28,7 +28,7 @@ const MAX_QUEUES_PER_PAGE = 100;
  * The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency
  * slot.
  */
-const MAX_PARKED_EXAMINED = 16;
+const MAX_DELAYED_EXAMINED = 16;
 
 export function jsonResult(value: unknown): KvResult {
   return { kind: 'value', value: JSON.stringify(value) };
@@ -48,7 +48,7 @@ export function findLiveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
   const job = decodeRecord(found) as JobRecord;
-  const due = found.score === PARKED_SCORE ? (queue.part('delayed').score(id) ?? 0) : found.score;
+  const due = found.score === BLOCKED_SCORE ? (queue.part('delayed').score(id) ?? 0) : found.score;
   return { job, due, state: due <= queue.time ? 'waiting' : job.token !== 0 ? 'running' : 'delayed' };
 }
 
@@ -81,7 +81,7 @@ export function findJob(queue: StoredQueue, id: string): FoundJob | null {
     return found(job, {
       state,
       progress: queue.part('progress').text(id),
-      ...(state === 'delayed' && due !== PARKED_SCORE ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
+      ...(state === 'delayed' && due !== BLOCKED_SCORE ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
       ...(queue.isCancelling(id) ? { isCancelling: true } : {}),
     });
   }
@@ -131,7 +131,7 @@ const getjobs = defineQuery({
   number: 220,
   since: 4,
   touches: ({ name, values }): OwnNames => [[values ? 'work' : 'inspect', name]],
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, ids: list(text), values: boolean },
   run({ system }, { name, ids, values }) {
     if (ids.length > MAX_JOBS_PER_ENTRY) return TOO_MANY_IDS;
@@ -154,7 +154,7 @@ const findjob = defineQuery({
   number: 247,
   since: 5,
   touches: ({ name, values }): OwnNames => [[values ? 'work' : 'inspect', name]],
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, dedupKey: text, values: boolean },
   run({ system }, { name, dedupKey, values }) {
     const [queue, page] = [new StoredQueue(system, name), new PageBuilder()];
@@ -171,7 +171,7 @@ const cancelledjobs = defineQuery({
   number: 248,
   since: 5,
   touches: declareRight('work'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text },
   run({ system }, { name }) {
     const values: string[] = [];
@@ -189,10 +189,10 @@ type IdSource = readonly [part: QueuePart, min?: number, max?: number];
 
 /** Returns the sources that contain all jobs in `state`. They may also contain a few jobs in other states. */
 function sourcesOf(state: JobState, time: number): readonly IdSource[] {
-  if (state === 'waiting') return [['suspects'], ['jobs', -PARKED_SCORE, time + 1], ['jobs', PARKED_SCORE]];
+  if (state === 'waiting') return [['suspects'], ['jobs', -BLOCKED_SCORE, time + 1], ['jobs', BLOCKED_SCORE]];
   if (state === 'delayed')
     return [
-      ['jobs', time + 1, PARKED_SCORE],
+      ['jobs', time + 1, BLOCKED_SCORE],
       ['delayed', time + 1],
     ];
   return [[state === 'running' || state === 'dead' ? state : 'outcomes']];
@@ -230,7 +230,7 @@ const listjobs = defineQuery({
   number: 221,
   since: 4,
   touches: declareRight('work'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, state: oneOf(JOB_STATES), after: text, count: natural },
   run({ system, time }, { name, state, after, count }) {
     const [queue, page] = [new StoredQueue(system, name), new PageBuilder()];
@@ -250,7 +250,7 @@ const jobevents = defineQuery({
   number: 222,
   since: 4,
   touches: declareRight('work'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, after: position, count: natural },
   run({ system }, { name, after, count }) {
     const { history } = new StoredQueue(system, name);
@@ -268,10 +268,10 @@ const ALL_PARTS = Object.keys(QUEUE_PARTS) as readonly QueuePart[];
 function viewOfQueue(system: Database, name: string): QueueView {
   const queue = new StoredQueue(system, name);
   const { jobs, time, settings } = queue;
-  const [running, parked] = [queue.part('running'), queue.part('delayed')];
-  const later = (part: typeof jobs): number => part.countBelow(PARKED_SCORE) - part.countBelow(time + 1);
+  const [running, delayedPart] = [queue.part('running'), queue.part('delayed')];
+  const later = (part: typeof jobs): number => part.countBelow(BLOCKED_SCORE) - part.countBelow(time + 1);
   const leased = later(running);
-  const delayed = later(jobs) - leased + parked.size - parked.countBelow(time + 1);
+  const delayed = later(jobs) - leased + delayedPart.size - delayedPart.countBelow(time + 1);
   return {
     name,
     waiting: jobs.size + queue.part('suspects').size - leased - delayed,
@@ -292,7 +292,7 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
   const { jobs, time } = queue;
   const [delayed, dueSince] = [queue.part('delayed'), queue.part('dueSince')];
   let oldest = Math.min(
-    ...[dueSince, delayed, queue.part('suspects')].map((part) => part.scoredAt(0)?.score ?? PARKED_SCORE),
+    ...[dueSince, delayed, queue.part('suspects')].map((part) => part.scoredAt(0)?.score ?? BLOCKED_SCORE),
   );
   // Look at the first ready job of each priority. A job whose lease has expired has returned to an earlier
   // place, so it is skipped.
@@ -307,7 +307,7 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
   }
   // Before state machine version 6, nothing recorded since when a job waits for another, so the time of its
   // put is the best estimate.
-  for (let [rank, left] = [jobs.countBelow(PARKED_SCORE), MAX_PARKED_EXAMINED]; left > 0; rank++, left--) {
+  for (let [rank, left] = [jobs.countBelow(BLOCKED_SCORE), MAX_DELAYED_EXAMINED]; left > 0; rank++, left--) {
     const id = jobs.scoredAt(rank)?.member;
     if (id !== undefined && delayed.text(id) === undefined && dueSince.text(id) === undefined)
       oldest = Math.min(oldest, createdAt(id));
@@ -321,7 +321,7 @@ const queuestats = defineQuery({
   number: 223,
   since: 4,
   touches: declareRight('inspect'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text },
   run: ({ system }, { name }) => jsonResult(viewOfQueue(system, name)),
 });
@@ -346,7 +346,7 @@ const queues = defineQuery({
   number: 224,
   since: 4,
   touches: touchesAll,
-  step: false,
+  allowedInTransaction: false,
   fields: { after: optional(text), scheduled: boolean },
   run({ system }, { after, scheduled }) {
     const names = new Set<string>();
@@ -380,7 +380,7 @@ const jobs = defineQuery({
   number: 61,
   since: 3,
   touches: ({ name, dead }): OwnNames => [[dead > 0 ? 'work' : 'inspect', name]],
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, after: optional(text), dead: natural },
   run({ system, time }, { name, after, dead }) {
     const queue = new StoredQueue(system, name);

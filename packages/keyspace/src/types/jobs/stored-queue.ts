@@ -29,7 +29,7 @@ export const PRIORITY_STEP = 2 ** 42;
 /**
  * The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job.
  */
-export const PARKED_SCORE = Number.POSITIVE_INFINITY;
+export const BLOCKED_SCORE = Number.POSITIVE_INFINITY;
 
 /** The collections that every state transition reads or changes. */
 const COMMON_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 'slots', 'running', 'jobs'];
@@ -42,7 +42,7 @@ const COMMON_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', '
  * - a ready job with a priority has its ready time, minus a multiple of {@link PRIORITY_STEP};
  * - a running job has the end of its lease, and is in `running` too;
  * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its
- *   deduplication key, is {@link PARKED_SCORE}.
+ *   deduplication key, is {@link BLOCKED_SCORE}.
  *
  * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never
  * scanned.
@@ -145,7 +145,7 @@ export class StoredQueue {
   /** The number of jobs that the limit on the whole queue's concurrency allows to start. */
   get freeSlots(): number {
     const { queueConcurrency } = this.settings;
-    return queueConcurrency === 0 ? PARKED_SCORE : Math.max(0, queueConcurrency - this.part('running').size);
+    return queueConcurrency === 0 ? BLOCKED_SCORE : Math.max(0, queueConcurrency - this.part('running').size);
   }
 
   /**
@@ -155,7 +155,7 @@ export class StoredQueue {
   get nextStart(): number {
     const { isPaused, pausedUntil } = this.settings;
     return isPaused || this.freeSlots === 0
-      ? PARKED_SCORE
+      ? BLOCKED_SCORE
       : Math.max(pausedUntil, this.rate.blockedUntil ?? 0);
   }
 
@@ -177,11 +177,11 @@ export class StoredQueue {
    */
   get nextDue(): number | null {
     if (this.settings.isPaused) return null;
-    const firstOf = (part: StoredPart): number => part.scoredAt(0)?.score ?? PARKED_SCORE;
+    const firstOf = (part: StoredPart): number => part.scoredAt(0)?.score ?? BLOCKED_SCORE;
     const head = Math.min(firstOf(this.jobs), this.dates.nextDue);
     const ready = Math.max(head < 0 ? this.time : head, this.nextStart);
     const due = Math.min(ready, firstOf(this.part('delayed')), firstOf(this.part('running')));
-    return due === PARKED_SCORE ? null : Math.max(due, this.settings.pausedUntil);
+    return due === BLOCKED_SCORE ? null : Math.max(due, this.settings.pausedUntil);
   }
 
   /**
@@ -190,7 +190,7 @@ export class StoredQueue {
    */
   get nextChange(): number {
     const nextIn = (part: StoredPart): number =>
-      part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED_SCORE;
+      part.scoredAt(part.countBelow(this.time + 1))?.score ?? BLOCKED_SCORE;
     return Math.min(
       nextIn(this.jobs),
       nextIn(this.part('delayed')),
@@ -201,7 +201,7 @@ export class StoredQueue {
 
   /** Makes sure that the group logs a tick at or soon after the group time `at`. */
   wakeAt(at: number): void {
-    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === PARKED_SCORE) return;
+    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === BLOCKED_SCORE) return;
     const alarm = at > this.time ? coarseExpiry(at, ALARM_STEP_MS) : this.time;
     this.#alarmAt ??= alarmOf(this.#system, this.name);
     if (alarm >= this.#alarmAt) return;
@@ -230,7 +230,7 @@ export class StoredQueue {
   }
 
   waitsForBatch(id: string): boolean {
-    return this.part('delayed').score(id) === PARKED_SCORE;
+    return this.part('delayed').score(id) === BLOCKED_SCORE;
   }
 
   /** Returns the job if `token` is the fencing token of its lease. */
@@ -268,18 +268,18 @@ export class StoredQueue {
       this.#endWait(job);
     }
     if (due > this.time && (needsSlot || isBehind || extras.priority > 0)) {
-      this.#store(job, PARKED_SCORE);
+      this.#store(job, BLOCKED_SCORE);
       this.part('delayed').set(job.id, encodeScored(due, null));
     } else if (isBehind) {
       // The job must not hold a slot meanwhile, because the started job may need that slot for a retry.
-      this.#park(job, due);
+      this.#block(job, due);
       this.dedup.setDue(job, true);
     } else if (!needsSlot) {
       this.#store(job, due - /* mark: job-priority */ extras.priority * PRIORITY_STEP);
     } else if (this.#keySlots.acquireOrWait(key, job.id, this.#maxSlots(key))) {
       this.enqueue(withHeader(job, { hasSlot: true }), due);
     } else {
-      this.#park(job, due);
+      this.#block(job, due);
       this.#admitWaiting(key, 0);
     }
   }
@@ -289,8 +289,8 @@ export class StoredQueue {
    * the jobs of its key.
    */
   holdForBatch(job: JobRecord, due: number, date: number): void {
-    this.#store(job, PARKED_SCORE);
-    this.part('delayed').set(job.id, encodeScored(PARKED_SCORE, null));
+    this.#store(job, BLOCKED_SCORE);
+    this.part('delayed').set(job.id, encodeScored(BLOCKED_SCORE, null));
     this.links.hold({ id: job.id, queue: this.name, due, date });
   }
 
@@ -522,9 +522,9 @@ export class StoredQueue {
   }
 
   /** Stores a job that has been due since `due`, but must wait for another job. */
-  #park(job: JobRecord, due: number): void {
-    this.#store(job, PARKED_SCORE);
-    this.#beginWait(job, /* mark: parked-job-waits */ due);
+  #block(job: JobRecord, due: number): void {
+    this.#store(job, BLOCKED_SCORE);
+    this.#beginWait(job, /* mark: blocked-job-waits */ due);
   }
 
   #returnToWaitQueue(job: JobRecord): void {

@@ -28,7 +28,7 @@ const guard = defineCommand({
   grows: true,
   // A guard's token is the index of the log entry, so one entry must not guard a key twice. That could happen
   // if `guard` were allowed as a transaction step.
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { keys: list(text) },
   events: null,

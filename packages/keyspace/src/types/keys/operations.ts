@@ -164,7 +164,7 @@ const scan = defineQuery({
   touches: touchesAll,
   // A scan is not allowed as a step of a transaction. Otherwise a few bytes in the log could make every
   // replica examine many keys, again and again.
-  step: false,
+  allowedInTransaction: false,
   fields: { after: optional(rest), count: natural },
   codec: {
     bytes: ({ after, count }) => 1 + natural.bytes(count) + (after?.length ?? 0),

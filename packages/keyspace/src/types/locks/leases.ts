@@ -30,7 +30,7 @@ export const acquire = defineCommand({
   touches: usesLock('write'),
   // A renewal is never refused: a holder that could not renew its lock would lose its work.
   reserve: ({ when }) => (when === 'held' ? null : 'limited'),
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   client: { renews: { when: 'held' } },
   fields: {
@@ -66,7 +66,7 @@ export const release = defineCommand({
   since: 3,
   touches: usesLock('write'),
   priority: () => 'completion',
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, holder: text },
   events: null,

@@ -60,7 +60,7 @@ const locks = defineQuery({
   number: 230,
   since: 4,
   touches: touchesAll,
-  step: false,
+  allowedInTransaction: false,
   fields: { after: optional(text) },
   run({ system }, { after }) {
     const names = [leaseKey, waitersKey].flatMap((keyOf) => {

@@ -33,7 +33,7 @@ const lock = defineCommand({
   number: 116,
   since: 4,
   touches: usesLock('write'),
-  step: false,
+  allowedInTransaction: false,
   reserve: () => 'limited',
   batches: false,
   fields: {
@@ -76,7 +76,7 @@ const abandon = defineCommand({
   since: 4,
   touches: usesLock('write'),
   priority: () => 'completion',
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, holder: text, process: text },
   events: null,
@@ -96,7 +96,7 @@ const lockturn = defineQuery({
   number: 62,
   since: 4,
   touches: usesLock('read'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, permits: natural, process: optional(text), since: optional(position) },
   run({ system, time }, { name, permits, process, since }) {
     if ((contentAt(system, leaseKey(name), 'hash')?.size ?? 0) >= permits)

@@ -59,7 +59,7 @@ const limit = defineCommand({
   since: 4,
   touches: declareRight('limit'),
   reserve: ({ how }) => (how === 'consume' ? 'counting' : null),
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   client: { hashFields: 'key' },
   fields: {
@@ -98,7 +98,7 @@ const limitstate = defineQuery({
   number: 211,
   since: 4,
   touches: declareRight('limit'),
-  step: false,
+  allowedInTransaction: false,
   client: { hashFields: 'key' },
   fields: { name: text, key: text },
   run: ({ system, time }, { name, key }) =>

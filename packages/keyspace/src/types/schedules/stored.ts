@@ -31,9 +31,20 @@ import {
 } from './views.ts';
 
 /*
- * A stored schedule belongs to a queue, and no process declares it. `timetable` holds its record as JSON, and
- * `templates` the job that each occurrence copies. The machine knows no time zones, so the leader computes
- * the occurrences and logs them with `fireschedules`.
+ * This file defines the operations on stored schedules. A stored schedule is a cron expression or an interval
+ * that is kept in a queue, and adds a job to it at each *occurrence*. Unlike a declared schedule, it needs no
+ * running process that repeats its definition.
+ *
+ * Two parts of the queue hold a schedule by its id: `timetable` has its record as JSON, and `templates` the
+ * job that each occurrence copies. One index over all queues orders the schedules by the time at which they
+ * are *due*, which is when the leader must next handle them.
+ *
+ * The state machine knows no time zones, so it cannot compute occurrences. A new, changed or resumed schedule
+ * therefore gets `changedAt`, and is due at once. The leader then computes `next`, and logs it with
+ * `fireschedules`, which also *fires* an occurrence: it adds the job.
+ *
+ * Occurrences are in calendar time, which is group time minus the calendar offset `leadMs`. That offset grows
+ * when the voters' clocks are set back, and `next` then needs a *correction*.
  */
 
 const INVALID_ID = error(`ERR the id of a schedule has 1 to ${MAX_JOB_KEY_BYTES} bytes`);
@@ -52,6 +63,7 @@ const RUN_BYTES = 256;
  */
 const ID_COPIES = 5;
 const MAX_PAGE_BYTES = 1024 * 1024;
+/** Matches the `spec` of an interval that names no start time. */
 const INTERVAL_WITHOUT_START = /"expression":"@every \d+[a-z]+"/;
 
 /** Stores a record, and makes it due at its next occurrence, or now if that has yet to be computed. */
@@ -64,7 +76,10 @@ function storeRecord(system: Database, queue: StoredQueue, id: string, stored: S
   setDue(system, queue.name, id, changedAt === undefined ? firingTimeOf(stored) : calendarTime(system));
 }
 
-/** A paused record is never due to fire. It keeps `next`, which holds the start of an interval. */
+/**
+ * Returns the time of the next occurrence, or null if there is none or the schedule is paused. A paused
+ * record keeps `next`, because that also holds the start time of an interval.
+ */
 function firingTimeOf({ next, isPaused }: StoredScheduleRecord): number | null {
   return /* mark: schedule-is-paused */ isPaused ? null : (next?.[0] ?? null);
 }
@@ -77,8 +92,10 @@ function validateSchedule({ id, spec, extras, payload }: ScheduleSetting): KvErr
 }
 
 /**
- * An interval inherits its start through `next`. Returns the declaration to keep instead, if `next` does not
- * reflect it yet.
+ * Returns the `startSpec` of a record whose `spec` is replaced. An interval without a start time inherits
+ * that of the schedule that it replaces, which the leader normally reads from `next`. If the leader has not
+ * computed `next` for the old `spec` yet, the record must keep the last `spec` that can supply the start
+ * time.
  */
 function startSpecAfter(before: StoredScheduleRecord | null, spec: string): string | undefined {
   if (before?.changedAt === undefined || !INTERVAL_WITHOUT_START.test(spec)) return undefined;
@@ -88,9 +105,9 @@ function startSpecAfter(before: StoredScheduleRecord | null, spec: string): stri
 /**
  * Stores a schedule's template, and returns true if more than its origin has changed.
  *
- * The origin belongs to the payload, so an unchanged payload keeps its origin unless a trusted schema has now
- * produced it. Otherwise a tool without a schema that reads a schedule and sets it again would have the
- * output of a schema transformed twice.
+ * The origin records whether the payload has already passed a schema, so that a worker does not transform it
+ * twice. An unchanged payload keeps its origin, unless the new origin is `checked`. Otherwise a tool without
+ * a schema would mark the payload as unchecked, just by reading a schedule and setting it again.
  */
 function setTemplate(queue: StoredQueue, given: ScheduleSetting, givenOrigin: ValueOrigin | null): boolean {
   const { id, terms, extras, payload } = given;
@@ -104,7 +121,7 @@ function setTemplate(queue: StoredQueue, given: ScheduleSetting, givenOrigin: Va
   return before === null || encodeTemplate({ ...before, origin }) !== template;
 }
 
-/** Returns false if the schedule is already stored like this, apart from its origin. */
+/** Stores a schedule, and returns true if more than the origin of its payload has changed. */
 function setSchedule(
   system: Database,
   queue: StoredQueue,
@@ -117,9 +134,9 @@ function setSchedule(
   if (/* mark: same-stored-spec */ before?.spec === spec && before.skipAfterMs === skipAfterMs)
     return isNewTemplate;
   const { time } = system;
-  const first = { next: null, last: null, leadMs: loggedCalendarOffset(system) ?? 0, createdAt: time };
+  const initial = { next: null, last: null, leadMs: loggedCalendarOffset(system) ?? 0, createdAt: time };
   storeRecord(system, queue, id, {
-    ...(before ?? first),
+    ...(before ?? initial),
     revision: newToken(system),
     spec,
     skipAfterMs,
@@ -141,7 +158,7 @@ const setschedules = defineCommand({
       (sum, { id, spec }) => sum + RECORD_BYTES + name.length + 2 * id.length + JSON.stringify(spec).length,
       0,
     ),
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: setFields,
   codec: setCodec,
@@ -149,8 +166,8 @@ const setschedules = defineCommand({
   run({ system }, { name, schedules, origin = null }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
-    const fault = schedules.map(validateSchedule).find((each) => each !== null);
-    if (fault !== undefined) return fault;
+    const invalid = schedules.map(validateSchedule).find((each) => each !== null);
+    if (invalid !== undefined) return invalid;
     const queue = new StoredQueue(system, name);
     return {
       kind: 'integer',
@@ -165,7 +182,7 @@ const deleteschedules = defineCommand({
   number: 235,
   since: 5,
   touches: scheduleTouches,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, ids: list(text) },
   events: null,
@@ -194,7 +211,7 @@ const pauseschedule = defineCommand({
   number: 205,
   since: 6,
   touches: scheduleTouches,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, id: text, paused: boolean },
   events: null,
@@ -212,39 +229,40 @@ const pauseschedule = defineCommand({
   },
 });
 
-const identityFields = { name: text, id: text, revision: position };
-const moveField = record({ ...identityFields, next: occurrence });
+const scheduleRevisionFields = { name: text, id: text, revision: position };
+const nextOccurrenceField = record({ ...scheduleRevisionFields, next: occurrence });
 const firingField = record({
-  ...identityFields,
+  ...scheduleRevisionFields,
   at: milliseconds,
   next: occurrence,
   missed: occurrenceRange,
   overlap: oneOf(OVERLAPS),
   random: text,
 });
-const delayField = record({ ...identityFields, ms: natural });
+const delayField = record({ ...scheduleRevisionFields, ms: natural });
 
 /**
- * Gives a schedule that was changed, or whose calendar was corrected, its next occurrence. Any other keeps
- * the one that it has.
+ * Stores the next occurrence that the leader has computed. A changed schedule always takes it. After a
+ * correction, a schedule takes it only if it is earlier than the stored one, and never if it would repeat an
+ * occurrence that must not run again. Any other schedule keeps its occurrence, and becomes due at that time.
  */
 function setNextOccurrence(
   system: Database,
   leadMs: number,
-  { name, id, revision, next }: ValueOf<typeof moveField>,
+  { name, id, revision, next }: ValueOf<typeof nextOccurrenceField>,
 ): void {
   const found = readStoredRecord(system, name, id);
   if (found === null) setDue(system, name, id, null);
   if (found?.revision !== revision) return;
   const correction = correctionOf(found, leadMs, system.time);
-  const isChange = found.changedAt !== undefined;
-  if (!isChange && !correction.isDue) {
+  const wasChanged = found.changedAt !== undefined;
+  if (!wasChanged && !correction.isDue) {
     setDue(system, name, id, firingTimeOf(found));
   } else if (next === null || next[0] > correction.after) {
-    const isTaken = isChange || (next !== null && (found.next === null || next[0] < found.next[0]));
-    const moved = { ...corrected(found, correction), next: isTaken ? next : found.next };
+    const replacesNext = wasChanged || (next !== null && (found.next === null || next[0] < found.next[0]));
+    const updated = { ...corrected(found, correction), next: replacesNext ? next : found.next };
     storeRecord(system, new StoredQueue(system, name), id, {
-      ...moved,
+      ...updated,
       leadMs,
       changedAt: undefined,
       startSpec: undefined,
@@ -253,14 +271,18 @@ function setNextOccurrence(
 }
 
 /**
- * Logs the leader's decisions about due schedules, and continues the sweep. Each decision is dropped if its
- * schedule has changed since.
+ * Applies the leader's decisions about due schedules. A decision is ignored if its schedule's revision has
+ * changed since the leader read it.
  *
  * - `moves` set the next occurrence after a change or a correction.
- * - `firings` enqueue an occurrence, as `calendarfire` does. Together they copy at most `bytes` of templates.
- * - `delays` put a schedule off, so that it does not block the others.
+ * - `firings` add the job of an occurrence, and set the next one. Together they copy at most `bytes` of
+ *   templates.
+ * - `delays` make a schedule due later, so that one which the leader cannot handle now does not block the
+ *   others.
  *
- * The result is a JSON list with a `Fired` for each firing, or null for one that was dropped.
+ * Each call also continues the sweep of the index, which finds the schedules that need a correction.
+ *
+ * The result is a JSON list with a `Fired` for each firing, or null for one that was ignored.
  */
 const fireschedules = defineCommand({
   op: 'fireschedules',
@@ -270,11 +292,11 @@ const fireschedules = defineCommand({
   reserve: ({ firings }) => (firings.length === 0 ? null : 'bulk'),
   copiedBytes: ({ firings, bytes }) =>
     firings.reduce((sum, { id }) => sum + RUN_BYTES + ID_COPIES * id.length, bytes),
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: {
     leadMs: milliseconds,
-    moves: list(moveField),
+    moves: list(nextOccurrenceField),
     firings: list(firingField),
     delays: list(delayField),
     bytes: natural,
@@ -289,7 +311,7 @@ const fireschedules = defineCommand({
     for (const each of moves) setNextOccurrence(system, leadMs, each);
     for (const { name, id, revision, ms } of delays)
       if (readStoredRecord(system, name, id)?.revision === revision) setDue(system, name, id, now + ms);
-    let [bytesLeft, replacementsLeft] = [bytes, MAX_JOBS_PER_ENTRY];
+    let [bytesLeft, replaceableJobsLeft] = [bytes, MAX_JOBS_PER_ENTRY];
     const results = firings.map((each): Fired | null => {
       const { name, id, revision, at, next } = each;
       const found = readStoredRecord(system, name, id);
@@ -308,8 +330,8 @@ const fireschedules = defineCommand({
       const queue = new StoredQueue(system, name);
       bytesLeft -= queue.part('templates').text(id)?.length ?? 0;
       if (bytesLeft < 0) return null;
-      const run = runOccurrence(system, queue, id, found, each, now, Math.max(1, replacementsLeft));
-      replacementsLeft -= run.fired.overlapped;
+      const run = runOccurrence(system, queue, id, found, each, now, Math.max(1, replaceableJobsLeft));
+      replaceableJobsLeft -= run.fired.overlapped;
       storeRecord(system, queue, id, { ...run.record, next, leadMs });
       return run.fired;
     });
@@ -329,7 +351,7 @@ const runschedule = defineCommand({
   grows: ({ id }) => id !== DECLARED_ID,
   reserve: ({ id }) => (id === DECLARED_ID ? 'limited' : null),
   copiedBytes: ({ id }) => RUN_BYTES + ID_COPIES * id.length,
-  step: false,
+  allowedInTransaction: false,
   batches: false,
   fields: { name: text, id: text, random: text },
   events: null,
@@ -354,7 +376,7 @@ const storedschedules = defineQuery({
   number: 238,
   since: 5,
   touches: declareRight('work'),
-  step: false,
+  allowedInTransaction: false,
   fields: { name: text, from: text, count: natural },
   run({ system, time }, { name, from, count }) {
     const queue = new StoredQueue(system, name);
@@ -369,7 +391,7 @@ const storedschedules = defineQuery({
       }
       const { header, payload } = decodeTemplate(queue.part('templates').text(id) ?? '');
       const stored: StoredScheduleRecord = JSON.parse(textOf(item));
-      // A client of release 0.4.0 knows no pauses, and would show the schedule as overdue.
+      // A paused schedule has no next occurrence, although its record keeps the last one computed.
       const shown = stored.isPaused ? { ...stored, next: null, changedAt: undefined } : stored;
       schedules.push({
         id,

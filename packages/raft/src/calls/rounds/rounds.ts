@@ -2,7 +2,7 @@
  * This file defines how a leader turns its queued commands into log entries. A *round* builds the entries of
  * one proposal, which is one append to the Raft log. It receives each command as an *envelope*, which is the
  * encoded command with its sender's identity, and adds a *draft*, which is an entry without index and term. A
- * round may also set a command aside ("park" it) for a later round.
+ * round may also defer a command to a later round.
  */
 import { EntryKind } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
@@ -50,19 +50,19 @@ export interface Round {
   /** The proposal is valid only at this position; undefined if it is valid at any. */
   readonly position?: ProposalPosition | undefined;
   /**
-   * Adds the drafts of envelopes that earlier rounds have parked. Returns false if the round takes no new
+   * Adds the drafts of envelopes that earlier rounds have deferred. Returns false if the round takes no new
    * envelope.
    */
   begin(drafts: EntryDraft[]): boolean;
   /**
    * Adds one draft for a new envelope. Returns false instead if that envelope, and all later ones from its
    * sender, must wait.
-   * @param hasBarriers true if the sender keeps its handles in order, whichever of its client sessions the
-   * leader parks.
+   * @param keepsHandleOrder true if the sender keeps its handles in order, whichever of its client sessions
+   * the leader defers.
    */
-  add(drafts: EntryDraft[], envelope: Uint8Array, hasBarriers: boolean): boolean;
+  add(drafts: EntryDraft[], envelope: Uint8Array, keepsHandleOrder: boolean): boolean;
   /**
-   * Returns the drafts in their final form. The result may end with further parked envelopes, or lack the
+   * Returns the drafts in their final form. The result may end with further deferred envelopes, or lack the
    * last drafts, which must then wait for a later round.
    */
   finish(drafts: readonly EntryDraft[]): readonly EntryDraft[];

@@ -15,8 +15,8 @@ interface ScriptRoundDeps extends SlowDeps {
  *
  * - If no queued command needs preparation, the commands are logged unchanged.
  * - Otherwise all commands go through {@link PreparedRounds}, so that each script sees the earlier writes.
- * - A script that is too slow or too large for a round is set aside ("parked") for {@link SlowCommands}. The
- *   later commands of its client session are parked behind it, and other sessions go on.
+ * - A script that is too slow or too large for a round is deferred for {@link SlowCommands}. The
+ *   later commands of its client session are deferred behind it, and other sessions go on.
  */
 export class ScriptRounds implements Rounds {
   readonly #deps: ScriptRoundDeps;
@@ -38,18 +38,18 @@ export class ScriptRounds implements Rounds {
   }
 
   endTurn(busy: boolean, queued: QueuedCommands): void {
-    // Computing the capacity reads the clock, and the result matters only to parked commands.
+    // Computing the capacity reads the clock, and the result matters only to deferred commands.
     const mustWait =
-      busy || (!this.#slowCommands.parked.isEmpty && !hasCapacity(this.#deps.backlog.capacity));
+      busy || (!this.#slowCommands.deferred.isEmpty && !hasCapacity(this.#deps.backlog.capacity));
     this.#slowCommands.endTurn(mustWait, queued.watch);
   }
 
   open(capacity: Capacity, queued: QueuedCommands): Round | null {
-    const { parked } = this.#slowCommands;
-    if (!queued.hasUnprepared() && !parked.hasReleased)
-      return parked.isEmpty ? PLAIN_ROUND : this.#createParkingRound(UNPREPARED_ROUND, capacity);
+    const { deferred } = this.#slowCommands;
+    if (!queued.hasUnprepared() && !deferred.hasReleased)
+      return deferred.isEmpty ? PLAIN_ROUND : this.#createDeferringRound(UNPREPARED_ROUND, capacity);
     const prepared = this.#preparedRounds.open(capacity);
-    return prepared && this.#createParkingRound(prepared, capacity);
+    return prepared && this.#createDeferringRound(prepared, capacity);
   }
 
   close(): void {
@@ -57,27 +57,27 @@ export class ScriptRounds implements Rounds {
   }
 
   /**
-   * Returns a round that first takes the parked commands whose slow script has finished. It then takes the
-   * new commands, and parks those that must wait.
+   * Returns a round that first takes the deferred commands whose slow script has finished. It then takes the
+   * new commands, and defers those that must wait.
    */
-  #createParkingRound(prepared: PreparedRound, capacity: Capacity): Round {
-    const { parked } = this.#slowCommands;
+  #createDeferringRound(prepared: PreparedRound, capacity: Capacity): Round {
+    const { deferred } = this.#slowCommands;
     return {
       takesAll: false,
       position: prepared.position,
       begin: (drafts) => {
-        parked.drain(drafts, prepared, capacity);
+        deferred.drain(drafts, prepared, capacity);
         return !this.#slowCommands.isFull;
       },
-      add: (drafts, envelope) => parked.draftOrPark(drafts, envelope, prepared),
+      add: (drafts, envelope) => deferred.draftOrDefer(drafts, envelope, prepared),
       finish: (drafts) => {
         prepared.close();
         return drafts;
       },
       end: (outcome) => {
-        const hasParkedSlowCommand = parked.endProposal(outcome !== 'refused');
+        const hasDeferredSlowCommand = deferred.endProposal(outcome !== 'refused');
         // An empty round causes no further event, so the group must be woken to start the slow command.
-        if (hasParkedSlowCommand && outcome === 'empty') this.#deps.wake();
+        if (hasDeferredSlowCommand && outcome === 'empty') this.#deps.wake();
       },
     };
   }

@@ -38,7 +38,7 @@ export class ServiceRounds implements Rounds {
   readonly #service: RoundHooks;
   readonly #envelopeWriter = new ByteWriter(ENVELOPE_BUFFER_BYTES);
   readonly #waiting: WaitingCalls;
-  /** The term in which the waiting calls were parked. */
+  /** The term in which the waiting calls were deferred. */
   #term = 0;
   #wakeTimer: Timer | null = null;
 
@@ -89,7 +89,7 @@ export class ServiceRounds implements Rounds {
       takesAll: false,
       position,
       begin: (drafts) => waiting.begin(drafts, capacity),
-      add: (drafts, envelope, hasBarriers) => waiting.add(drafts, envelope, hasBarriers),
+      add: (drafts, envelope, keepsHandleOrder) => waiting.add(drafts, envelope, keepsHandleOrder),
       finish: (given) => {
         const drafts = [...given];
         waiting.addCostly(drafts);

@@ -11,8 +11,8 @@ import type { GroupContext } from '../../context/context.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
 import { slowCommandLimitMs } from '../../engine/timing.ts';
 import type { Backlog } from '../backlog.ts';
+import type { DeferredEnvelope } from './deferred-sessions.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
-import type { ParkedEnvelope } from './parked-sessions.ts';
 import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-round.ts';
 import type { QueuedCommands } from './rounds.ts';
 import { SlowSessions } from './slow-sessions.ts';
@@ -57,7 +57,7 @@ interface LogHold {
  * time.
  */
 export class SlowCommands {
-  readonly parked: SlowSessions;
+  readonly deferred: SlowSessions;
   readonly #rounds: PreparedRounds;
   readonly #deps: SlowDeps;
   #term = 0 as Term;
@@ -73,7 +73,7 @@ export class SlowCommands {
   constructor(deps: SlowDeps, rounds: PreparedRounds) {
     this.#deps = deps;
     this.#rounds = rounds;
-    this.parked = new SlowSessions(
+    this.deferred = new SlowSessions(
       () => deps.platform.clock.now(),
       (payload) => rounds.mustSplit(payload),
     );
@@ -85,11 +85,11 @@ export class SlowCommands {
   }
 
   /**
-   * True if no further envelope may be parked. Slow commands are then refused at once, until there is
+   * True if no further envelope may be deferred. Slow commands are then refused at once, until there is
    * capacity again.
    */
   get isFull(): boolean {
-    const { bytes, nextSlow } = this.parked;
+    const { bytes, nextSlow } = this.deferred;
     return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
   }
 
@@ -98,9 +98,9 @@ export class SlowCommands {
   }
 
   /**
-   * A slow command that has been parked for longer is refused, so that its caller gets a reply before the
-   * default timeout. The command may have been queued during one hold before it was parked, and needs another
-   * to run.
+   * A slow command that has been deferred for longer is refused, so that its caller gets a reply before the
+   * default timeout. The command may have been queued during one hold before it was deferred, and needs
+   * another to run.
    */
   get #maxWaitMs(): number {
     return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxRunMs - COMMIT_ALLOWANCE_MS);
@@ -113,11 +113,11 @@ export class SlowCommands {
   endTurn(busy: boolean, watchQueuedCommands: QueuedCommands['watch']): void {
     const { consensus, replica, platform } = this.#deps;
     if (!consensus.leads || consensus.term !== this.#term) {
-      if (!this.parked.isEmpty || this.#timer !== null) this.close();
+      if (!this.deferred.isEmpty || this.#timer !== null) this.close();
       this.#term = consensus.term;
     }
-    if (this.parked.isEmpty) return;
-    const next = this.parked.nextSlow;
+    if (this.deferred.isEmpty) return;
+    const next = this.deferred.nextSlow;
     if (next === undefined || replica === null || busy || this.#logHold?.fork != null) return;
     const isRefused = this.isFull || platform.clock.now() - next.since > this.#maxWaitMs;
     const mustWait = this.#isCoolingDown || !this.#haveQueuesDrained();
@@ -135,10 +135,10 @@ export class SlowCommands {
     this.#timer?.cancel();
     this.#timer = null;
     this.#isCoolingDown = false;
-    this.parked.clear();
+    this.deferred.clear();
   }
 
-  #begin(hold: LogHold, replica: ForkedReplica, { payload }: ParkedEnvelope, isRefused: boolean): void {
+  #begin(hold: LogHold, replica: ForkedReplica, { payload }: DeferredEnvelope, isRefused: boolean): void {
     const { preparer, limits } = this.#rounds;
     const envelope = decodeEnvelope(payload) as SessionCommand;
     if (!preparer.wants(envelope.command) || replica.applier.stopped || replica.applier.paused) {
@@ -201,7 +201,7 @@ export class SlowCommands {
     this.#isBlocked = entries === null;
     if (entries !== null) {
       this.#deps.backlog.recordProposed(entries);
-      this.parked.removeSlow();
+      this.deferred.removeSlow();
     }
     this.#releaseLog();
   }

@@ -3,12 +3,12 @@ import type { SessionKey } from '@smalti/core/client-session';
 import { decodeEnvelope, type EntryDraft, isBytes } from '@smalti/core/internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { Capacity } from '../backlog.ts';
-import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
+import { type DeferredEnvelope, DeferredSessions } from './deferred-sessions.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
 /**
  * Keeps the commands of each client session in order while a slow command waits to run on the leader. The
- * slow command and all later commands of its session are set aside ("parked"), so that other sessions can go
+ * slow command and all later commands of its session are deferred, so that other sessions can go
  * on. Once the slow command has run, the rest of its session is proposed.
  *
  * A *round* builds the entries of one proposal, and *prepares* each script: it runs the script, so that the
@@ -16,7 +16,7 @@ import type { PreparedRound } from './prepared-round.ts';
  * one entry (`mustSplit`) also counts as slow, because only slow commands are split across entries.
  */
 export class SlowSessions {
-  readonly #parked: ParkedSessions;
+  readonly #deferred: DeferredSessions;
   readonly #mustSplit: (payload: Uint8Array) => boolean;
   /** The sessions whose first envelope is a slow command, in the order in which those commands will run. */
   readonly #slow = new Set<SessionKey>();
@@ -24,35 +24,35 @@ export class SlowSessions {
   readonly #foundSlow: SessionKey[] = [];
 
   constructor(now: () => number, mustSplit: (payload: Uint8Array) => boolean) {
-    this.#parked = new ParkedSessions(now);
+    this.#deferred = new DeferredSessions(now);
     this.#mustSplit = mustSplit;
   }
 
   get isEmpty(): boolean {
-    return this.#parked.size === 0;
+    return this.#deferred.size === 0;
   }
 
   get bytes(): number {
-    return this.#parked.bytes;
+    return this.#deferred.bytes;
   }
 
   /** True if a session's envelopes no longer wait for a slow command. */
   get hasReleased(): boolean {
-    return this.#parked.size > this.#slow.size;
+    return this.#deferred.size > this.#slow.size;
   }
 
   /** The slow command that runs next, or undefined. */
-  get nextSlow(): ParkedEnvelope | undefined {
+  get nextSlow(): DeferredEnvelope | undefined {
     const [session] = this.#slow;
-    return session === undefined ? undefined : this.#parked.first(session);
+    return session === undefined ? undefined : this.#deferred.first(session);
   }
 
   /** Adds the entry for a new envelope. Returns false if the round cannot take it. */
-  draftOrPark(drafts: EntryDraft[], payload: Uint8Array, round: PreparedRound): boolean {
+  draftOrDefer(drafts: EntryDraft[], payload: Uint8Array, round: PreparedRound): boolean {
     if (!this.isEmpty) {
       const envelope = decodeEnvelope(payload);
-      if (envelope.type !== 'plain' && /* mark: session-is-parked */ this.#parked.first(envelope.session))
-        return this.#park(drafts, envelope.session, payload, round);
+      if (envelope.type !== 'plain' && /* mark: session-is-deferred */ this.#deferred.first(envelope.session))
+        return this.#defer(drafts, envelope.session, payload, round);
     }
     const prepared = this.#prepare(payload, round);
     if (isBytes(prepared)) {
@@ -60,13 +60,13 @@ export class SlowSessions {
       return true;
     }
     // Null means that this round cannot prepare the command, which normally makes the sender's queue wait.
-    // While a slow command is parked, this command is parked instead. It may be slow too, and a round
+    // While a slow command waits, this command is deferred behind it. It may be slow too, and a round
     // prepares nothing after a script that proves slow, so the queue would wait one round for each such
     // script.
     if (prepared === null && /* mark: queue-waits-for-round */ !this.#slow.size) return false;
     const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
     if (prepared === 'slow') this.#markSlow(session);
-    return this.#park(drafts, session, payload, round);
+    return this.#defer(drafts, session, payload, round);
   }
 
   /**
@@ -75,16 +75,16 @@ export class SlowSessions {
    */
   drain(drafts: EntryDraft[], round: PreparedRound, capacity: Capacity): void {
     if (!this.hasReleased) return;
-    const parked = this.#parked;
+    const deferred = this.#deferred;
     let bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
-    for (const session of parked.sessions()) {
+    for (const session of deferred.sessions()) {
       if (this.#slow.has(session)) continue;
-      for (let next = parked.first(session); next !== undefined; next = parked.first(session)) {
+      for (let next = deferred.first(session); next !== undefined; next = deferred.first(session)) {
         if ((bytesLeft <= 0 || drafts.length >= capacity.entries) && !continuesRun(next.payload)) break;
         const prepared = this.#prepare(next.payload, round);
         if (prepared === 'slow') this.#markSlow(session);
         if (prepared === 'slow' || prepared === null) break;
-        parked.take(session, drafts.length);
+        deferred.take(session, drafts.length);
         drafts.push({ kind: EntryKind.command, payload: prepared });
         bytesLeft -= prepared.length;
       }
@@ -93,11 +93,11 @@ export class SlowSessions {
 
   /**
    * Ends a proposal. If the proposal was refused, its envelopes are queued again, so they must not stay
-   * parked. Returns true if the proposal has found a slow command.
+   * deferred. Returns true if the proposal has found a slow command.
    */
   endProposal(isAppended: boolean): boolean {
     const found = this.#foundSlow.splice(0);
-    this.#parked.endProposal(isAppended ? Number.POSITIVE_INFINITY : 0);
+    this.#deferred.endProposal(isAppended ? Number.POSITIVE_INFINITY : 0);
     if (!isAppended) for (const session of found) this.#slow.delete(session);
     return isAppended && found.length > 0;
   }
@@ -107,12 +107,12 @@ export class SlowSessions {
     const [session] = this.#slow;
     if (session === undefined) return;
     this.#slow.delete(session);
-    this.#parked.take(session, 0);
-    this.#parked.endProposal(1);
+    this.#deferred.take(session, 0);
+    this.#deferred.endProposal(1);
   }
 
   clear(): void {
-    this.#parked.clear();
+    this.#deferred.clear();
     this.#slow.clear();
     this.#foundSlow.length = 0;
   }
@@ -126,8 +126,8 @@ export class SlowSessions {
     this.#foundSlow.push(session);
   }
 
-  #park(drafts: EntryDraft[], session: SessionKey, payload: Uint8Array, round: PreparedRound): true {
-    this.#parked.park(drafts, session, payload);
+  #defer(drafts: EntryDraft[], session: SessionKey, payload: Uint8Array, round: PreparedRound): true {
+    this.#deferred.defer(drafts, session, payload);
     round.skip();
     return true;
   }

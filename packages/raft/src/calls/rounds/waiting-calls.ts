@@ -13,10 +13,10 @@ import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { GroupContext } from '../../context/context.ts';
 import type { Capacity } from '../backlog.ts';
 import type { Commands } from '../commands.ts';
-import { ParkedSessions } from './parked-sessions.ts';
+import { DeferredSessions } from './deferred-sessions.ts';
 
 /**
- * A round is offered at most this many parked envelopes of each class. Few costly calls fit into its time.
+ * A round is offered at most this many deferred envelopes of each class. Few costly calls fit into its time.
  */
 const MAX_OFFERS = Object.freeze({ quick: 1_024, costly: 128 });
 
@@ -27,7 +27,7 @@ export interface WaitingDeps extends Pick<GroupContext, 'platform' | 'limits'> {
 interface WaitingSession {
   /** The place of the session's first envelope among the turns. */
   readonly place: { leave(): void };
-  /** The sequence numbers of the session's parked no-ops (fills). */
+  /** The sequence numbers of the session's deferred no-ops (fills). */
   readonly fills: Set<number>;
 }
 
@@ -41,7 +41,7 @@ interface Plan {
   hasCostly: boolean;
   /** The positions of the calls that are rejected without a run. */
   readonly shed: Set<number>;
-  /** The time until a call that could not be parked may run. */
+  /** The time until a call that could not be deferred may run. */
   heldMs: number;
 }
 
@@ -49,18 +49,18 @@ interface Plan {
  * Decides which of a service's waiting commands the leader runs next, so that costly handlers do not hold up
  * quick ones. A *round* runs several commands and proposes their writes together.
  *
- * A costly command is set aside ("parked") with the later commands of its client session, until the service's
- * fair queue selects it. A round of quick commands takes the parked ones that may run at once, and then the
+ * A costly command is deferred with the later commands of its client session, until the service's
+ * fair queue selects it. A round of quick commands takes the deferred ones that may run at once, and then the
  * new ones. Such rounds alternate with rounds of costly commands, so that no quick command waits for a costly
  * one of its own round.
  *
- * While every command fits into its round, the order makes no difference, and nothing is parked or even
+ * While every command fits into its round, the order makes no difference, and nothing is deferred or even
  * decoded here.
  */
 export class WaitingCalls {
   readonly #deps: WaitingDeps;
   readonly #turns: CommandTurns;
-  readonly #parked: ParkedSessions;
+  readonly #deferred: DeferredSessions;
   readonly #sessions = new Map<SessionKey, WaitingSession>();
   #plan: Plan = createPlan({ entries: 0, bytes: 0 }, false);
   /** True if the last round has left some of its calls. */
@@ -71,35 +71,36 @@ export class WaitingCalls {
   constructor(deps: WaitingDeps, turns: CommandTurns) {
     this.#deps = deps;
     this.#turns = turns;
-    this.#parked = new ParkedSessions(() => deps.platform.clock.now());
+    this.#deferred = new DeferredSessions(() => deps.platform.clock.now());
   }
 
-  /** The time until a parked envelope may run, or infinity if there is none. */
+  /** The time until a deferred envelope may run, or infinity if there is none. */
   get nextMs(): number {
-    return this.#parked.size === 0 ? Number.POSITIVE_INFINITY : this.#turns.nextMs();
+    return this.#deferred.size === 0 ? Number.POSITIVE_INFINITY : this.#turns.nextMs();
   }
 
   /** Implements `Round.begin`. */
   begin(drafts: EntryDraft[], capacity: Capacity): boolean {
-    const hasParked = this.#parked.size > 0;
-    this.#plan = createPlan(capacity, hasParked || this.#wasCut || this.#turns.isPaused());
-    if (!hasParked) return true;
+    const hasDeferred = this.#deferred.size > 0;
+    this.#plan = createPlan(capacity, hasDeferred || this.#wasCut || this.#turns.isPaused());
+    if (!hasDeferred) return true;
     if (this.#isFull && this.#turns.isPaused()) this.#shedLargest(drafts);
     else if (this.#owesCostlyRound) this.addCostly(drafts);
     if (drafts.length > 0) return false;
-    // New envelopes wait for these older ones. Otherwise a busy session would stay parked for good.
+    // New envelopes wait for these older ones. Otherwise a busy session would stay deferred for good.
     return this.#release(drafts, this.#turns.quick(), MAX_OFFERS.quick, (waitMs) => waitMs === null);
   }
 
   /** Implements `Round.add`. */
-  add(drafts: EntryDraft[], payload: Uint8Array, hasBarriers: boolean): boolean {
+  add(drafts: EntryDraft[], payload: Uint8Array, keepsHandleOrder: boolean): boolean {
     const envelope = this.#plan.isContended ? decodeEnvelope(payload) : null;
     if (envelope !== null && envelope.type !== 'plain') {
-      const isParked = /* mark: call-follows-parked */ this.#parked.first(envelope.session) !== undefined;
-      const waitMs = isParked ? Number.POSITIVE_INFINITY : this.#waitMsOf(envelope);
-      if (waitMs !== null && /* mark: call-may-park */ hasBarriers && !this.#isFull) {
+      const isDeferred =
+        /* mark: call-follows-deferred */ this.#deferred.first(envelope.session) !== undefined;
+      const waitMs = isDeferred ? Number.POSITIVE_INFINITY : this.#waitMsOf(envelope);
+      if (waitMs !== null && /* mark: call-may-defer */ keepsHandleOrder && !this.#isFull) {
         if (envelope.type === 'fill') this.#sessions.get(envelope.session)?.fills.add(envelope.sequence);
-        this.#parked.park(drafts, envelope.session, payload);
+        this.#deferred.defer(drafts, envelope.session, payload);
         return true;
       }
       if (waitMs !== null && waitMs > 0) {
@@ -137,32 +138,32 @@ export class WaitingCalls {
   end(appended: number, offered: number): number {
     this.#wasCut = appended < offered;
     const moved = new Set<SessionKey>();
-    for (const { type, session } of this.#parked.endProposal(appended))
+    for (const { type, session } of this.#deferred.endProposal(appended))
       if (type === 'take' || !this.#sessions.has(session)) moved.add(session);
     for (const session of moved) this.#queueFirst(session);
     return this.#wasCut ? 0 : Math.min(this.#plan.heldMs, this.nextMs);
   }
 
-  /** Drops the parked envelopes, because this node no longer leads in their term. */
+  /** Drops the deferred envelopes, because this node no longer leads in their term. */
   clear(): void {
-    if (this.#parked.size === 0) return;
+    if (this.#deferred.size === 0) return;
     for (const { place } of this.#sessions.values()) place.leave();
     this.#sessions.clear();
-    this.#parked.clear();
+    this.#deferred.clear();
   }
 
   /** While this is true, costly calls wait in arrival order, and so hold up the calls behind them. */
   get #isFull(): boolean {
-    return this.#parked.bytes >= this.#deps.limits.maxPendingBytes;
+    return this.#deferred.bytes >= this.#deps.limits.maxPendingBytes;
   }
 
   /**
-   * Makes room before the calls of others time out. Without a pause, the parked calls run at full speed, and
-   * backpressure is enough.
+   * Makes room before the calls of others time out. Without a pause, the deferred calls run at full speed,
+   * and backpressure is enough.
    */
   #shedLargest(drafts: EntryDraft[]): void {
-    const session = this.#parked.largest() as SessionKey;
-    const waitedMs = this.#deps.platform.clock.now() - (this.#parked.first(session)?.since ?? 0);
+    const session = this.#deferred.largest() as SessionKey;
+    const waitedMs = this.#deps.platform.clock.now() - (this.#deferred.first(session)?.since ?? 0);
     if (waitedMs < DEFAULT_CALL_TIMEOUT_MS / 2) return;
     this.#release(drafts, [session], MAX_OFFERS.quick, (waitMs) => {
       if (waitMs !== null) this.#plan.shed.add(drafts.length);
@@ -186,7 +187,7 @@ export class WaitingCalls {
       for (let next = this.#first(session); next !== undefined; next = this.#first(session)) {
         if (drafts.length > start && (drafts.length >= end || plan.bytesLeft <= 0)) return false;
         if (!accepts(this.#waitMsOf(next.envelope))) break;
-        this.#parked.take(session, drafts.length);
+        this.#deferred.take(session, drafts.length);
         drafts.push({ kind: EntryKind.command, payload: next.payload });
         plan.bytesLeft -= next.payload.length;
       }
@@ -199,7 +200,7 @@ export class WaitingCalls {
    * fill).
    */
   #first(session: SessionKey): { envelope: CommandEnvelope; payload: Uint8Array } | undefined {
-    const payload = this.#parked.first(session)?.payload;
+    const payload = this.#deferred.first(session)?.payload;
     if (payload === undefined) return undefined;
     const envelope = decodeEnvelope(payload);
     const fills = this.#sessions.get(session)?.fills;
@@ -215,7 +216,7 @@ export class WaitingCalls {
   #queueFirst(session: SessionKey): void {
     const { place, fills = new Set<number>() } = this.#sessions.get(session) ?? {};
     place?.leave();
-    const first = this.#parked.first(session);
+    const first = this.#deferred.first(session);
     if (first === undefined) this.#sessions.delete(session);
     else {
       const envelope = decodeEnvelope(first.payload);
@@ -241,7 +242,8 @@ function createPlan({ entries, bytes }: Capacity, isContended: boolean): Plan {
 }
 
 /**
- * No handler runs for an atomic run. Only a member without a service sends one, so it is never parked either.
+ * No handler runs for an atomic run. Only a member without a service sends one, so it is never deferred
+ * either.
  */
 function isCall(envelope: CommandEnvelope): envelope is SessionCommand {
   return envelope.type === 'command' && envelope.of === 1;

@@ -29,10 +29,10 @@ const MAX_CREDIT_MS = 500;
 const MIN_PLAIN_CREDIT_MS = 60;
 /**
  * A busy receiver never gets compressed bytes fast enough to earn that credit, even on a fast link. So it
- * tries plain messages again after this many bytes, counted before compression. Each trial doubles the
+ * tries plain messages again after this many bytes, counted before compression. Each probe doubles the
  * interval.
  */
-const FIRST_TRIAL_BYTES = 128 * 1024 * 1024;
+const FIRST_PROBE_BYTES = 128 * 1024 * 1024;
 
 /** A token bucket of milliseconds, which arriving bytes fill and a clock drains. */
 class TimeCredit {
@@ -64,12 +64,12 @@ class TimeCredit {
 export class CompressionDemand {
   #isWanted = true;
   /**
-   * One early pause of a provider would start compression until the next trial, which a small transfer never
+   * One early pause of a provider would start compression until the next probe, which a small transfer never
    * reaches.
    */
   #mayIgnorePause = true;
-  #trialCount = 0;
-  #bytesSinceTrial = 0;
+  #probeCount = 0;
+  #bytesSinceProbe = 0;
   readonly #now: () => number;
   readonly #idleMs: () => number;
   /** Null until the transfer begins. */
@@ -94,14 +94,14 @@ export class CompressionDemand {
       else this.#demand();
       return;
     }
-    if (this.#isWanted) this.#bytesSinceTrial += plainBytes;
-    if (this.#bytesSinceTrial >= FIRST_TRIAL_BYTES * 2 ** this.#trialCount) {
-      this.#trialCount += 1;
-      this.#bytesSinceTrial = 0;
+    if (this.#isWanted) this.#bytesSinceProbe += plainBytes;
+    if (this.#bytesSinceProbe >= FIRST_PROBE_BYTES * 2 ** this.#probeCount) {
+      this.#probeCount += 1;
+      this.#bytesSinceProbe = 0;
       this.#isWanted = false;
     }
-    // A trial begins after the compressed messages that were in flight.
-    if (this.#trialCount > 0 && !this.#isWanted && wireBytes < plainBytes) this.#resetCredits();
+    // A probe begins after the compressed messages that were in flight.
+    if (this.#probeCount > 0 && !this.#isWanted && wireBytes < plainBytes) this.#resetCredits();
     else this.#decide(this.#credits, wireBytes);
   }
 

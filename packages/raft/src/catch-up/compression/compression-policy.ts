@@ -29,16 +29,16 @@ const MIN_FAST_BYTES = 1.5 * MAX_BURST_BYTES;
 const FAST_LINK_PAUSE_FACTOR = 32;
 /**
  * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES`
- * have arrived at this rate, 120 Mbit/s, plain messages are tried for `MIN_TRIAL_BYTES`. The trial extends to
- * `MAX_TRIAL_BYTES` if the link keeps that rate beyond a burst. The next trial follows after
- * `MIN_TRIAL_EVERY_BYTES` on the wire. That distance doubles until a message arrives fast, because each trial
+ * have arrived at this rate, 120 Mbit/s, plain messages are tried for `MIN_PROBE_BYTES`. The probe extends to
+ * `MAX_PROBE_BYTES` if the link keeps that rate beyond a burst. The next probe follows after
+ * `MIN_PROBE_EVERY_BYTES` on the wire. That distance doubles until a message arrives fast, because each probe
  * slows a link that is not.
  */
 const PROMISING_BYTES_PER_MS = 15_000;
 const MIN_PROMISING_BYTES = 192 * 1024;
-const MIN_TRIAL_BYTES = 3 * MAX_BURST_BYTES;
-const MAX_TRIAL_BYTES = 6 * 1024 * 1024;
-const MIN_TRIAL_EVERY_BYTES = 16 * 1024 * 1024;
+const MIN_PROBE_BYTES = 3 * MAX_BURST_BYTES;
+const MAX_PROBE_BYTES = 6 * 1024 * 1024;
+const MIN_PROBE_EVERY_BYTES = 16 * 1024 * 1024;
 /** The number of timed messages that are remembered. */
 const MAX_TIMED_MESSAGES = 64;
 const MAX_RECEIPT_ID = 0xffff_ffff;
@@ -57,20 +57,20 @@ export class CompressionPolicy {
    */
   readonly #awaitingReceipt: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
-  /** The value of `#sentBytes` up to which the last trial may extend. */
-  #trialEndOffset = 0;
-  #nextTrialOffset = 0;
-  #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
-  /** The rate that starts a trial. */
-  #trialBytesPerMs = PROMISING_BYTES_PER_MS;
+  /** The value of `#sentBytes` up to which the last probe may extend. */
+  #probeEndOffset = 0;
+  #nextProbeOffset = 0;
+  #probeEveryBytes = MIN_PROBE_EVERY_BYTES;
+  /** The rate that starts a probe. */
+  #probeBytesPerMs = PROMISING_BYTES_PER_MS;
   #nextReceiptId = 1;
 
   /**
    * Records that the receiver has declined compression. It asks again if plain messages are too slow, so a
-   * trial needs more evidence.
+   * probe needs more evidence.
    */
   recordDeclined(): void {
-    this.#trialBytesPerMs = FAST_BYTES_PER_MS;
+    this.#probeBytesPerMs = FAST_BYTES_PER_MS;
   }
 
   shouldCompress(bytes: number): boolean {
@@ -112,18 +112,18 @@ export class CompressionPolicy {
       );
     if (reaches(FAST_BYTES_PER_MS, MIN_FAST_BYTES)) {
       this.#pauseForBytes(message.bytes * FAST_LINK_PAUSE_FACTOR);
-      this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
+      this.#probeEveryBytes = MIN_PROBE_EVERY_BYTES;
     } else if (
-      this.#sentBytes >= this.#nextTrialOffset &&
-      reaches(this.#trialBytesPerMs, MIN_PROMISING_BYTES)
+      this.#sentBytes >= this.#nextProbeOffset &&
+      reaches(this.#probeBytesPerMs, MIN_PROMISING_BYTES)
     ) {
-      this.#pauseForBytes(MIN_TRIAL_BYTES);
-      this.#trialEndOffset = this.#sentBytes + MAX_TRIAL_BYTES;
-      this.#nextTrialOffset = this.#sentBytes + this.#trialEveryBytes;
-      this.#trialEveryBytes *= 2;
+      this.#pauseForBytes(MIN_PROBE_BYTES);
+      this.#probeEndOffset = this.#sentBytes + MAX_PROBE_BYTES;
+      this.#nextProbeOffset = this.#sentBytes + this.#probeEveryBytes;
+      this.#probeEveryBytes *= 2;
     }
     if (reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES, MAX_BURST_BYTES))
-      this.#pauseForBytes(this.#trialEndOffset - this.#sentBytes);
+      this.#pauseForBytes(this.#probeEndOffset - this.#sentBytes);
   }
 
   #pauseForBytes(bytes: number): void {

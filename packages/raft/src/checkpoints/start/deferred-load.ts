@@ -13,10 +13,13 @@ export interface DeferredLoadDeps extends Omit<RestoreDeps, 'clock' | 'isCancell
   readonly clock: Clock;
   readonly timing: { readonly heartbeatMs: number; readonly electionMaxMs: number };
   readonly driver: Pick<Driver, 'commit' | 'termAt'>;
-  /** The size of the checkpoint that is loaded first. */
+  /** The size of this node's newest checkpoint, for progress reports. */
   readonly bytes: number;
   readonly fetch: FetchPort;
-  /** Finds the skip entries after `index`, which applying from there needs. */
+  /**
+   * Scans the log after `index` for skip entries. They name the commands that must not be applied, so the
+   * scan must end before the replay starts.
+   */
   findSkips(index: Index, done: (error: Error | null) => void): void;
   /** Called when the load begins, and then once in each heartbeat interval. */
   onProgress(progress: LoadProgress): void;
@@ -25,78 +28,90 @@ export interface DeferredLoadDeps extends Omit<RestoreDeps, 'clock' | 'isCancell
   failed(error: SmaltiError): void;
 }
 
-/** The sync sessions and the installer, as a deferred load sees them. */
+/** The parts of the catch-up from peers that a deferred load needs. */
 export interface FetchPort {
   sync(): Pick<SyncSummary, 'session' | 'totals'> | null;
   /** Returns a counter that grows while a sync session or an install advances. */
-  steps(): number;
+  progressCount(): number;
   isInstalling(): boolean;
+  /** Frees the state that the installer has decoded from a checkpoint that is still being fetched. */
   stopEarlyLoad(): void;
 }
 
 /**
- * Loads this node's own checkpoint while the node already replicates and votes. If the node must fetch a
- * newer checkpoint, that load would be wasted, so it is dropped.
+ * Loads this node's own checkpoint in the background, so that the node replicates and votes before it has a
+ * state.
  *
- * A start must not depend on the peers. The load therefore begins again when the sync session ends or stops
- * advancing, and it is dropped at most twice: for the first fetch, and for the first install. Nothing may
- * compact the log or delete a checkpoint until the node has a state.
+ * The node may turn out to be so far behind that it must fetch a newer checkpoint from its peers. The local
+ * load is then cancelled, because it would waste time and memory. But a start must not depend on the peers,
+ * so the load restarts if that sync session ends or stalls without an install. It is cancelled at most twice,
+ * for the first fetch and for the first install, so it eventually finishes.
+ *
+ * Nothing may compact the log or delete a checkpoint until the node has a state.
  */
 export class DeferredLoad {
   readonly #deps: DeferredLoadDeps;
-  readonly #sampleTimer: Retry;
-  /** The load in progress, or null while it is dropped. */
-  #attempt: { bytesDone: number } | null = null;
-  /** The number of the sync session for which the load was last dropped, or null if it never was. */
-  #droppedFor: number | null = null;
-  #wasDroppedForInstall = false;
+  readonly #checkTimer: Retry;
+  /** The load in progress, or null while it is cancelled. */
+  #runningLoad: { bytesDone: number } | null = null;
+  /** The number of the sync session for which the load was last cancelled, or null if it never was. */
+  #cancelledForSession: number | null = null;
+  #wasCancelledForInstall = false;
   /** Resumes the install that waits for the load. */
-  #onClosed: (() => void) | null = null;
-  #lastSteps = 0;
-  /** Samples are counted instead of time, so that a pause of the process does not look like a stuck fetch. */
-  #idleSamples = 0;
+  #resumeInstall: (() => void) | null = null;
+  #lastProgressCount = 0;
+  /**
+   * The number of consecutive checks at which the fetch had not advanced. Checks are counted instead of time,
+   * so that a pause of the process does not look like a stalled fetch.
+   */
+  #idleChecks = 0;
 
   constructor(deps: DeferredLoadDeps) {
     this.#deps = deps;
-    this.#sampleTimer = new Retry(deps.clock, deps.timing.heartbeatMs, () => this.#sample());
+    this.#checkTimer = new Retry(deps.clock, deps.timing.heartbeatMs, () => this.#checkFetch());
   }
 
   begin(): void {
-    this.#sampleTimer.schedule();
+    this.#checkTimer.schedule();
     this.#deps.onProgress({ source: 'disk', bytesDone: 0, bytesTotal: this.#deps.bytes });
-    this.#load();
-  }
-
-  /** Called when a session begins to fetch a checkpoint. Returns false if it may not be loaded early. */
-  yieldToFetch(): boolean {
-    if (this.#droppedFor === null) this.#drop();
-    return this.#attempt === null && this.#droppedFor === this.#sessionNumber();
+    this.#startLoad();
   }
 
   /**
-   * An install calls this first. It drops the load, or waits for its end if an earlier install has failed.
+   * Cancels the load if this is the first fetch of a checkpoint. Returns true if the load is cancelled for
+   * the running sync session. Only then may the installer decode the chunks as they arrive, because memory
+   * must not hold both states.
+   */
+  yieldToFetch(): boolean {
+    if (this.#cancelledForSession === null) this.#cancel();
+    return this.#runningLoad === null && this.#cancelledForSession === this.#sessionNumber();
+  }
+
+  /**
+   * Cancels the load before the first install of a fetched checkpoint. If that install has failed, a later
+   * one waits here until the load has finished.
    */
   *yieldToInstall(): Steps<void> {
-    if (this.#attempt === null) return;
-    if (this.#wasDroppedForInstall)
+    if (this.#runningLoad === null) return;
+    if (this.#wasCancelledForInstall)
       yield* call<void>((done) => {
-        this.#onClosed = () => this.#deps.scheduler.endOfTurn(() => done(null, undefined));
+        this.#resumeInstall = () => this.#deps.scheduler.endOfTurn(() => done(null, undefined));
       });
-    this.#wasDroppedForInstall = true;
-    this.#drop();
+    this.#wasCancelledForInstall = true;
+    this.#cancel();
   }
 
   close(): void {
-    this.#attempt = null;
-    this.#sampleTimer.close();
-    this.#onClosed?.();
-    this.#onClosed = null;
+    this.#runningLoad = null;
+    this.#checkTimer.close();
+    this.#resumeInstall?.();
+    this.#resumeInstall = null;
   }
 
-  #drop(): void {
-    this.#attempt = null;
-    this.#droppedFor = this.#sessionNumber();
-    this.#idleSamples = 0;
+  #cancel(): void {
+    this.#runningLoad = null;
+    this.#cancelledForSession = this.#sessionNumber();
+    this.#idleChecks = 0;
   }
 
   /** Returns the number of the running sync session, or 0. */
@@ -105,40 +120,41 @@ export class DeferredLoad {
     return sync?.session == null ? 0 : sync.totals.sessions;
   }
 
-  #sample(): void {
+  /** Restarts a cancelled load if its sync session has ended or stalled, and reports the progress. */
+  #checkFetch(): void {
     const { fetch, timing } = this.#deps;
-    this.#sampleTimer.schedule();
-    const steps = fetch.steps();
-    this.#idleSamples = steps === this.#lastSteps ? this.#idleSamples + 1 : 0;
-    this.#lastSteps = steps;
-    const isStuck = this.#idleSamples * timing.heartbeatMs >= timing.electionMaxMs;
-    const isFetchOver = isStuck || this.#droppedFor !== this.#sessionNumber();
-    if (this.#attempt === null && !fetch.isInstalling() && /* mark: own-load-resumes */ isFetchOver) {
+    this.#checkTimer.schedule();
+    const progressCount = fetch.progressCount();
+    this.#idleChecks = progressCount === this.#lastProgressCount ? this.#idleChecks + 1 : 0;
+    this.#lastProgressCount = progressCount;
+    const hasStalled = this.#idleChecks * timing.heartbeatMs >= timing.electionMaxMs;
+    const isFetchOver = hasStalled || this.#cancelledForSession !== this.#sessionNumber();
+    if (this.#runningLoad === null && !fetch.isInstalling() && /* mark: own-load-resumes */ isFetchOver) {
       fetch.stopEarlyLoad();
-      this.#load();
+      this.#startLoad();
     }
     this.#deps.onProgress(this.#progress());
   }
 
   #progress(): LoadProgress {
     const { bytes, fetch } = this.#deps;
-    if (this.#attempt !== null)
-      return { source: 'disk', bytesDone: Math.min(this.#attempt.bytesDone, bytes), bytesTotal: bytes };
+    if (this.#runningLoad !== null)
+      return { source: 'disk', bytesDone: Math.min(this.#runningLoad.bytesDone, bytes), bytesTotal: bytes };
     const { bytesDone = 0, bytesTotal = null } = fetch.sync()?.session?.progress ?? {};
     return { source: 'peers', bytesDone, bytesTotal: bytesTotal ?? Math.max(bytes, bytesDone) };
   }
 
-  #load(): void {
+  #startLoad(): void {
     const deps = this.#deps;
-    const attempt = { bytesDone: 0 };
-    this.#attempt = attempt;
-    const isCancelled = (): boolean => this.#attempt !== attempt;
+    const load = { bytesDone: 0 };
+    this.#runningLoad = load;
+    const isCancelled = (): boolean => this.#runningLoad !== load;
     const get: SnapshotStore['get'] = (name, done) =>
       deps.store.get(name, (error, bytes) => {
-        attempt.bytesDone += bytes?.length ?? 0;
+        load.bytesDone += bytes?.length ?? 0;
         done(error, bytes);
       });
-    run(this.#loadSteps({ ...deps, store: { ...deps.store, get }, isCancelled }), (error, state) => {
+    run(this.#loadState({ ...deps, store: { ...deps.store, get }, isCancelled }), (error, state) => {
       if (isCancelled()) {
         if (state?.type === 'checkpoint') discardState(state.loaded);
         return;
@@ -149,9 +165,9 @@ export class DeferredLoad {
     });
   }
 
-  *#loadSteps(restoreDeps: RestoreDeps): Steps<StartState> {
+  *#loadState(restoreDeps: RestoreDeps): Steps<StartState> {
     const { store, driver, findSkips } = this.#deps;
-    // An install that was refused can have left a checkpoint that is ahead of the log.
+    // A refused install can leave a fetched checkpoint in the store, which this node's log does not reach.
     const usable = store.manifests().filter(({ anchor }) => isContinuedByLog(driver, anchor));
     const state = yield* loadNewestState(restoreDeps, usable);
     if (state.type === 'needs-state') return state;

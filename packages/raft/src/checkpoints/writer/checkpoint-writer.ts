@@ -83,7 +83,7 @@ export class CheckpointWriter {
   /** How often a check was requested, and how often before the last successful one began. */
   #requestedFullPasses = 0;
   #completedFullPasses = 0;
-  #stepCount = 0;
+  #progressCount = 0;
   #closed = false;
 
   constructor(deps: CheckpointWriterDeps) {
@@ -124,8 +124,8 @@ export class CheckpointWriter {
    * A counter that grows whenever a checkpoint has read a part of the state, or a write has advanced. A check
    * does not count.
    */
-  get steps(): number {
-    return this.#stepCount;
+  get progressCount(): number {
+    return this.#progressCount;
   }
 
   /** With paging, gives the following checkpoints a check, until one has succeeded. */
@@ -158,7 +158,7 @@ export class CheckpointWriter {
   enqueue(captured: CapturedState, toCheck: CapturedState | null = null): void {
     this.#nextJob?.end();
     this.#nextJob = new CheckpointJob(this.#deps, captured, () => {
-      this.#stepCount += 1;
+      this.#progressCount += 1;
       this.#deps.pager?.onProgress();
     });
     this.#nextJob.toCheck = toCheck;

@@ -93,7 +93,7 @@ export const BATCH_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['steps'], [], { hasMemoryLimit: true }), /^steps-move-on:/, {
     'steps-stop-full-queue': {
       what: 'Steps that wait for memory occupy all workers',
-      marks: { 'parks-job': 'false' },
+      marks: { 'suspends-job': 'false' },
     },
   }),
 ];

@@ -80,17 +80,17 @@ export const SERVICE_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(withService(['lone-greedy-caller'], {}), /^calls-keep-order/, {
     'call-overtakes-its-session': {
-      what: 'A quick command is logged before the parked commands of its session',
-      marks: { 'call-follows-parked': 'undefined' },
+      what: 'A quick command is logged before the deferred commands of its session',
+      marks: { 'call-follows-deferred': 'undefined' },
     },
-    'unrun-calls-leave-the-park': {
-      what: 'Parked commands are lost if their round ends before it has run them',
+    'unrun-calls-are-dropped': {
+      what: 'Deferred commands are lost if their round ends before it has run them',
       marks: { 'appended-drafts': "(type === 'take' ? Infinity : appended)" },
     },
     'calls-run-in-arrival-order': {
       what: 'Other callers wait for the whole burst of a greedy one',
       seed: 4,
-      marks: { 'call-may-park': 'false' },
+      marks: { 'call-may-defer': 'false' },
       symptom: /^slow-calls-take-turns/,
     },
   }),

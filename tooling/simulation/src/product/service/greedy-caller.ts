@@ -4,7 +4,9 @@ import { apiOf, identityOf } from './api.ts';
 import type { Deployment } from './deployment.ts';
 
 // Costs are parts of the time limit.
-/** The commands of the workload have one of these costs meanwhile, so that their sessions are parked too. */
+/**
+ * The commands of the workload have one of these costs meanwhile, so that their sessions are deferred too.
+ */
 const USUAL_COSTS = [0, 0, 0.01, 0.02];
 /** Each burst has one of these costs. The first is too low for a pause. */
 const GREEDY_COSTS = [0.25, 0.8, 0.8];

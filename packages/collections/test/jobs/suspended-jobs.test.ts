@@ -45,7 +45,7 @@ async function backlog(count: number, options: JobOptions = {}) {
 }
 
 it.each([
-  { name: 'more jobs than can be parked', count: 130, options: {} },
+  { name: 'more jobs than can be suspended', count: 130, options: {} },
   { name: 'nested steps', count: 30, options: {} },
   { name: 'queueConcurrency', count: 30, options: { queueConcurrency: 4 } },
   { name: 'two workers', count: 30, options: { concurrency: 3 } },
@@ -65,9 +65,9 @@ it.each([
 });
 
 it.each([
-  { bound: '100 jobs', parked: 100, result: '' },
-  { bound: '16 MiB', parked: 65, result: 'x'.repeat(260_000) },
-])('a worker parks $bound, and further jobs wait in their slots', async ({ parked, result }) => {
+  { bound: '100 jobs', suspended: 100, result: '' },
+  { bound: '16 MiB', suspended: 65, result: 'x'.repeat(260_000) },
+])('a worker suspends $bound, and further jobs wait in their slots', async ({ suspended, result }) => {
   const { sim, b, queue, effects, step, work, freeMemory } = await backlog(102);
   let plain = 0;
   void work((job) => (job.value < 0 ? pause(b, 1_000).then(() => plain++) : step(job, result)), {
@@ -76,14 +76,14 @@ it.each([
   await sim.runFor(100);
   await sim.complete(queue.putAll(Array(102).fill(-1)));
   await sim.runFor(1_500);
-  expect(plain).toBe(parked);
+  expect(plain).toBe(suspended);
   await sim.complete(queue.put(102));
   await sim.runFor(2_000);
   expect(effects).not.toContain(102);
   if (result === '') await freeMemory(15_000);
 });
 
-it('parked jobs resume within the concurrency, also if that takes several leases', async () => {
+it('suspended jobs resume within the concurrency, also if that takes several leases', async () => {
   const { sim, b, effects, step, work, freeMemory } = await backlog(8);
   let [active, peak] = [0, 0];
   void work(async (job) => {
@@ -98,7 +98,7 @@ it('parked jobs resume within the concurrency, also if that takes several leases
   expect({ peak, effects: effects.length }).toEqual({ peak: 1, effects: 8 });
 });
 
-it('a parked job resumes although the job in its slot waits for it', async () => {
+it('a suspended job resumes although the job in its slot waits for it', async () => {
   const { sim, step, work, freeMemory } = await backlog(2);
   let mutex: Promise<unknown> = Promise.resolve();
   void work((job) => {
@@ -110,7 +110,7 @@ it('a parked job resumes although the job in its slot waits for it', async () =>
 });
 
 it.each(['a sibling throws', 'the time limit passes'])(
-  'a parked effect is not repeated if %s',
+  'a suspended effect is not repeated if %s',
   async (how) => {
     const hasLimit = how === 'the time limit passes';
     const { sim, b, effects, step, work, freeMemory } = await backlog(
@@ -126,7 +126,7 @@ it.each(['a sibling throws', 'the time limit passes'])(
   },
 );
 
-it('a failed attempt records the step that encloses a parked one', async () => {
+it('a failed attempt records the step that encloses a suspended one', async () => {
   const { sim, effects, step, work, freeMemory } = await backlog(1);
   void work((job) =>
     Promise.all([
@@ -142,7 +142,7 @@ it('a failed attempt records the step that encloses a parked one', async () => {
   expect(effects).toEqual([-1, 0]);
 });
 
-it('an attempt beyond its time limit records the step that encloses a parked one', async () => {
+it('an attempt beyond its time limit records the step that encloses a suspended one', async () => {
   const { sim, b, effects, step, work, freeMemory } = await backlog(1, { timeLimitMs: 500 });
   void work((job) =>
     job.step('outer', async () => {
@@ -156,7 +156,7 @@ it('an attempt beyond its time limit records the step that encloses a parked one
   expect(effects).toEqual([-1, 0]);
 });
 
-it('an attempt that fails while it waits for a slot records the step that encloses the parked one', async () => {
+it('an attempt that fails while it waits for a slot records the step that encloses the suspended one', async () => {
   const { sim, b, queue, effects, step, work, freeMemory } = await backlog(2);
   const outer = (job: Job<number>) =>
     job.step('outer', () => {
@@ -177,26 +177,29 @@ it('an attempt that fails while it waits for a slot records the step that enclos
   expect(effects).toEqual([0, -1, 1]);
 });
 
-it.each(['is cancelled', 'loses its lease'])('a parked job that %s leaves exactly one slot', async (how) => {
-  const { sim, b, queue, ids, step, work, statusOf } = await backlog(1, { maxLostLeases: 1 });
-  let started = 0;
-  void work((job) => {
-    if (job.value === 0) return step(job);
-    started++;
-    return pause(b, 60_000);
-  });
-  await sim.runFor(1_000);
-  if (how === 'is cancelled') await sim.complete(queue.cancel(String(ids?.[0]), { running: true }));
-  else b.isCut = true;
-  await sim.runFor(2 * LEASE_MS);
-  b.isCut = false;
-  await sim.complete(queue.putAll([1, 2]));
-  await sim.runFor(LEASE_MS);
-  expect((await statusOf(0))?.state).not.toBe('running');
-  expect(started).toBe(1);
-});
+it.each(['is cancelled', 'loses its lease'])(
+  'a suspended job that %s leaves exactly one slot',
+  async (how) => {
+    const { sim, b, queue, ids, step, work, statusOf } = await backlog(1, { maxLostLeases: 1 });
+    let started = 0;
+    void work((job) => {
+      if (job.value === 0) return step(job);
+      started++;
+      return pause(b, 60_000);
+    });
+    await sim.runFor(1_000);
+    if (how === 'is cancelled') await sim.complete(queue.cancel(String(ids?.[0]), { running: true }));
+    else b.isCut = true;
+    await sim.runFor(2 * LEASE_MS);
+    b.isCut = false;
+    await sim.complete(queue.putAll([1, 2]));
+    await sim.runFor(LEASE_MS);
+    expect((await statusOf(0))?.state).not.toBe('running');
+    expect(started).toBe(1);
+  },
+);
 
-it('close gives a parked job back at its timeout', async () => {
+it('close gives a suspended job back at its timeout', async () => {
   const { sim, a, step, work, statusOf } = await backlog(1);
   const worker = work((job) => step(job), {}, a);
   await sim.runFor(1_000);
