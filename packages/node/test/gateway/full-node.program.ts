@@ -171,7 +171,7 @@ function* operationCases(): Iterable<{ step: KvStep; isCommand: boolean; isStep:
       yield {
         step: { op, ...each } as KvStep,
         isCommand: !isQueryOpcode(number),
-        isStep: step !== false,
+        isStep: allowedInTransaction !== false,
       };
   }
 }
