@@ -38,7 +38,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   transport: {
     title: 'how messages travel between nodes',
     example: 'tcp',
-    oldestCore: '0.1.6',
+    oldestCore: '0.1.8',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/toolkit/transports.md',

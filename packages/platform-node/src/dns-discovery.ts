@@ -2,13 +2,13 @@ import type { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { type Discovery, onAbort, SmaltiError } from '@smalti/core';
+import { formatAddress, parseAddress } from '@smalti/core/transport';
 
 /** The timeout of the first attempt of a query, in milliseconds. The second attempt gets twice as long. */
 const QUERY_TIMEOUT_MS = 1_000;
 /** The error codes that mean that a name has no such records, as opposed to a failed query. */
 const NO_RECORD_CODES: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
 const TARGET_PATTERN = /^dns:(?:\/\/([^/]*)\/)?([A-Za-z0-9_][A-Za-z0-9_.-]*)(?::(\d{1,5}))?$/;
-const SERVER_PATTERN = /^(?:\[(.+)\]|([^:]+))(?::(\d{1,5}))?$/;
 
 /** How the system completes a short name. */
 export interface SearchRules {
@@ -57,14 +57,16 @@ export function dnsDiscovery(target: string): Discovery {
 
 function parseTarget(target: string): DnsTarget {
   const [, server = '', name = '', port] = TARGET_PATTERN.exec(target) ?? [];
-  const isServer = (): boolean => {
-    const [, v6, v4 = '', serverPort = '53'] = SERVER_PATTERN.exec(server) ?? [];
-    return (v6 === undefined ? isIP(v4) === 4 : isIP(v6) === 6) && isPort(serverPort);
-  };
+  const serverAddress = parseAddress(server) ?? parseAddress(`${server}:53`);
+  const isServer = serverAddress !== null && isIP(serverAddress.host) !== 0 && serverAddress.port > 0;
   // SRV names start with an underscore, so any other name without a port is a mistake.
   const isComplete = port === undefined ? name.startsWith('_') : isPort(port);
-  if (isComplete && (server === '' || isServer())) {
-    return { server: server || null, name, port: port === undefined ? null : Number(port) };
+  if (isComplete && (server === '' || isServer)) {
+    return {
+      server: serverAddress && formatAddress(serverAddress),
+      name,
+      port: port === undefined ? null : Number(port),
+    };
   }
   const forms =
     'dns:NAME:PORT for A and AAAA records, dns:_SERVICE._tcp.NAME for SRV records, or dns://SERVER_IP:53/ before either name';
@@ -86,7 +88,7 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
       // Only the system's resolver orders the hosts file, the search domains and the name itself as every
       // other program on the machine does.
       const hosts = await (server === null ? lookUpHosts(name) : queryHosts(resolver, name));
-      return hosts.map((host) => formatAddress(host, port));
+      return hosts.map((host) => formatAddress({ host, port }));
     }
     const search = server === null && !name.endsWith('.') ? await systemSearchRules() : NO_SEARCH;
     const records = await searchServices((each) => recordsOrEmpty(resolver.resolveSrv(each)), name, search);
@@ -96,7 +98,9 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
       const hosts = await queryHosts(resolver, service.name);
       // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without
       // it.
-      return (hosts.length > 0 ? hosts : [service.name]).map((host) => formatAddress(host, service.port));
+      return (hosts.length > 0 ? hosts : [service.name]).map((host) =>
+        formatAddress({ host, port: service.port }),
+      );
     });
     return (await Promise.all(all)).flat();
   };
@@ -174,8 +178,4 @@ async function recordsOrEmpty<T>(query: Promise<T[]>): Promise<T[]> {
     if (NO_RECORD_CODES.has((error as NodeJS.ErrnoException).code)) return [];
     throw error;
   }
-}
-
-function formatAddress(host: string, port: number): string {
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }

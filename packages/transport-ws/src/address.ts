@@ -1,23 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-
-/** A network address. */
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Parses `host:port` or `[ipv6]:port`. Returns null for anything else. */
-export function parseAddress(text: string): HostPort | null {
-  const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):(\d{1,5})$/.exec(text);
-  const host = match?.[1] ?? match?.[2];
-  const port = Number(match?.[3]);
-  return host === undefined || port > 65_535 ? null : { host, port };
-}
-
-/** Formats an address as `host:port`, with brackets around an IPv6 host. */
-export function formatAddress({ host, port }: HostPort): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-}
+import { type HostPort, parseAddress } from '@smalti/core/transport';
 
 /** @throws SmaltiError `BAD_OPTION` naming the option. */
 export function parseAddressOption(name: string, text: string): HostPort {

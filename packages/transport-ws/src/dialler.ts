@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { LookupFunction } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
+import { formatAddress, parseAddress } from '@smalti/core/transport';
 import { WebSocket } from 'ws';
-import { formatAddress, parseAddress } from './address.ts';
 import { BINDING_HEADERS, type Connection, outgoingBinding } from './connection.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import {

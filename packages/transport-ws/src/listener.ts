@@ -7,8 +7,8 @@ import {
   type Server as TlsServer,
 } from 'node:tls';
 import { SmaltiError } from '@smalti/core';
+import { formatAddress, type HostPort } from '@smalti/core/transport';
 import { WebSocketServer } from 'ws';
-import { formatAddress, type HostPort } from './address.ts';
 import { type Admission, formatRemote, type OnRejected } from './admission.ts';
 import { BINDING_HEADER_LINES, type Connection, incomingBinding } from './connection.ts';
 import { createServer } from './node-http.ts';

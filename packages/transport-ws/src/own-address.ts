@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { formatAddress, type HostPort, isLoopback, isWildcard, parseAddress } from './address.ts';
+import { formatAddress, type HostPort, parseAddress } from '@smalti/core/transport';
+import { isLoopback, isWildcard } from './address.ts';
 
 let lastHosts: readonly string[] = [];
 

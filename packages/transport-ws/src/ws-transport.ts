@@ -12,7 +12,8 @@ import {
   type TransportGroup,
 } from '@smalti/core';
 import type { EncryptionPolicy } from '@smalti/core/transport';
-import { isLoopback, isWildcard, parseAddress, parseAddressOption } from './address.ts';
+import { parseAddress } from '@smalti/core/transport';
+import { isLoopback, isWildcard, parseAddressOption } from './address.ts';
 import { Admission, formatRemote, limitBytes } from './admission.ts';
 import { BulkLanes } from './bulk-lanes.ts';
 import type { Connection } from './connection.ts';

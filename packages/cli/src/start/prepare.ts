@@ -11,6 +11,7 @@ import {
   makeDirectory,
   RestoreMarker,
   refuseBuildOutput,
+  splitAddress,
   UsageError,
 } from '@smalti/node/internal';
 import {
@@ -155,12 +156,12 @@ async function checkPort(address: string, use: string, basePort: number): Promis
     await listenOn(server, '', address);
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
-    const port = address.slice(address.lastIndexOf(':') + 1);
+    const { port } = splitAddress(address);
     const problem = error.code === 'ADDRESS_IN_USE' ? 'is in use' : 'cannot be opened';
     throw new SmaltiError(
       error.code,
       `--base-port ${basePort}: port ${port}, for ${use}, ${problem}; stop the process that uses it, or choose another base port`,
-      { cause: error, details: { port: Number(port), flag: '--base-port' } },
+      { cause: error, details: { port, flag: '--base-port' } },
     );
   }
   await new Promise<void>((resolve) => server.close(() => resolve()));

@@ -3,7 +3,7 @@
  * of their peer dependency. The manifests cannot hold it, because `changeset version` would raise it with
  * each release.
  */
-export const OLDEST_CORE = '0.1.7';
+export const OLDEST_CORE = '0.1.8';
 
 /**
  * Returns the range of `core` that a plugin accepts. Until the next release, the additions to `core` carry

@@ -12,6 +12,7 @@ export type {
   Transport,
   TransportGroup,
 } from '../../contracts/transport/transport.ts';
+export { formatAddress, type HostPort, parseAddress } from './address.ts';
 export { type BondLimits, DEFAULT_BOND_LIMITS } from './bonding/limits.ts';
 export { Switchboard, type SwitchboardDeps } from './bonding/switchboard.ts';
 export { Acceptor, type AcceptorDeps } from './handshake/acceptor.ts';

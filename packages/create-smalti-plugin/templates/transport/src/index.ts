@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import type { Transport } from '@smalti/core';
-import { StreamLinks, type StreamLinksOptions } from '@smalti/core/transport';
+import { type HostPort, parseAddress, StreamLinks, type StreamLinksOptions } from '@smalti/core/transport';
 
 /** The options that this transport uses, out of those that a node passes to `plugins.transport`. */
 export interface TcpOptions extends Omit<StreamLinksOptions, 'dial'> {
@@ -23,13 +23,13 @@ export interface TcpOptions extends Omit<StreamLinksOptions, 'dial'> {
 export async function tcpTransport({ listen, advertise, namedAt, ...ports }: TcpOptions): Promise<Transport> {
   const links = new StreamLinks({
     ...ports,
-    dial: (address) => connect({ ...parseAddress(address), noDelay: true }),
+    dial: (address) => connect({ ...toHostPort(address), noDelay: true }),
   });
   const server = createServer({ noDelay: true }, (socket) => {
     links.accept(socket, `${socket.remoteAddress}:${socket.remotePort}`);
   });
   // Without `exclusive`, workers of node:cluster would share the port, although each is a different node.
-  server.listen({ ...parseAddress(listen), exclusive: true });
+  server.listen({ ...toHostPort(listen), exclusive: true });
   await once(server, 'listening');
   server.on('error', ({ message }) => ports.logger.warn(`cannot accept a connection: ${message}`));
   const bound = listen.replace(/\d+$/, String((server.address() as AddressInfo).port));
@@ -52,8 +52,8 @@ function isPlace(address: string): boolean {
   return !/^(0\.0\.0\.0|\[::\]):/.test(address);
 }
 
-function parseAddress(address: string): { readonly host: string; readonly port: number } {
-  const [, host, port] = /^\[?([^\]]+)\]?:(\d+)$/.exec(address) ?? [];
-  if (host === undefined) throw new Error(`invalid address ${address}: expected host:port`);
-  return { host, port: Number(port) };
+function toHostPort(address: string): HostPort {
+  const parsed = parseAddress(address);
+  if (parsed === null) throw new Error(`invalid address ${address}: expected host:port`);
+  return parsed;
 }

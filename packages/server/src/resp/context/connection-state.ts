@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { formatAddress } from '@smalti/core/transport';
 import type { KvCommand } from '@smalti/keyspace';
 import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
 import { performance } from '@smalti/platform-node/internal';
@@ -229,8 +230,7 @@ class WeakReads {
  * address.
  */
 export function joinAddress(given = '', port = 0): string {
-  const host = given.replace(/^::ffff:(?=\d+\.)/, '');
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  return formatAddress({ host: given.replace(/^::ffff:(?=\d+\.)/, ''), port });
 }
 
 /** The totals of all connections. */
