@@ -1,7 +1,13 @@
 /*
- * This file finds the evidence that a cluster has had a newer state than the newest one that a history can
- * restore. Within a history, a higher index is newer. Across histories, a later calendar time is, because a
- * cluster that was rolled back has newer entries at lower indexes.
+ * Before a restore, this file looks for evidence in the archive that the cluster had a newer state than the
+ * one that can be restored, so that the restore can refuse or warn before it loses writes.
+ *
+ * A *history* is one unbranched sequence of checkpoints and log segments. It has a part in archive layout 1
+ * (`old`), in layout 2 (`current`), or in both. In layout 2, an *epoch* object records one period of
+ * leadership and names its parent, and that chain decides to which history an object belongs.
+ *
+ * Within a history, a higher index is newer. Across histories, a later calendar time is newer, because a
+ * cluster that was rolled back writes its newer entries at lower indexes.
  */
 import type { EpochHistory } from '../ancestry/epoch-history.ts';
 import type { ArchivedEpoch } from '../ancestry/epoch-objects.ts';
@@ -10,13 +16,14 @@ import { endOf } from '../archive/log-layout.ts';
 import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
 import { type ClusterSurvey, type JoinedHistory, partsOf, precedesEnd } from './reader.ts';
 
-/** A state that the archive shows, with its index and calendar time. */
+/** A state that the cluster once had, with its index and calendar time. */
 export interface NewerState extends LogPoint {
   /**
-   * Why the history does not restore that state:
+   * The reason why the history cannot restore that state:
    *
-   * - `lost-segment`, `lost-epoch`: an object that leads there has disappeared.
-   * - `unfinished`: an object that leads there may never have been uploaded.
+   * - `lost-segment`, `lost-epoch`: a log segment or an epoch on the way to it was uploaded, and has
+   *   disappeared.
+   * - `unfinished`: an object on the way to it is missing, and may never have been uploaded.
    * - `late`: an older release has written the state in layout 1, after the switch to layout 2.
    * - `elsewhere`: the state belongs to another history, which has no checkpoint.
    */
@@ -24,38 +31,45 @@ export interface NewerState extends LogPoint {
 }
 
 /**
- * Returns the states that are newer than the one at `index`, the last one for each cause. Another
- * history with a checkpoint counts only if it may continue this one behind a lost epoch.
+ * Returns the states that are newer than the one at `index`, at most one for each cause. Other histories that
+ * have a checkpoint can be restored themselves, so they count only if they may continue this one after a lost
+ * epoch.
  * @param index the last index that the history can restore.
  */
 export function findNewerStates(survey: ClusterSurvey, history: JoinedHistory, index: number): NewerState[] {
   const end = endOfParts(partsOf(history));
   const hasLostSegment = partsOf(history).some((part) => part.hasLostSegmentAfter(index));
-  const inLog = end.index > index ? [end] : [];
+  const unreachableEnd = end.index > index ? [end] : [];
   const late = history.late === undefined ? [] : [endOfParts([history.late])];
-  const withCause = (cause: NewerState['cause'], points: readonly LogPoint[]): NewerState[] =>
+  const newestOf = (cause: NewerState['cause'], points: readonly LogPoint[]): NewerState[] =>
     points
       .toSorted((a, b) => b.time - a.time)
       .slice(0, 1)
       .map((point) => ({ ...point, cause }));
   return [
-    ...withCause('late', /* mark: late-objects */ late),
-    ...withCause('lost-segment', hasLostSegment ? inLog : []),
-    ...withCause(
+    ...newestOf('late', /* mark: late-objects */ late),
+    ...newestOf('lost-segment', hasLostSegment ? unreachableEnd : []),
+    ...newestOf(
       /* mark: lost-epoch-cause */ 'lost-epoch',
-      /* mark: behind-lost-epoch */ findContinuations(survey, history),
+      /* mark: behind-lost-epoch */ findEndsAfterLostEpoch(survey, history),
     ),
-    ...withCause('elsewhere', findInOtherHistories(survey, history, index)),
-    ...withCause('unfinished', hasLostSegment ? [] : inLog),
-    ...withCause('unfinished', end.index > index ? [] : /* mark: announced-states */ findAnnounced(history)),
+    ...newestOf('elsewhere', findInOtherHistories(survey, history, index)),
+    ...newestOf('unfinished', hasLostSegment ? [] : unreachableEnd),
+    ...newestOf(
+      'unfinished',
+      end.index > index ? [] : /* mark: announced-states */ findReferencedStates(history),
+    ),
   ];
 }
 
-/** Returns the ends of the histories that a lost epoch may have cut off from this one. */
-function findContinuations(survey: ClusterSurvey, history: JoinedHistory): LogPoint[] {
+/**
+ * Returns the ends of the histories that may be the continuation of this one: a lost epoch hides their
+ * origin, and all their objects follow this history's end, both by index and by time.
+ */
+function findEndsAfterLostEpoch(survey: ClusterSurvey, history: JoinedHistory): LogPoint[] {
   const parts = partsOf(history);
   const [{ index }, time] = [endOfParts(parts), Math.max(...parts.map(lastGroupTimeOf))];
-  return cutOffFrom(survey, history)
+  return findDisconnectedHistories(survey, history)
     .filter(({ line, checkpoints, segments }) =>
       [
         ...line.epochs.map(({ first, time }) => ({ index: first, time })),
@@ -66,31 +80,40 @@ function findContinuations(survey: ClusterSurvey, history: JoinedHistory): LogPo
     .map(lastPointOf);
 }
 
+/** Returns the newer states among the objects that no checkpoint makes restorable. */
 function findInOtherHistories(survey: ClusterSurvey, history: JoinedHistory, index: number): LogPoint[] {
   const { current } = history;
   const { time } = endOfParts(partsOf(history));
-  const unlisted = survey.current.filter((each) => !survey.histories.some((one) => one.current === each));
-  // A rolled-back release continues layout 1, whatever its clock shows.
+  const withoutCheckpoint = survey.current.filter(
+    (each) => !survey.histories.some((one) => one.current === each),
+  );
+  // After a rollback to an older release, the cluster writes layout 1 again. Its segments past the switch are
+  // newer, whatever their calendar time is.
   const lateSegments = survey.orphans.filter(
     ({ layout, last, lastTime }) =>
       layout === 1 &&
       current?.ends.some((end) => lastTime >= end.time) &&
       !precedesEnd({ index: last, time: lastTime }, current),
   );
-  const behindLostEpoch = cutOffFrom(survey, history).filter((each) => unlisted.includes(each));
+  const disconnected = findDisconnectedHistories(survey, history).filter((each) =>
+    withoutCheckpoint.includes(each),
+  );
   return [
     ...lateSegments.map(endOf),
-    ...behindLostEpoch.map(lastPointOf).filter((each) => each.index > index),
-    ...[...survey.orphans.map(endOf), ...unlisted.map(lastPointOf)].filter((each) => each.time > time),
+    ...disconnected.map(lastPointOf).filter((each) => each.index > index),
+    ...[...survey.orphans.map(endOf), ...withoutCheckpoint.map(lastPointOf)].filter(
+      (each) => each.time > time,
+    ),
   ];
 }
 
 /**
- * An epoch, the end of layout 1 and a history record each name an index, and can precede the log that leads
- * there. Returns those beyond the history's end. Epochs do not count if only their first entries are missing,
- * which hold no write.
+ * Returns the states beyond the history's end to which a metadata object refers. An epoch, the marker of the
+ * end of layout 1, and a history record of layout 1 each name a log index, and can be uploaded before the log
+ * reaches it. Epochs do not count if only their first entries are missing, because a leader's first entry
+ * holds no write.
  */
-function findAnnounced(history: JoinedHistory): LogPoint[] {
+function findReferencedStates(history: JoinedHistory): LogPoint[] {
   const end = endOfParts(partsOf(history));
   if (history.current === undefined) {
     const indexes = (history.old?.recordKeys ?? []).map((key) => Number(/(\d+)-\w+$/.exec(key)?.[1]));
@@ -98,18 +121,24 @@ function findAnnounced(history: JoinedHistory): LogPoint[] {
     return indexes.filter((index) => index > end.index).map((index) => ({ index, time: end.time }));
   }
   const { line, ends } = history.current;
-  const later = line.epochs.filter(({ first }) => first > end.index);
-  const last = later.at(-1);
-  const oldEnds = ends
+  const laterEpochs = line.epochs.filter(({ first }) => first > end.index);
+  const last = laterEpochs.at(-1);
+  const layout1Ends = ends
     .filter(({ index }) => index > end.index)
     .map(({ index, time }) => ({ index, time: time - (line.epochAt(index)?.leadMs ?? 0) }));
-  return last !== undefined && last.first > end.index + later.length
-    ? [startDateOf(last), ...oldEnds]
-    : oldEnds;
+  return last !== undefined && last.first > end.index + laterEpochs.length
+    ? [firstPointOf(last), ...layout1Ends]
+    : layout1Ends;
 }
 
-/** Returns the histories whose ancestry breaks off before it meets this one, and that have a backup. */
-function cutOffFrom({ current: all }: ClusterSurvey, { current }: JoinedHistory): EpochHistory[] {
+/**
+ * Returns the histories that have a checkpoint or a segment, and whose chain of epochs ends at a lost epoch
+ * before it meets this history.
+ */
+function findDisconnectedHistories(
+  { current: all }: ClusterSurvey,
+  { current }: JoinedHistory,
+): EpochHistory[] {
   return all.filter(
     ({ line, checkpoints, segments }) =>
       (current?.line.isCutOffFrom(line) ?? line.lostEpoch !== null) &&
@@ -117,17 +146,20 @@ function cutOffFrom({ current: all }: ClusterSurvey, { current }: JoinedHistory)
   );
 }
 
-/** An answer to `smalti forget` has no date, so a history with nothing else lies before all others. */
+/**
+ * Returns the last position that a history's objects show. A history may consist only of a leader's reply to
+ * `smalti forget`, which has no date. It then gets index and time 0, and so is never newer.
+ */
 function lastPointOf(history: EpochHistory): LogPoint {
   const { line, checkpoints, segments } = history;
   const points = [
-    ...line.epochs.slice(-1).map(startDateOf),
+    ...line.epochs.slice(-1).map(firstPointOf),
     ...checkpoints.map((each) => history.pointOf(each)),
     ...segments.map(endOf),
   ];
   return points.sort(byIndex).at(-1) ?? { index: 0, time: 0 };
 }
 
-function startDateOf({ first, time, leadMs }: ArchivedEpoch): LogPoint {
+function firstPointOf({ first, time, leadMs }: ArchivedEpoch): LogPoint {
   return { index: first, time: time - leadMs };
 }
