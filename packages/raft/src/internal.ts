@@ -7,7 +7,6 @@ export { leadChangeOf } from './engine/log/records.ts';
 export {
   ancestryOf,
   drainActions,
-  mayHaveProtocol1Member,
   readBriefStatus,
   trafficOf,
 } from './group/group.ts';

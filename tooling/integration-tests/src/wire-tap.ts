@@ -8,7 +8,7 @@ import {
 } from '@smalti/core';
 import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { tappedGroup } from '@smalti/simulation/tapped-group';
-import { decodeMessage, GROUP_PROTOCOL, type GroupMessage } from '@smalti/wire';
+import { decodeMessage, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 
 /**
  * The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded
@@ -50,15 +50,10 @@ export class WireTap {
   readonly counts = new Map<string, number>();
   /** For each lane, the peak number of bytes that a single peer connection has queued. */
   readonly peakQueued: Record<Lane, number> = { control: 0, bulk: 0 };
-  /**
-   * The nodes that advertise group protocol 2 from their next start, so that their peers treat them as
-   * release 0.2.0.
-   */
+  /** The nodes that advertise at most {@link oldProtocol} from their next start. */
   readonly oldProtocolNodes = new Set<string>();
-  /** Replaces the protocol that those nodes advertise. */
-  oldProtocol = 2;
-  /** The other nodes advertise at most this protocol from their next start. With 5, no group is activated. */
-  maxProtocol = GROUP_PROTOCOL;
+  /** By default, the peers of those nodes treat them as release 0.8.0. */
+  oldProtocol = OLDEST_GROUP_PROTOCOL;
   /**
    * Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport
    * might.
@@ -105,13 +100,8 @@ export class WireTap {
     events: BondEvents,
     from: string,
   ): TransportGroup {
-    const isOld = this.oldProtocolNodes.has(from);
-    const max = isOld ? this.oldProtocol : this.maxProtocol;
-    const local = () => {
-      const identity = credentials.local();
-      return { ...identity, protocol: { min: isOld ? 1 : identity.protocol.min, max } };
-    };
-    const shown = max < GROUP_PROTOCOL ? { ...credentials, local } : credentials;
+    const local = () => ({ ...credentials.local(), protocol: { min: 1, max: this.oldProtocol } });
+    const shown = this.oldProtocolNodes.has(from) ? { ...credentials, local } : credentials;
     return tappedGroup((tapped) => transport.attach(shown, tapped), events, {
       arrive: (_, lane, bytes, deliver) => this.arrive(() => deliver(bytes), lane, bytes),
       send: (bond, lane, bytes, topic) => {

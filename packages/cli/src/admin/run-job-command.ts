@@ -145,7 +145,6 @@ async function change(command: ChangeCommand, settings: AdminSettings, output: O
   const isAdditive = command.name === 'run-schedule' || 'key' in command || 'filter' in command;
   const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
   output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
-  for (const warning of answer.warnings ?? []) output.error(`warning: ${printable(warning)}\n`);
   const isComplete = answer.done && (!('ids' in command) || answer.changed >= new Set(command.ids).size);
   return isComplete ? ExitCode.done : ExitCode.failed;
 }

@@ -46,6 +46,5 @@ export function showUnhandledTasks(unhandled: readonly UnhandledTasks[] | null =
 /** Returns an empty string if there is no hold. */
 export function showTaskHold(hold: TaskHold | null = null): string {
   if (hold === null) return '';
-  const warnings = hold.warnings.map((warning) => `warning: ${printable(warning)}\n`);
-  return `\ntasks have been held since ${timeCell(hold.since)}: smalti release-tasks lets them run\n${warnings.join('')}`;
+  return `\ntasks have been held since ${timeCell(hold.since)}: smalti release-tasks lets them run\n`;
 }

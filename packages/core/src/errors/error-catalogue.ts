@@ -309,7 +309,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
     meaning:
       'The two nodes have no protocol version in common, or something between them blocks their encryption.',
     advice:
-      'Upgrade the older node, through a release that supports both versions. If the message says ' +
+      'Upgrade the older node. If the message says ' +
       '`is not encrypted`, let the proxy forward TCP, or give all nodes `--plaintext-peers`.',
   },
   BAD_HANDSHAKE: {

@@ -16,7 +16,7 @@ import {
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
-import { mayHaveProtocol1Member, readBriefStatus } from '@smalti/raft/internal';
+import { readBriefStatus } from '@smalti/raft/internal';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
@@ -129,8 +129,7 @@ export class Gateway<Command = KvCommand> {
     const { group, machine } = this.#deps;
     const oldest = machine.oldestVersion ?? 1;
     if (group == null || this.version > oldest || (machine.version ?? 1) === oldest) return false;
-    // Every release after 0.1.0 supports a later version of the keyspace.
-    if (isKeyspace(machine)) return !mayHaveProtocol1Member(group);
+    if (isKeyspace(machine)) return true;
     // The log of a new group has its genesis entry, and at most one empty entry for each term.
     const { applied, term, log, leader } = group.status();
     return applied.index <= term + 1 && (leader === null || applied.term < term || applied.index < log.last);

@@ -373,7 +373,7 @@ export class TopicBroker {
   /** Starts to receive messages if the group's version allows it. The node must have caught up. */
   #tryStart(): boolean {
     if (this.#isReady) return true;
-    if (gatewayOf(this.#deps).version < /* mark: topics-machine-version */ TOPICS_MIN_VERSION) return false;
+    if (gatewayOf(this.#deps).version < TOPICS_MIN_VERSION) return false;
     this.#isReady = true;
     this.#topics = this.#deps.group?.topics;
     this.#topics?.listen({

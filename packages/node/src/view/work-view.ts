@@ -127,7 +127,7 @@ export interface JobsChanged {
   readonly done: boolean;
   /** The job that running a schedule has added. */
   readonly id?: string;
-  /** The warnings of a hold on tasks. */
+  /** Empty. A change of the hold on tasks has it, as in release 0.8.0. */
   readonly warnings?: readonly string[];
 }
 
@@ -240,7 +240,7 @@ export interface UnhandledTasks {
 export interface TaskHold {
   /** The group time at which the hold was set. */
   readonly since: number;
-  /** Each warning names a member that may ignore the hold. */
+  /** Empty. The command and the dashboard of release 0.8.0 fail without it. */
   readonly warnings: readonly string[];
 }
 

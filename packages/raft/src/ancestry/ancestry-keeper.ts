@@ -91,7 +91,7 @@ export class AncestryKeeper implements AncestryPort {
     return this.inLog.state.leadMs > 0 && this.#machineOffsetMs() === 0;
   }
 
-  /** True if the log has epochs, even uncommitted ones. The leader of an older release would end them. */
+  /** True if the log has epochs, even uncommitted ones. */
   get logHasEpochs(): boolean {
     const { skipsInLog, applier, cluster } = this.#deps;
     return this.#hasSwitched || skipsInLog.lastEpochsIndex(cluster) > applier.at.index;

@@ -91,8 +91,8 @@ export interface Members {
   /**
    * Sets the number of voters that the group aims for. An even number is refused with `BAD_OPTION`. The
    * autopilot promotes learners until the target is reached. Lowering the target demotes no running voter,
-   * but lets the surplus voters leave without a replacement. Once a target is set, nodes of release 0.2.0 or
-   * older cannot connect. The call resolves with the log index of the committed configuration.
+   * but lets the surplus voters leave without a replacement. The call resolves with the log index of the
+   * committed configuration.
    */
   setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
   /**

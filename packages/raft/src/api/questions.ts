@@ -15,8 +15,7 @@ export interface GroupQuestions {
   answerBy(answer: Answerer): void;
   /**
    * Sends a question to another member, and resolves with the bytes of the answer. The result is null if no
-   * answer arrives within `timeoutMs`, or if the member is not connected, runs release 0.1.0 or does not
-   * answer.
+   * answer arrives within `timeoutMs`, or if the member is not connected or does not answer.
    *
    * @throws SmaltiError `BAD_OPTION` if the question is larger than 64 KiB.
    */

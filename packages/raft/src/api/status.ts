@@ -61,11 +61,6 @@ export interface GroupStatus {
   /** The number of voters that the group has stored as its target; null if it has none. */
   readonly targetVoters?: number | null;
   /**
-   * On the leader: the members that prevent the leader from storing the `voters` or `ephemeral` setting,
-   * because they run an older release or are absent. Omitted if there are none.
-   */
-  readonly settingsBlockedBy?: readonly PeerId[];
-  /**
    * Why it is not yet safe to stop another node, although this node is online. Null if it is safe, or if this
    * node is offline. See `when.safe()`.
    */
@@ -239,7 +234,7 @@ export interface MemberStatus {
   readonly heard: boolean;
   /**
    * True if the member is stalled. A node knows this only of itself and of the members to which it is
-   * connected. Releases up to 0.5.0 report no stalls.
+   * connected.
    */
   readonly stalled?: boolean;
   /** Set, together with `stalled`, while a starting member is connected, but has not loaded its state yet. */

@@ -35,10 +35,7 @@ export interface TopicPeer extends TopicInterest {
 
 /** Receives the messages of other members, in the order in which each has sent them. */
 export interface TopicListener {
-  /**
-   * Called for each message. The payload is a view of the receive buffer, not a copy. Members that run
-   * release 0.4.0 or older send no `id`.
-   */
+  /** Called for each message. The payload is a view of the receive buffer, not a copy. */
   message(topic: string, payload: Uint8Array, id?: TopicMessageId): void;
   /**
    * Called when a member has dropped messages for this node on these topics. Null means that the dropped
@@ -69,10 +66,7 @@ export interface GroupTopics {
    * `done` receives `TIMEOUT` after `timeoutMs`, or the error that ended the group.
    */
   whenAnnounced(timeoutMs: number, done: (error: SmaltiError | null) => void): void;
-  /**
-   * Returns the connected members. Members that run release 0.2.0 or older have no subscribers, and are left
-   * out.
-   */
+  /** Returns the connected members. */
   peers(): readonly TopicPeer[];
   /**
    * Calls `done` once none of this node's send queues to the members is congested, which may be at once, or

@@ -14,8 +14,8 @@ export interface BootstrapCandidate {
 /** A connected peer. */
 export interface ConnectedPeer {
   readonly peer: PeerIdentity;
-  /** The sorted ids of the initial members that the peer lists; null if the peer does not report them. */
-  readonly initialMembers: readonly string[] | null;
+  /** The sorted ids of the initial members that the peer lists. */
+  readonly initialMembers: readonly string[];
 }
 
 /** The bootstrap decision of an uninitialized node. */
@@ -86,7 +86,7 @@ function describeUnlistedPeers(
   connected: readonly ConnectedPeer[],
 ): string {
   const strangers = connected.filter(
-    ({ peer, initialMembers }) => !configuredPeers.has(peer.id) && initialMembers?.length,
+    ({ peer, initialMembers }) => !configuredPeers.has(peer.id) && initialMembers.length > 0,
   );
   if (strangers.length === 0) return '';
   const ids = strangers.map(({ peer }) => peer.id).join(', ');
@@ -96,13 +96,10 @@ function describeUnlistedPeers(
 /** Returns why these nodes cannot select one to bootstrap, and how to fix that; or null. */
 function describeDisagreement(
   mine: readonly string[],
-  eligible: readonly { readonly id: PeerId; readonly initialMembers: readonly string[] | null }[],
+  eligible: readonly { readonly id: PeerId; readonly initialMembers: readonly string[] }[],
 ): string | null {
   const todo = 'give all of them the same peers, or --bootstrap to only one node';
   for (const { id, initialMembers } of eligible) {
-    if (initialMembers === null) {
-      return `not bootstrapping: ${id} runs an older release, which does not report its peers: give --bootstrap to only one node`;
-    }
     if (initialMembers.join() === mine.join()) continue;
     const theirs = initialMembers.length === 0 ? 'not set' : initialMembers.join(', ');
     return `not bootstrapping: this node's peers are ${mine.join(', ')}, but those of ${id} are ${theirs}: ${todo}`;

@@ -65,6 +65,8 @@ export interface BootstrapDeps {
   discoveryDecision(): BootstrapDecision | null;
   /** Returns the connected peers. */
   connectedPeers(): readonly ConnectedPeer[];
+  /** Returns a node that was refused for its protocol version and has not connected since, or null. */
+  incompatiblePeer(): PeerId | null;
   /** Returns true once the group has ended. */
   isEnded(): boolean;
   onBootstrapped(genesisEntry: GenesisEntry): void;
@@ -189,6 +191,13 @@ export class Bootstrap {
     }
     // The cluster that this node has met still exists, even if its member has disconnected.
     if (this.#invitationTimer !== null) return null;
+    // The refusal is not authenticated, so it does not stop this node.
+    const incompatible = this.#deps.incompatiblePeer();
+    if (incompatible !== null) {
+      const why = `not bootstrapping: ${incompatible} may belong to an existing cluster, and has no protocol version in common with this node: upgrade the older of the two, or stop ${incompatible} and restart this node`;
+      this.#setWaitStatus(why, [incompatible]);
+      return null;
+    }
     const leftMs = this.#listensUntil - platform.clock.now();
     if (leftMs <= 0) return decision.members;
     const when = `${bootstrapDelayMs / 1_000} s after its start`;
@@ -301,7 +310,7 @@ export class Bootstrap {
       return;
     }
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
-      // The sender may not know the newest members, or may run a release that does not report them.
+      // The sender may not know the newest members.
       const unless = isMember ? '' : ', unless it has removed that node';
       const text = `replacing a node that lost its data: this node catches up, and its votes count once the group adds it${unless}`;
       this.#context.note('warn', text);

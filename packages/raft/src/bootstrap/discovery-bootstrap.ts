@@ -266,8 +266,7 @@ export class DiscoveryBootstrap {
     const other = discovered.find(
       (key) => key !== self && presences.stateOf(key).discovered.join() !== discovered.join(),
     );
-    if (other !== undefined)
-      return `${memberId(other)} has not discovered the same nodes, or runs an older release`;
+    if (other !== undefined) return `${memberId(other)} has not discovered the same nodes`;
     const [count, needed] = [this.#chooseVoters(discovered).length, this.#options.voters ?? DEFAULT_VOTERS];
     return count < needed
       ? `discovery has found ${count} of the ${needed} voters that a new cluster needs`

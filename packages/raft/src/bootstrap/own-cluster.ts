@@ -43,7 +43,7 @@ export interface OwnClusterDeps extends InvitationsDeps {
    */
   readonly oldestVersion: number;
   /** Returns the initial members that the peer lists, or null if it does not report them. */
-  initialMembersListedBy(bond: Bond): readonly string[] | null;
+  initialMembersListedBy(bond: Bond): readonly string[];
   /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
   begin(genesisEntry: GenesisEntry): void;
   /** Returns true once the group has ended. */
@@ -290,7 +290,7 @@ export class OwnCluster {
         bootstrapping: this.#options.bootstrap && this.#mayBootstrap && this.#genesisEntry === null,
         address: transport.address,
         protocol: {
-          min: /* mark: offered-protocol */ this.#deps.presences.minPeerProtocol,
+          min: this.#deps.presences.minPeerProtocol,
           max: GROUP_PROTOCOL,
         },
       }),
@@ -321,6 +321,9 @@ export class OwnCluster {
         bonds
           .entries()
           .map(([, bond]) => ({ peer: bond.peer, initialMembers: initialMembersListedBy(bond) })),
+      incompatiblePeer: () =>
+        bonds.refusals.find(({ code, claimed }) => code === 'VERSION_MISMATCH' && claimed !== null)
+          ?.claimed ?? null,
       isEnded: () => this.#deps.isEnded(),
       onBootstrapped: (genesisEntry) => {
         if (this.#deps.isEnded()) return;

@@ -39,8 +39,8 @@ export interface PagerDeps {
    */
   capture(): CapturedState;
   isOnline(): boolean;
-  /** Returns true if the node may request checkpoints only to shorten the replay after a restart. */
-  boundsReplay(): boolean;
+  /** True if the node may request checkpoints only to shorten the replay after a restart. */
+  readonly boundsReplay: boolean;
 }
 
 /** The members of `CheckpointWriter` that the pager uses. */
@@ -122,7 +122,7 @@ export class Pager {
     if (isIdle && !this.#isMarkerUnused && this.#isOverLimit()) return true;
     if (this.#isFailing || log.lastChangeIndex <= log.markerIndex) return false;
     if (this.#hasPrivateCheckpoint) return true;
-    return isIdle && isCheckpointCheap(log, this.#overlayBytes(), viewlessBytes) && this.#deps.boundsReplay();
+    return isIdle && isCheckpointCheap(log, this.#overlayBytes(), viewlessBytes) && this.#deps.boundsReplay;
   }
 
   /** Called when a checkpoint marker entry is applied. */

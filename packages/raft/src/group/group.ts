@@ -48,7 +48,6 @@ const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAN
 
 interface GroupProbes {
   briefStatus(): BriefStatus;
-  mayHaveProtocol1Member(): boolean;
   readonly actionDrain: GroupRuntime['actionDrain'];
 }
 
@@ -61,14 +60,6 @@ const probesByGroup = sharedState('groupProbes', new WeakMap<object, GroupProbes
  */
 export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
   return probesByGroup.get(group)?.briefStatus() ?? group.status();
-}
-
-/**
- * Returns true unless every member is known to run a release after 0.1.0. It is true for a wrapper around a
- * group.
- */
-export function mayHaveProtocol1Member(group: object): boolean {
-  return probesByGroup.get(group)?.mayHaveProtocol1Member() ?? true;
 }
 
 /**
@@ -128,7 +119,6 @@ export class GroupFacade<Command, Query, Result>
     probesByGroup.set(this, {
       actionDrain: runtime.actionDrain,
       briefStatus: () => collectBriefStatus(runtime),
-      mayHaveProtocol1Member: () => runtime.presences.mayHaveProtocol1Member,
     });
     this.#clock = clock;
     this.#onClosing = onClosed;

@@ -3,9 +3,6 @@ import type { Greeting } from '@smalti/wire';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import type { GenerationExchange } from '../rollback/generation-exchange.ts';
 
-/** The first group protocol version that has hello messages. */
-const MIN_HELLO_PROTOCOL = 2;
-
 /**
  * Exchanges the hello message with which both sides open every peer connection. Until a peer's hello message
  * arrives, nothing else is sent to that peer or accepted from it.
@@ -33,9 +30,7 @@ export class HelloExchange {
     this.#ownFields = own;
   }
 
-  /** @returns true if the peer will send a hello message too. Older releases do not. */
-  sendHello(bond: Bond): boolean {
-    if (bond.protocol < MIN_HELLO_PROTOCOL) return false;
+  sendHello(bond: Bond): void {
     const hello = {
       type: 'greeting',
       ...this.#generationExchange.helloFields(bond),
@@ -44,7 +39,6 @@ export class HelloExchange {
     } as const;
     if (!this.#wire.sendControl(bond, hello))
       bond.close('LINK_LOST', 'the send buffer had no space for a hello message');
-    return true;
   }
 
   /**
@@ -55,7 +49,7 @@ export class HelloExchange {
     if (this.#receivedHellos.has(bond)) return false;
     // Compare the state machines explicitly. The derived group id includes the machine's signature, but the
     // `group` option overrides that id.
-    const { machine = this.#machineSignature } = hello;
+    const { machine = '' } = hello;
     if (machine !== this.#machineSignature) {
       bond.close(
         'UNKNOWN_GROUP',
@@ -67,17 +61,17 @@ export class HelloExchange {
     return true;
   }
 
-  /** Returns true if the peer has sent its hello message, or never will. */
+  /** Returns true if the peer has sent its hello message. */
   isComplete(bond: Bond): boolean {
-    return bond.protocol < MIN_HELLO_PROTOCOL || this.#receivedHellos.has(bond);
+    return this.#receivedHellos.has(bond);
   }
 
   isEphemeral(bond: Bond): boolean {
     return this.#receivedHellos.get(bond)?.ephemeral ?? false;
   }
 
-  /** Returns the initial members that the peer lists, or null if it does not report them. */
-  initialMembersListedBy(bond: Bond): readonly string[] | null {
-    return this.#receivedHellos.get(bond)?.founders ?? null;
+  /** Returns the initial members that the peer lists. */
+  initialMembersListedBy(bond: Bond): readonly string[] {
+    return this.#receivedHellos.get(bond)?.founders ?? [];
   }
 }

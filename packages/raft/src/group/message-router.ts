@@ -35,8 +35,7 @@ export class MessageRouter implements BondEvents {
   }
 
   bonded(bond: Bond): void {
-    if (this.#group.presences.closeIfTooOld(bond)) return;
-    if (!this.#group.hellos.sendHello(bond)) this.#registerPeer(bond);
+    if (!this.#group.presences.closeIfTooOld(bond)) this.#group.hellos.sendHello(bond);
   }
 
   /** Registers a peer once its hello message has arrived. */

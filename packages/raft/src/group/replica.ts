@@ -34,7 +34,6 @@ import { VersionRaiser } from '../machine/version-raiser.ts';
 import { CrowdingWatch } from '../members/crowding-watch.ts';
 import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
-import { MIN_FORMAT_2_PROTOCOL } from '../members/presences.ts';
 import { CommitWatch } from '../status/commit-watch.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
@@ -290,10 +289,7 @@ export class Replica implements ReplicaComponents {
         machine,
         applier,
         isOnline: () => group.nodeState.online,
-        // A node of release 0.5.0 walks its whole tree for each checkpoint.
-        boundsReplay: () =>
-          options.scalesWithState.bytes &&
-          group.bonds.entries().every(([, bond]) => bond.protocol >= MIN_FORMAT_2_PROTOCOL),
+        boundsReplay: options.scalesWithState.bytes,
         capture: () =>
           captureMachine(
             state(),
@@ -489,9 +485,6 @@ export class Replica implements ReplicaComponents {
       if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#retry.schedule();
     }
     this.#replayLag?.poll(clock.now());
-    const appliedVersion = this.checkpoints?.format?.version ?? 0;
-    this.#group.presences.setMarkerVersion(Math.max(appliedVersion, this.#skipsInLog.markerVersion));
-    this.#group.presences.setLogHasEpochs(this.ancestry.logHasEpochs);
     this.#group.presences.setActivation(/* mark: stored-activation */ this.activator.stored);
     this.stallDetector.poll();
     this.stalls.poll();

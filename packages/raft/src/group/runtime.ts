@@ -167,7 +167,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       maxMessageBytes: options.transport.maxMessageBytes,
       host: () => this.sync,
     });
-    this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs, options.checkpoints?.store);
+    this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
     const hello = () => ({ founders: this.ownCluster.initialMembers, ephemeral: options.ephemeral });
     this.hellos = new HelloExchange(this.wire, hello, this.generations, machine.signature);
     this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.retryHeldCalls());

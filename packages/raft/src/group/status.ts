@@ -46,7 +46,6 @@ export function collectStatus(group: GroupComponents): GroupStatus {
   const leader = view === null || isOver ? null : view.leader;
   const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
   const activationBlockers = replica?.activator.blockers() ?? [];
-  const settingsBlockers = group.membership.settingsBlockers().map(memberId);
   const role = view !== null && isOver ? 'follower' : view?.role;
   const processWarning = describeTerminations(platform.watchdog);
   const brief = collectBriefStatus(group);
@@ -80,7 +79,6 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     voter: view !== null && isVoter(view.configuration, self),
     removed: group.shutdown.isRemoved,
     targetVoters: view?.configuration.extension?.targetVoters ?? null,
-    ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: describeTrouble(group, machineFailure),
     ...(processWarning === null ? {} : { processWarning }),

@@ -12,7 +12,7 @@ import {
   SmaltiError,
   sameCursor,
 } from '@smalti/core';
-import { decodeMarker, decodeOutcome } from '@smalti/core/checkpoint';
+import { decodeOutcome } from '@smalti/core/checkpoint';
 import { decodeActivation, decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
 import type { Consensus } from '../context/context.ts';
 import { recordOf } from '../engine/log/records.ts';
@@ -49,8 +49,8 @@ export interface LogSearchDeps {
 /**
  * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must
  * know every skip in its log before it applies that entry. An uncommitted skip may still be truncated, so
- * applying waits until it is committed. This class also indexes markers, agreed checkpoints, activations and
- * records with epochs beyond the applied index.
+ * applying waits until it is committed. This class also indexes agreed checkpoints, activations and records
+ * with epochs beyond the applied index.
  */
 export class SkipsInLog {
   /** The number of entries that the searches have read. */
@@ -60,7 +60,6 @@ export class SkipsInLog {
   hasSkips = false;
   #skips: SkipAt[] = [];
   #agreedCheckpoints: AgreedAt[] = [];
-  #markers: { readonly at: Cursor; readonly version: number }[] = [];
   #epochRecords: { readonly at: Cursor; readonly cluster: ClusterId }[] = [];
   #activations: { readonly at: Cursor; readonly activation: number }[] = [];
   #lastMarker = 0 as Index;
@@ -114,7 +113,7 @@ export class SkipsInLog {
   /** Indexes appended entries, which may still be truncated. */
   written(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      if (entry.kind === EntryKind.marker) this.#noteMarker(entry);
+      if (entry.kind === EntryKind.marker) this.#lastMarker = entry.index;
       else if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
       else if (entry.kind === EntryKind.outcome) this.#noteOutcome(entry);
       else if (entry.kind === EntryKind.empty) this.#noteRecord(entry);
@@ -212,14 +211,6 @@ export class SkipsInLog {
     );
   }
 
-  /**
-   * The format version of the newest checkpoint marker entry in the log, committed or not, or 0 if none is
-   * known.
-   */
-  get markerVersion(): number {
-    return this.#markers.findLast((each) => this.#isStillInLog(each))?.version ?? 0;
-  }
-
   /** The newest activation in the log, committed or not, or 0 if none is known. */
   get activation(): number {
     return this.#activations.findLast((each) => this.#isStillInLog(each))?.activation ?? 0;
@@ -251,16 +242,6 @@ export class SkipsInLog {
       this.#activations = this.#insertInLogOrder(this.#activations, { at: cursorOf(entry), activation });
     } catch {
       // Ignore the error here: the applier stops at this entry and reports the error.
-    }
-  }
-
-  #noteMarker(entry: Entry): void {
-    this.#lastMarker = entry.index;
-    try {
-      const { version } = decodeMarker(payloadOf(entry)).format;
-      this.#markers = this.#insertInLogOrder(this.#markers, { at: cursorOf(entry), version });
-    } catch {
-      // Ignore the error here: the checkpointer logs a warning when this entry is applied.
     }
   }
 

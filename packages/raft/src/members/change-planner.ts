@@ -6,7 +6,7 @@ import {
   type Member,
   type MemberKey,
 } from '@smalti/core';
-import { keyOf, memberId, membersOf } from '@smalti/core/internal';
+import { keyOf, memberId } from '@smalti/core/internal';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
@@ -158,13 +158,8 @@ export class ChangePlanner {
     const { consensus } = this.#context;
     this.#warnOfOtherTarget();
     const extension = this.#unstoredSettings();
-    if (extension === null || /* mark: older-members */ this.#membersOnOlderRelease().length > 0) return;
+    if (extension === null) return;
     if (typeof this.#storeExtension(extension) !== 'number' && consensus.leads) this.#retry.schedule();
-  }
-
-  /** Returns the members that keep this leader from storing its settings. */
-  settingsBlockers(): MemberKey[] {
-    return this.#unstoredSettings() === null ? [] : this.#membersOnOlderRelease();
   }
 
   close(): void {
@@ -256,8 +251,7 @@ export class ChangePlanner {
     if (hasSpareVoter(configuration, this.#facts, mayReturn)) return start([own]);
     const facts = this.#facts;
     const count = configuration.voters.length;
-    // An ephemeral voter that closes will stop whatever the answer is. In release 0.3.0, it does not ask
-    // again with `force`.
+    // An ephemeral voter that closes will stop whatever the answer is.
     const isClosing = remove && facts.isEphemeral(key);
     // A learner at its memory limit blocks writes that grow the state. That is no loss if this voter does
     // too, or is the last one.
@@ -403,11 +397,6 @@ export class ChangePlanner {
 
   #setVoters(count: number): ChangeResult {
     if (!isVoterCount(count)) return { reason: 'invalid', text: `${count} is not a valid number of voters` };
-    const older = this.#membersOnOlderRelease().map(memberId);
-    if (older.length > 0) {
-      const text = `the number of voters cannot be stored, because these members run an older release or are unreachable: ${older.join(', ')}. Upgrade, start or remove them`;
-      return { reason: 'older-member', text };
-    }
     return this.#storeExtension({
       ...(this.#context.consensus.configuration.extension ?? NO_EXTENSION),
       targetVoters: count,
@@ -415,19 +404,7 @@ export class ChangePlanner {
   }
 
   #storeExtension(extension: ConfigurationExtension): ChangeResult {
-    // A non-member that runs an older release may still be receiving the log, for example under the id of a
-    // member.
-    this.#presences.closeOlderBonds();
     return this.#context.consensus.change([{ type: 'extend', extension }], false);
-  }
-
-  /** Returns the members that may be unable to decode a configuration that has an extension field. */
-  #membersOnOlderRelease(): MemberKey[] {
-    const { configuration } = this.#context.consensus;
-    if (configuration.extension !== undefined) return [];
-    return membersOf(configuration)
-      .map(keyOf)
-      .filter((key) => this.#presences.mayRunOlderRelease(key));
   }
 
   /**

@@ -96,8 +96,7 @@ export class Departure {
 
   /**
    * Returns true if a durable learner could take this durable node's vote, if this node could be promoted, or
-   * if the group has voters to spare. A leader of release 0.3.0 would also choose an ephemeral learner, so
-   * this node does not ask if there are only those.
+   * if the group has voters to spare.
    */
   #mayMoveVote(): boolean {
     const { policy, preference } = this.#options;

@@ -16,8 +16,6 @@ import type { PeerWire } from '../peers/peer-wire.ts';
 import { isCrowded, maxCrowdedStateBytes } from './crowding.ts';
 import type { Presences } from './presences.ts';
 
-/** The first group protocol version that has memory reports. */
-const MIN_MEMORY_PROTOCOL = 2;
 /** How long the memory report of a disconnected member still counts, in milliseconds. */
 const DISCONNECTED_REPORT_TTL_MS = 600_000;
 /**
@@ -147,7 +145,7 @@ export class MemberMemory implements GroupMemory {
 
   /**
    * Returns true if a voter may take over from a crowded leader. One that reports no size may run release
-   * 0.7.0 or an older one, and would then refuse the writes of a service for the whole group.
+   * 0.7.0, and would then refuse the writes of a service for the whole group.
    */
   maySucceed(key: MemberKey): boolean {
     return this.useOf(key)?.state !== undefined && !this.#assessment.exempt.has(key) && this.#canCommit(key);
@@ -234,7 +232,7 @@ export class MemberMemory implements GroupMemory {
   }
 
   #send(bond: Bond, report: Omit<Memory, 'type'>): boolean {
-    return bond.protocol < MIN_MEMORY_PROTOCOL || this.#wire.sendControl(bond, { type: 'memory', ...report });
+    return this.#wire.sendControl(bond, { type: 'memory', ...report });
   }
 
   get #assessment(): Assessment {

@@ -7,8 +7,6 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import type { Presences } from './presences.ts';
 
-/** The first group protocol version that supports application-defined questions between members. */
-const MIN_QUESTIONS_PROTOCOL = 2;
 /** The maximum number of unanswered questions. Further ones resolve with null. */
 const MAX_OPEN_QUESTIONS = 1_024;
 
@@ -51,7 +49,7 @@ export class MemberQuestions implements GroupQuestions {
     const bond = this.#bondWith(member);
     // The application of a loading member has not set its handler yet.
     if (bond === undefined || this.#context.presences.stateOf(keyOfBond(bond)).loading === true) return null;
-    if (bond.protocol < MIN_QUESTIONS_PROTOCOL || this.#open.size >= MAX_OPEN_QUESTIONS) return null;
+    if (this.#open.size >= MAX_OPEN_QUESTIONS) return null;
     const id = ++this.#lastQuestionId;
     return await new Promise((resolve) => {
       const timer = this.#context.platform.clock.setTimer(timeoutMs, () => this.#open.get(id)?.end(null));

@@ -151,7 +151,7 @@ export class MemberReports {
     return wanted;
   }
 
-  /** True if a member has reported that it uses paging. Members of release 0.5.0 do not report that. */
+  /** True if a member has reported that it uses paging. */
   get hasPagedMember(): boolean {
     this.#forgetOtherTerms();
     for (const { report } of this.#receivedReports.values()) if (report.convertTo !== undefined) return true;

@@ -46,10 +46,6 @@ export interface RequestOptions extends CallOptions {
 /** Supplies member addresses to {@link MemberRequests}, and receives the addresses found in replies. */
 export interface MemberAddresses {
   bonded(): readonly MemberKey[];
-  /**
-   * Returns true if this connected peer runs a release that supports only `change` and `transfer` requests.
-   */
-  isOlder(key: MemberKey): boolean;
   /** Returns the known member addresses, those of connected members first. */
   addresses(): readonly string[];
   /** Receives member addresses that a peer reported. */
@@ -270,7 +266,7 @@ export class MemberRequests {
     return own.length > 0;
   }
 
-  /** Drops a wildcard address, which a node of an older release may send. */
+  /** Drops a wildcard address, which no peer could dial. */
   #dropWildcardAddress(change: MemberChange): MemberChange {
     if (change.type !== 'add' || this.#addressBook.isPlace(change.member.address)) return change;
     return { ...change, member: { ...change.member, address: '' } };
@@ -352,15 +348,8 @@ export class MemberRequests {
       return;
     }
     const ticket = addedIds(request).length > 0 ? { ticket: this.#ticketOptions.ticket } : {};
-    for (const to of this.#whomToAsk(asked)) {
-      const sent = this.#addressBook.isOlder(to) ? downgradeRequest(request, this.#context.self) : request;
-      if (sent !== null)
-        this.#context.send(to, { ...encodeRequest(id, sent), ...ticket, ...(mayWait && { mayWait }) });
-      else if (to === this.#context.consensus.leader) {
-        const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
-        this.#settlePending(id, 'older-member', text, 0 as Index);
-      }
-    }
+    for (const to of this.#whomToAsk(asked))
+      this.#context.send(to, { ...encodeRequest(id, request), ...ticket, ...(mayWait && { mayWait }) });
   }
 
   #whomToAsk({ request, firstLeader }: PendingRequest): readonly MemberKey[] {
@@ -514,21 +503,6 @@ function removesMember(request: MemberRequest, key: MemberKey): boolean {
   return request.changes.some(
     (each) => each.type === 'remove' && matchesKeyOrId(key, memberId(key), each.node),
   );
-}
-
-/**
- * Returns the equivalent request for a leader of group protocol 2, or null. The conversion is needed because
- * such a leader would confirm a request that it cannot decode.
- */
-function downgradeRequest(request: MemberRequest, self: MemberKey): MemberRequest | null {
-  if (request.type === 'set-voters') return null;
-  if (request.type !== 'retire') return request;
-  if (!request.force) return null;
-  return {
-    type: 'change',
-    changes: [{ type: request.remove ? 'remove' : 'demote', node: self }],
-    force: false,
-  };
 }
 
 function encodeRequest(id: number, request: MemberRequest): RequestBody {

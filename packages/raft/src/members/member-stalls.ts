@@ -119,8 +119,7 @@ export class MemberStalls {
 
   /**
    * Transfers leadership to a voter that has applied more. If all nodes stall for the same reason, no
-   * successor would do better. That a voter reports no stall proves nothing, because releases up to 0.5.0
-   * never report one.
+   * successor would do better.
    */
   #handOver(): void {
     const { platform, presences } = this.#context;

@@ -78,7 +78,6 @@ export class Membership {
     this.#bonds = bonds;
     const places: MemberAddresses = {
       bonded: () => bonds.entries().map(([key]) => key),
-      isOlder: (key) => presences.mayRunOlderRelease(key),
       addresses: () => this.#knownAddresses(),
       found: (addresses) => this.#dialer?.addLearned(addresses),
       isPlace: (address) => isListableAddress(transport, address),
@@ -183,11 +182,6 @@ export class Membership {
    */
   successor(): MemberKey | null {
     return this.#planner.successor();
-  }
-
-  /** Leader only: returns the members that prevent the `voters` or `ephemeral` setting from being stored. */
-  settingsBlockers(): readonly MemberKey[] {
-    return this.#planner.settingsBlockers();
   }
 
   /** Handles this node's removal. Returns true if this node requested the removal itself. */

@@ -1,21 +1,9 @@
-import type { Bond, MemberKey, SnapshotStore } from '@smalti/core';
+import type { Bond, MemberKey } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
-
-/**
- * The first group protocol version that supports presence messages. From this version on, nodes can also
- * decode the extension field of a configuration.
- */
-const MIN_EXTENSION_PROTOCOL = 3;
-
-/** The first group protocol version whose nodes can read checkpoint format 2. */
-export const MIN_FORMAT_2_PROTOCOL = 4;
-
-/** The first group protocol version whose leaders log the epochs that the archive's layout 2 needs. */
-export const MIN_LAYOUT_2_PROTOCOL = 5;
 
 /** The state of a node's process. */
 export type PresenceState = Omit<Presence, 'type'>;
@@ -24,7 +12,6 @@ const INITIAL_PRESENCE: PresenceState = { leaving: false, discovered: [], permit
 
 /** The facts about a peer that do not change while it is connected. */
 interface PeerProcess {
-  readonly protocol: number;
   readonly ephemeral: boolean;
   /** True if the connection has ended because the peer stopped cleanly. */
   readonly departed: boolean;
@@ -37,7 +24,6 @@ export class Presences {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
   readonly #retry: Retry;
-  readonly #checkpointStore: Pick<SnapshotStore, 'manifests'> | undefined;
   /**
    * The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no
    * longer counts as leaving.
@@ -46,17 +32,13 @@ export class Presences {
   /** The {@link PeerProcess} of each connected peer, and the last known one of each disconnected member. */
   readonly #processes = new Map<MemberKey, PeerProcess>();
   #ownPresence = INITIAL_PRESENCE;
-  #markerVersion = 0;
-  #logHasEpochs = false;
   #activation = 0;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
     bonds: Pick<Bonds, 'entries' | 'get'>,
     retryMs: number,
-    checkpointStore?: Pick<SnapshotStore, 'manifests'>,
   ) {
-    this.#checkpointStore = checkpointStore;
     this.#context = context;
     this.#bonds = bonds;
     this.#retry = new Retry(context.platform.clock, retryMs, () => this.#broadcast());
@@ -102,31 +84,12 @@ export class Presences {
     return departed || (hasReturned && this.stateOf(key).loading === true);
   }
 
-  /**
-   * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol
-   * version is unknown counts as too old.
-   */
-  mayRunOlderRelease(key: MemberKey): boolean {
-    return key !== this.#context.self && (this.#processes.get(key)?.protocol ?? 0) < MIN_EXTENSION_PROTOCOL;
-  }
-
-  /**
-   * True if a member last spoke group protocol 1, as release 0.1.0 does, or has never been connected to this
-   * process.
-   */
-  get mayHaveProtocol1Member(): boolean {
-    const { self, consensus } = this.#context;
-    return membersOf(consensus.configuration)
-      .map(keyOf)
-      .some((key) => key !== self && (this.#processes.get(key)?.protocol ?? 1) === 1);
-  }
-
   bonded(bond: Bond, ephemeral: boolean): void {
     const key = keyOfBond(bond);
     this.#states.delete(key);
     const hasReturned = this.hasDeparted(key);
-    this.#processes.set(key, { protocol: bond.protocol, ephemeral, departed: false, hasReturned });
-    if (this.#ownPresence !== INITIAL_PRESENCE) this.#send(key, bond);
+    this.#processes.set(key, { ephemeral, departed: false, hasReturned });
+    if (this.#ownPresence !== INITIAL_PRESENCE) this.#send(key);
     this.closeIfTooOld(bond);
   }
 
@@ -145,30 +108,12 @@ export class Presences {
   /** Handles a new configuration. */
   onConfiguration(): void {
     this.#forgetNonMembers();
-    if (this.#context.consensus.configuration.extension !== undefined) this.closeOlderBonds();
   }
 
   /**
-   * Records the checkpoint format version of the newest marker. A marker counts before it is committed: an
-   * older node that became a voter meanwhile would be refused later, which could cost the quorum.
+   * Records the activation in this node's log or checkpoint. It counts before it is committed: an older node
+   * that became a voter meanwhile would be refused later, which could cost the quorum.
    */
-  setMarkerVersion(version: number): void {
-    if (version === this.#markerVersion) return;
-    this.#markerVersion = version;
-    for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
-  }
-
-  /**
-   * Records whether the group has switched to the archive's layout 2. Like a marker, the switch counts before
-   * it is committed.
-   */
-  setLogHasEpochs(hasEpochs: boolean): void {
-    if (hasEpochs === this.#logHasEpochs) return;
-    this.#logHasEpochs = hasEpochs;
-    for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
-  }
-
-  /** Records the activation in this node's log or checkpoint. It too counts before it is committed. */
   setActivation(activation: number): void {
     if (activation === this.#activation) return;
     this.#activation = activation;
@@ -178,11 +123,7 @@ export class Presences {
   /** The oldest group protocol version whose nodes can decode this node's log and checkpoints. */
   get minPeerProtocol(): number {
     if (/* mark: activation-gate */ this.#activation > 0) return Math.min(this.#activation, GROUP_PROTOCOL);
-    if (this.#logHasEpochs) return MIN_LAYOUT_2_PROTOCOL;
-    const stored = this.#checkpointStore?.manifests().findLast(({ agreed }) => agreed)?.format ?? 0;
-    if (Math.max(this.#markerVersion, stored) >= 2) return MIN_FORMAT_2_PROTOCOL;
-    const isExtended = this.#context.consensus.configuration.extension !== undefined;
-    return isExtended ? MIN_EXTENSION_PROTOCOL : OLDEST_GROUP_PROTOCOL;
+    return OLDEST_GROUP_PROTOCOL;
   }
 
   /**
@@ -190,12 +131,11 @@ export class Presences {
    * case.
    */
   closeIfTooOld(bond: Bond): boolean {
-    return closeIfOlderThan(bond, this.minPeerProtocol);
-  }
-
-  /** Disconnects the peers that cannot decode a configuration's extension. */
-  closeOlderBonds(): void {
-    for (const [, bond] of this.#bonds.entries()) closeIfOlderThan(bond, MIN_EXTENSION_PROTOCOL);
+    const { minPeerProtocol } = this;
+    if (bond.protocol >= minPeerProtocol) return false;
+    const text = `this group needs peer protocol ${minPeerProtocol}, which ${bond.peer.id} lacks: upgrade that node`;
+    bond.close('VERSION_MISMATCH', text);
+    return true;
   }
 
   close(): void {
@@ -210,27 +150,10 @@ export class Presences {
   }
 
   #broadcast(): void {
-    for (const [key, bond] of this.#bonds.entries()) this.#send(key, bond);
+    for (const [key] of this.#bonds.entries()) this.#send(key);
   }
 
-  #send(key: MemberKey, bond: Bond): void {
-    if (bond.protocol < MIN_EXTENSION_PROTOCOL) return;
+  #send(key: MemberKey): void {
     if (!this.#context.send(key, { type: 'presence', ...this.#ownPresence })) this.#retry.schedule();
   }
-}
-
-function closeIfOlderThan(bond: Bond, minProtocol: number): boolean {
-  if (bond.protocol >= /* mark: accepted-protocol */ minProtocol) return false;
-  bond.close('VERSION_MISMATCH', describeMismatch(bond.peer.id, minProtocol));
-  return true;
-}
-
-function describeMismatch(id: string, minProtocol: number): string {
-  if (minProtocol > MIN_LAYOUT_2_PROTOCOL)
-    return `this group has activated the rules of peer protocol ${minProtocol}, which ${id} lacks: upgrade that node to a release after 0.8.0`;
-  if (minProtocol === MIN_LAYOUT_2_PROTOCOL)
-    return `this group's archive has layout 2, which ${id} cannot write: upgrade that node to a release after 0.6.0`;
-  return minProtocol === MIN_FORMAT_2_PROTOCOL
-    ? `this group's checkpoints have format 2, which ${id} cannot read: upgrade that node to a release after 0.5.0`
-    : `this group uses the option voters or ephemeral, which ${id} does not support: upgrade that node to a release after 0.2.0`;
 }

@@ -9,9 +9,6 @@ import type { PeerWire } from '../peers/peer-wire.ts';
 import type { Generation } from './generation-record.ts';
 import type { RollbackDetector, WatchedGroup } from './rollback-detector.ts';
 
-/** The first group protocol version that has generations for data directories. */
-const MIN_GENERATION_PROTOCOL = 2;
-
 /** The dependencies of {@link GenerationExchange}. */
 export interface GenerationExchangeDeps {
   readonly context: Pick<GroupContext, 'self' | 'consensus' | 'note'>;
@@ -171,7 +168,6 @@ export class GenerationExchange implements WatchedGroup {
   }
 
   #send(bond: Bond, owner: MemberKey | null, { number, nonce }: Generation): boolean {
-    if (bond.protocol < MIN_GENERATION_PROTOCOL) return true;
     return this.#deps.wire.sendControl(bond, { type: 'mark', number, nonce, of: owner });
   }
 

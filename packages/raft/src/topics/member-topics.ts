@@ -6,12 +6,6 @@ import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { ITEM_OVERHEAD_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
 
-/**
- * The first group protocol version that has topics. An older peer would close the connection on receiving an
- * unknown message.
- */
-const MIN_TOPICS_PROTOCOL = 3;
-
 type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
 
 /** A caller that waits until a condition holds for the topic links to all connected members. */
@@ -134,9 +128,7 @@ export class MemberTopics implements GroupTopics {
    */
   bonded(bond: Bond): void {
     if (this.#links === null) return;
-    this.#links.delete(keyOfBond(bond));
-    if (bond.protocol >= /* mark: topics-protocol */ MIN_TOPICS_PROTOCOL)
-      this.#links.set(keyOfBond(bond), new TopicLink(bond, this.#deps));
+    this.#links.set(keyOfBond(bond), new TopicLink(bond, this.#deps));
     this.#memberLinks = null;
     this.wake();
   }

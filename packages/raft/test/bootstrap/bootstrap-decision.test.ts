@@ -14,10 +14,9 @@ function candidate(id: string, peers: string, changes: Partial<BootstrapCandidat
   return { id: toPeerId(id), incarnation: incarnationOf(id), ...common, configuredPeers: named, ...changes };
 }
 
-/** @param founders null for a peer of an older release, which does not report its initial members. */
 function connectedPeer(
   id: string,
-  initialMembers: string | null,
+  initialMembers: string,
   changes: Partial<ConnectedPeer['peer']> = {},
 ): ConnectedPeer {
   const peer = {
@@ -30,7 +29,7 @@ function connectedPeer(
     protocol: { min: 1, max: 2 },
     ...changes,
   };
-  return { peer, initialMembers: initialMembers?.split(' ').filter((each) => each !== '') ?? null };
+  return { peer, initialMembers: initialMembers.split(' ').filter((each) => each !== '') };
 }
 
 const ALL = 'n1 n2 n3';
@@ -84,7 +83,6 @@ describe('the node that bootstraps', () => {
   it.each([
     ['other peers', 'n1 n2'],
     ['no peers, because it is joining', ''],
-    ['nothing, because it runs an older release', null],
   ])('is the only one with the bootstrap option, even if another lists %s', (_, initialMembers) => {
     const me = candidate('n3', ALL, { bootstrap: true });
     expect(
@@ -95,7 +93,6 @@ describe('the node that bootstraps', () => {
   it.each([
     ['n2 n3', {}, 'peers are n1, n2, n3, but those of n2 are n2, n3'],
     ['', {}, 'those of n2 are not set'],
-    [null, {}, 'n2 runs an older release'],
     ['n2 n3', reported, 'those of n2 are n2, n3'],
   ])('is none while a peer lists %j', (initialMembers, changes, why) => {
     const me = candidate('n1', ALL, { bootstrap: changes === reported });

@@ -61,9 +61,10 @@ function createUninitializedNode(
           (peer) =>
             ({
               peer: { id: peer, incarnation: '1'.repeat(32), cluster: null },
-              initialMembers: null,
+              initialMembers: [] as readonly string[],
             }) as ConnectedPeer,
         ),
+      incompatiblePeer: () => null,
       isEnded: () => faults.length > 0,
       onBootstrapped: (one) => written.push(one),
     },

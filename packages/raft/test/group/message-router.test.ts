@@ -86,11 +86,13 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
   const deps = {
     bonds: new Bonds(),
     nodeState: { lastLeaderKey: null },
-    hellos: { sendHello: () => false, isEphemeral: () => false },
-    presences: { closeIfTooOld: () => false, bonded: nothing },
+    health: { isEnded: false },
+    wire: { traffic: new PeerTraffic(), decode: () => ({ type: 'greeting' }) },
+    hellos: { received: () => true, isEphemeral: () => false },
+    presences: { bonded: nothing },
     proposals: { forwarded: { forget: nothing } },
     platform: { logger: { info: nothing } },
-    generations: { sendGenerations: nothing },
+    generations: { checkHello: nothing, sendGenerations: nothing },
     topics: { bonded: nothing },
     memory: { bonded: nothing },
     membership: { bonded: nothing },
@@ -106,7 +108,7 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
     deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
   );
   const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot: '1', address: '' };
-  router.bonded({ peer } as Partial<Bond> as Bond);
+  router.message({ peer } as Partial<Bond> as Bond, 'control', new Uint8Array(0));
   expect(released).toBe(1);
 });
 
@@ -140,7 +142,7 @@ it('late messages on a replaced bond are ignored, as is a second hello', () => {
   }) as [Bond, Bond];
   for (const each of [old, bond]) {
     bonds.add(each);
-    hellos.received(each, {} as never);
+    hellos.received(each, { machine: 'example.com/machine/1' } as never);
   }
   const say = (isEnded: Bond): void => {
     router.objected(isEnded);

@@ -6,7 +6,6 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import { memberId } from '@smalti/core/internal';
 import type { GroupMessage, Memory } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
 import type { MemoryUse } from '../../src/api/memory.ts';
@@ -45,10 +44,10 @@ class Nodes {
   readonly #cut = new Set<string>();
   readonly #memories = new Map<Name, MemberMemory>();
 
-  constructor(protocol = 2) {
+  constructor() {
     for (const name of NAMES) {
       const others = NAMES.filter((other) => other !== name);
-      const bondTo = (to: Name): Bond => ({ peer: member(to), protocol }) as unknown as Bond;
+      const bondTo = (to: Name): Bond => ({ peer: member(to) }) as unknown as Bond;
       const entries = (): [MemberKey, Bond][] =>
         others.filter((to) => !this.#cut.has([name, to].sort().join())).map((to) => [keyOf(to), bondTo(to)]);
       this.#memories.set(
@@ -94,7 +93,7 @@ class Nodes {
 
   join(a: Name, b: Name): void {
     this.#cut.delete([a, b].sort().join());
-    const bond = (to: Name) => ({ peer: member(to), protocol: 2 }) as unknown as Bond;
+    const bond = (to: Name) => ({ peer: member(to) }) as unknown as Bond;
     this.of(a).bonded(bond(b));
     this.of(b).bonded(bond(a));
   }
@@ -184,12 +183,8 @@ it('frees what it can when it is far above the limit', () => {
   expect(nodes.spared).toEqual(['n1']);
 });
 
-it('sends nothing to a peer with an older protocol, and rejects invalid reports', () => {
-  const nodes = new Nodes(1);
-  nodes.of('n1').report({ used: 100, limit: 100 });
-  expect(nodes.sent).toEqual([]);
-  expect(nodes.of('n1').full).toEqual(['n1']);
-  expect(memberId(keyOf('n1'))).toBe('n1');
+it('rejects invalid reports', () => {
+  const nodes = new Nodes();
   for (const use of [
     { used: -1, limit: 1 },
     { used: 0, limit: 0 },
@@ -251,7 +246,7 @@ describe('a voter whose application takes its memory', () => {
 
   it('is judged by its own report, even if a node of release 0.7.0 relays it as full', () => {
     const nodes = withLeak();
-    const bond = { peer: member('n2'), protocol: 2 } as unknown as Bond;
+    const bond = { peer: member('n2') } as unknown as Bond;
     nodes
       .of('n1')
       .receive(bond, { type: 'memory', used: 22 * MIB, limit: 120 * MIB, full: [keyOf('n3')] } as Memory);
@@ -345,7 +340,7 @@ describe('a voter whose application takes its memory', () => {
     const nodes = withLeak();
     nodes.cut('n1', 'n2');
     nodes.stuck.add('n3');
-    nodes.of('n1').bonded({ peer: { ...member('n3'), boot }, protocol: 2 } as unknown as Bond);
+    nodes.of('n1').bonded({ peer: { ...member('n3'), boot } } as unknown as Bond);
     expect(nodes.of('n1').full).toEqual(full);
   });
 

@@ -16,7 +16,6 @@ class Pair {
   readonly timers = new Set<() => void>();
   readonly #inFlight: (() => void)[] = [];
   hasCapacity = true;
-  protocol = 2;
   /** If true, a third node has the peer's name and connected after the peer did. */
   hasDuplicateId = false;
   readonly bonds = { n1: this.#bondTo('n2'), n2: this.#bondTo('n1') };
@@ -28,12 +27,8 @@ class Pair {
   }
 
   #bondTo(name: string): Bond {
-    const protocol = (): number => this.protocol;
     return {
       peer: { id: toPeerId(name) },
-      get protocol() {
-        return protocol();
-      },
     } as unknown as Bond;
   }
 
@@ -99,9 +94,6 @@ it.each([false, true])(
 it('resolves with null if no member can answer', async () => {
   expect(await pair.n1.ask(toPeerId('n3'), bytes('?'), 100)).toBeNull();
   pair.hasCapacity = false;
-  expect(await ask()).toBeNull();
-  pair.hasCapacity = true;
-  pair.protocol = 1;
   expect(await ask()).toBeNull();
   expect(pair.timers.size).toBe(0);
 });

@@ -20,7 +20,6 @@ import { type JoinExtras, SimCluster } from '../sim-cluster.ts';
 import type { SentMessage } from '../wire-tap.ts';
 import { applyToModel, carts, cartsService, KEYS, REJECTED } from './carts.ts';
 
-const PREVIOUS_PROTOCOL = 5;
 const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 const nameOf = ({ index, term }: Cursor): string => `${term}:${index}`;
 
@@ -55,7 +54,6 @@ export class UpgradingCluster extends SimCluster<MachineCommand, MachineQuery, u
       checkpoints: { everyEntries: checkpointEntries, keepBytes: 0 },
       machine: () => this.#createMachine(this.#bootingId),
     });
-    this.tap.oldProtocol = PREVIOUS_PROTOCOL;
     this.tap.listen((sent) => this.#recordEntries(sent));
   }
 

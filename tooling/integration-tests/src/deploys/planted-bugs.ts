@@ -8,21 +8,6 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 
 /** Bugs in leaving a group, readiness and discovery, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(
-    scenario('voters is stored only when no member is older, and then keeps older nodes out'),
-    /stored beside an older member/,
-    {
-      'extension-before-the-gate': {
-        what: 'The leader stores the target although a member cannot decode it',
-        marks: { 'older-members': '0' },
-      },
-      'older-node-gets-the-extension': {
-        what: 'An older node may connect after the target is stored',
-        marks: { 'accepted-protocol': '1', 'offered-protocol': '1' },
-        symptom: /an older node got the log/,
-      },
-    },
-  ),
   ...bugsFor(scenario("a leader's own option does not override the stored target"), /the target was lost/, {
     'change-drops-the-extension': {
       what: 'A membership change forgets the target',

@@ -240,40 +240,12 @@ const ROLLOUT_SCENARIOS = {
 } satisfies Record<string, Scenario>;
 
 const UPGRADE_SCENARIOS = {
-  'voters is stored only when no member is older, and then keeps older nodes out': async (fleet) => {
-    fleet.tap.oldProtocolNodes.add('n3');
-    for (const id of ['n1', 'n2']) await fleet.boot(id, { voters: 3, bootstrap: id === 'n1' });
-    await fleet.boot('n3', { preference: 'reluctant' });
-    const leader = await fleet.untilLeader();
-    await fleet.sleep(3_000);
-    check(fleet.leaderStatus.targetVoters === null, 'the target was stored beside an older member');
-    check(fleet.leaderStatus.settingsBlockedBy?.join() === 'n3', 'the status does not name the older member');
-    const refusal = await captureError(leader.group.members.setVoters(5));
-    check(refusal?.details.reason === 'older-member', `setVoters ended with ${refusal}`);
-    fleet.tap.oldProtocolNodes.clear();
-    await fleet.restart('n3');
-    await fleet.until('the target is stored', () => fleet.leaderStatus.targetVoters === 3);
-    fleet.tap.oldProtocolNodes.add('n3');
-    fleet.wipe('n3');
-    const { group } = await fleet.boot('n3');
-    await fleet.sleep(5_000);
-    const { log, refusals } = group.status();
-    check(
-      log.last === 0 && refusals.some(({ code }) => code === 'VERSION_MISMATCH'),
-      'an older node got the log',
-    );
-  },
-
-  'under an older leader, leave() waits and says why unless it is forced': async (fleet) => {
-    fleet.tap.oldProtocolNodes.add('n1');
+  'the target number of voters is stored although a member has never reached the leader': async (fleet) => {
     await fleet.withPeers();
-    await fleet.member('n1').group.members.transfer('n1');
-    await fleet.sleep(1_000);
-    const { members } = fleet.member('n2').group;
-    const error = await captureError(members.leave({ timeoutMs: 2_000 }));
-    check(/runs release 0\.2\.0 or older/.test(error?.message ?? ''), `leave() ended with ${error}`);
-    await members.leave({ force: true });
-    check(fleet.voters.join() === 'n1,n3', 'the forced leave removed nothing');
+    fleet.kill('n3');
+    for (const id of ['n1', 'n2']) await fleet.restart(id);
+    await (await fleet.untilLeader()).group.members.setVoters(5);
+    check(fleet.leaderStatus.targetVoters === 5, 'the target was not stored');
   },
 
   "a leader's own option does not override the stored target": async (fleet) => {

@@ -93,21 +93,6 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...bugsFor(
-    scenario('topics are refused during an upgrade, and an older protocol is sent nothing'),
-    /protocol 2/,
-    {
-      'sent-to-protocol-2': {
-        what: 'A peer of protocol 2 is sent messages that it cannot decode',
-        marks: { 'topics-protocol': '2' },
-      },
-      'accepted-during-an-upgrade': {
-        what: 'Messages are accepted while older members run',
-        marks: { 'topics-machine-version': '3' },
-        symptom: /accepted during an upgrade/,
-      },
-    },
-  ),
   ...bugsFor(scenario('a subscription that a member does not acknowledge fails'), /ended with success/, {
     'success-at-the-timeout': {
       what: 'A subscription succeeds at its timeout',

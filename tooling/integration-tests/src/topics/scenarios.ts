@@ -217,35 +217,6 @@ async function checkFlood(cluster: Cluster): Promise<void> {
   }
 }
 
-async function checkUpgrade(cluster: Cluster): Promise<void> {
-  cluster.upgraded.clear();
-  cluster.tap.oldProtocolNodes.add('n3');
-  cluster.tap.listen(({ from, to, body }) => {
-    if ([from, to].includes('n3') && body.type.startsWith('topic-'))
-      cluster.problems.push(`${from} sent ${body.type} to protocol 2`);
-  });
-  await cluster.ready();
-  const outcome = (): Promise<string> =>
-    publish(cluster, 'n1', 'news', '').then(String, ({ message }: SmaltiError) => message);
-  for (const id of cluster.ids) {
-    check(
-      (await outcome()).includes('upgrade all members first'),
-      'a message was accepted during an upgrade',
-    );
-    await cluster.upgrade(id);
-    await cluster.untilLeader();
-  }
-  await cluster.until('version 4', () => cluster.member('n1').group.status().machineVersion.inForce >= 4);
-  // Two followers may still be reconnecting, and only connected nodes exchange messages.
-  await cluster.until('all bonds', () =>
-    cluster.ids.every((id) => cluster.member(id).group.status().bonds.length === 2),
-  );
-  const received = await listen(cluster, 'n2', 'news');
-  await publish(cluster, 'n1', 'news', 'upgraded');
-  await cluster.sleep(200);
-  checkEqual(received, ['upgraded'], 'a subscription missed messages');
-}
-
 async function checkStalledMember(cluster: Cluster): Promise<void> {
   await cluster.ready();
   cluster.tap.arrive = (deliver, lane) => (lane === 'bulk' ? undefined : deliver());
@@ -450,7 +421,6 @@ export const SCENARIOS = {
   'a new bond carries messages at once, and an old one carries none': checkReconnects,
   'messages arrive at most once and in order while links and nodes fail': checkUnderFaults,
   'a flood delays no write, and is dropped with a lagged event': checkFlood,
-  'topics are refused during an upgrade, and an older protocol is sent nothing': checkUpgrade,
   'a subscription that a member does not acknowledge fails': checkStalledMember,
   'keyspace notifications are delivered once, and never on replay': checkNotifications,
   'the messages of scripts are delivered once, after their commit, across a failover and restarts':

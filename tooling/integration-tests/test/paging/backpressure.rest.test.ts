@@ -86,16 +86,3 @@ it.each([
   await cluster.sim.runFor(5_000);
   expect(cluster.store('n1').manifests()).toHaveLength(expected);
 });
-
-it('writes to a hot key get no early checkpoint until the last older peer is upgraded', async () => {
-  const checkpoints = (id: string) => (id === 'n1' ? { paging: {} } : {});
-  const cluster = new BlobsCluster({ size: 2, checkpoints, tap: {} });
-  cluster.tap.oldProtocolNodes.add('n2');
-  await cluster.ready();
-  for (let i = 0; i < 36; i++) await cluster.write(256 * KIB, { key: 'hot' });
-  await cluster.sim.runFor(5_000);
-  expect(cluster.store('n1').manifests()).toEqual([]);
-  cluster.tap.oldProtocolNodes.clear();
-  await cluster.restart('n2');
-  await cluster.until('a checkpoint is stored', () => cluster.store('n1').manifests().length > 0, 5_000);
-});

@@ -1,9 +1,8 @@
 import { type Manifest, SmaltiError, type StoreCallback } from '@smalti/core';
 import { type CheckpointFormat, decodeRoot, nameOfChunk } from '@smalti/core/checkpoint';
-import { logReplay } from '@smalti/log-replay';
 import { simHasher } from '@smalti/simulator';
 import { describe, expect, it, vi } from 'vitest';
-import { Cluster, counters, type Options, slowDown } from './counters-cluster.ts';
+import { Cluster, type Options, slowDown } from './counters-cluster.ts';
 
 const PAGED = { paging: { cacheBytes: 0, overlayBytes: 4096 } };
 const ROWS = 400;
@@ -215,34 +214,6 @@ describe('the conversion to checkpoint format 2', () => {
     expect(cluster.format()).toEqual(partial);
     await cluster.boot('n3');
     await cluster.expectConverted(2 * ROWS);
-  });
-});
-
-describe('a node of an older release', () => {
-  it('keeps its connection in another group of the same nodes', async () => {
-    const cluster = await new SwitchingCluster(1, () => PAGED, counters, { tap: {} }).ready();
-    cluster.tap.oldProtocolNodes.add('n2');
-    await cluster.boot('n2', { peers: { n1: 'n1' } });
-    const joinOther = (id: string) =>
-      cluster.member(id).node.join({
-        keys: [new TextEncoder().encode('the key of another group')],
-        machine: counters(),
-        sync: [logReplay()],
-        peers: { n1: 'n1', n2: 'n2' },
-        bootstrap: true,
-      });
-    const [, other] = await cluster.sim.complete(Promise.all([joinOther('n1'), joinOther('n2')]));
-    await cluster.sim.complete(other.when.online());
-    const events: string[] = [];
-    void (async () => {
-      for await (const { type } of other.events()) events.push(type);
-    })();
-    await cluster.add(0, 1);
-    await cluster.checkpoint();
-    await cluster.sim.runFor(10_000);
-    expect(cluster.member('n2').group.status().bonds).toEqual([]);
-    await cluster.sim.complete(other.execute(counters.command('add', [0, 1])));
-    expect(events).not.toContain('unbonded');
   });
 });
 

@@ -154,6 +154,27 @@ describe('bootstrapping a group', () => {
     expect(clusterIds(cluster)).toEqual(born);
   });
 
+  it('does not happen again while the other members speak too old a protocol', async () => {
+    const cluster = counterCluster({ storage: 'wal', tap: {} });
+    await cluster.ready();
+    const born = clusterIds(cluster);
+    for (const id of cluster.ids) cluster.crash(id);
+    cluster.wipe('n1');
+    cluster.tap.oldProtocol = 4;
+    cluster.tap.oldProtocolNodes.add('n2');
+    await cluster.boot('n2');
+    const { group } = await cluster.boot('n1', { bootstrap: true, peers: { n1: 'n1' } });
+    await cluster.sim.runFor(30_000);
+    expect(group.status()).toMatchObject({
+      cluster: null,
+      founding: { why: expect.stringContaining('n2 may belong to an existing cluster'), missing: ['n2'] },
+    });
+    cluster.tap.oldProtocolNodes.clear();
+    await cluster.restart('n2');
+    await cluster.sim.runFor(10_000);
+    expect([group.status().cluster]).toEqual(born);
+  });
+
   it('does not happen again when all initial members return without their disks, and another node has the cluster', async () => {
     const cluster = await joinedCluster(['n2', 'n3', 'n4', 'n5'], ['n1', 'n2', 'n3']);
     const born = clusterIds(cluster);

@@ -69,33 +69,6 @@ it('writes that wait for a late member time out together', () =>
     expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
   }));
 
-it.each(['runs', 'has stopped', 'stopped before this node started'])(
-  'calls ask for an upgrade if a member of release 0.1.0 %s',
-  (state) => {
-    const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 1 });
-    const cluster: Cluster = new WholeCluster({ seed: 3, machine });
-    cluster.upgraded.add('n1').add('n2');
-    cluster.tap.oldProtocolNodes.add('n3');
-    cluster.tap.oldProtocol = 1;
-    return cluster.run(async () => {
-      await cluster.ready();
-      if (state !== 'runs') cluster.kill('n3');
-      if (state === 'stopped before this node started') {
-        cluster.kill('n1');
-        await cluster.restart('n1');
-      }
-      await cluster.sleep(10_000);
-      const member = cluster.member('n1').api as Smalti;
-      const refusal = { code: 'REJECTED', message: expect.stringContaining('upgrade all members') };
-      for (const smalti of [member, (await cluster.connect('n1')) as Smalti])
-        for (const call of Object.values(CALLS)) await expect(call(smalti)).rejects.toMatchObject(refusal);
-      const calledAt = cluster.sim.now;
-      await expect(member.batch('import').open()).rejects.toMatchObject(refusal);
-      expect(cluster.sim.now - calledAt).toBeLessThan(1_000);
-    });
-  },
-);
-
 describe("a new group of a program's own machine", () => {
   const rows = defineMachine({
     name: 'example.com/rows',

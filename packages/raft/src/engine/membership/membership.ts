@@ -91,8 +91,8 @@ export type ChangeRefusalReason =
    */
   | 'no-replacement'
   /**
-   * A member runs release 0.2.0 or older, or has not been connected to this leader. Upgrade it, start it or
-   * remove it.
+   * The leader runs release 0.8.0, and a member has never been connected to it. Start that member, or remove
+   * it.
    */
   | 'older-member'
   /** The resulting configuration is invalid. The message gives the reason. */

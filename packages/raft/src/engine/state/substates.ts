@@ -71,9 +71,7 @@ export interface ClockBounds {
  * updates.
  */
 export interface Clocks {
-  /**
-   * The peers' clocks since this node's last election. Null for a peer that sends none, as older releases do.
-   */
+  /** The peers' clocks since this node's last election. Null for a peer that has sent none. */
   readonly peers: Map<MemberKey, number | null>;
   /** The bounds of the peers' clocks, from which the leader derives calendar time. */
   readonly bounds: Map<MemberKey, ClockBounds>;

@@ -45,8 +45,8 @@ export function showTaskWarnings({
   setText(byId('unhandled-tasks'), warnings.join('\n'));
   byId('task-hold').hidden = hold === null;
   if (hold !== null) {
-    const state = `Tasks have been held since ${dateTime(hold.since)}. None starts until you release them`;
-    setText(byId('task-hold'), `${[state, ...hold.warnings].join('. Warning: ')}.`);
+    const state = `Tasks have been held since ${dateTime(hold.since)}. None starts until you release them.`;
+    setText(byId('task-hold'), state);
   }
   const actions = [hold === null ? HOLD_ACTION : RELEASE_ACTION];
   for (const id of ['service-actions', 'tasks-actions']) showActions(byId(id), actions);

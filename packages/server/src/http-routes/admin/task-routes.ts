@@ -1,7 +1,7 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
 import type { TaskFilter } from '@smalti/core/internal';
 import { isRepetitionKey } from '@smalti/machine/internal';
-import { printableKey, readTaskHold } from '@smalti/node/internal';
+import { printableKey } from '@smalti/node/internal';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
 import {
   openTasks,
@@ -33,7 +33,7 @@ export const TASK_ROUTES: readonly AdminRoute[] = [
     'Runs the failed tasks again that match `?name=NAME`, `&state=failed` and `&prefix=TEXT`, of which at least one is required. `changed` counts the tasks, and `done` is false if the request timed out before it had handled all.',
   ),
   bulkRoute('cancel', 'Deletes pending or failed tasks, which are selected and counted in the same way.'),
-  holdRoute('hold', 'Keeps all tasks from starting. `warnings` names the members that may ignore the hold.'),
+  holdRoute('hold', 'Keeps all tasks from starting.'),
   holdRoute('release', 'Ends the hold, so that overdue tasks start.'),
 ];
 
@@ -145,7 +145,7 @@ function holdRoute(verb: 'hold' | 'release', answer: string): AdminRoute {
         detail: () => `${verb} tasks`,
         async run() {
           await tasks[verb]().catch(throwRefusal);
-          return { changed: 1, done: true, warnings: readTaskHold(service)?.warnings ?? [] };
+          return { changed: 1, done: true, warnings: [] };
         },
       });
     },

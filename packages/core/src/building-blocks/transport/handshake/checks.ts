@@ -93,7 +93,7 @@ export function commonProtocol(local: PeerIdentity, peer: PeerIdentity): number 
   throw new BondRefused(
     'VERSION_MISMATCH',
     `${showPeer(peer)} supports group protocol ${showRange(peer)}, but ${showPeer(local)} supports ` +
-      `${showRange(local)}: upgrade the older one, through a release that supports both`,
+      `${showRange(local)}: upgrade the older one`,
   );
 }
 
