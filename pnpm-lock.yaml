@@ -532,6 +532,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
     devDependencies:
       '@smalti/config':
         specifier: workspace:^
@@ -539,6 +542,9 @@ importers:
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../platform-node
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -569,6 +575,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -627,6 +636,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -670,6 +682,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -707,6 +722,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/platform-node':
         specifier: workspace:*
         version: link:../platform-node
@@ -740,6 +758,28 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(jsdom@31.3.0(@noble/hashes@2.4.0))(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
 
   packages/core:
+    devDependencies:
+      '@smalti/config':
+        specifier: workspace:^
+        version: link:../../tooling/config
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(jsdom@31.3.0(@noble/hashes@2.4.0))(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+
+  packages/core-internal:
+    dependencies:
+      '@smalti/core':
+        specifier: workspace:*
+        version: link:../core
     devDependencies:
       '@smalti/config':
         specifier: workspace:^
@@ -798,6 +838,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^
@@ -805,6 +848,9 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -826,7 +872,13 @@ importers:
       '@smalti/sync-kit':
         specifier: workspace:*
         version: link:../sync-kit
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
     devDependencies:
+      '@smalti/codegen':
+        specifier: workspace:^
+        version: link:../../tooling/codegen
       '@smalti/compliance':
         specifier: workspace:^
         version: link:../compliance
@@ -866,6 +918,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -876,6 +931,9 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -909,6 +967,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -1000,6 +1061,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/wire':
         specifier: workspace:*
         version: link:../wire
@@ -1046,6 +1110,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -1159,6 +1226,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
       '@smalti/keyspace':
         specifier: workspace:*
         version: link:../keyspace
@@ -1277,6 +1347,9 @@ importers:
 
   packages/snapshot-sync:
     dependencies:
+      '@smalti/log-replay':
+        specifier: workspace:*
+        version: link:../log-replay
       '@smalti/sync-kit':
         specifier: workspace:*
         version: link:../sync-kit
@@ -1296,6 +1369,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -1332,6 +1408,9 @@ importers:
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../platform-node
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -1452,20 +1531,16 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(jsdom@31.3.0(@noble/hashes@2.4.0))(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
 
   packages/sync-kit:
-    dependencies:
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
     devDependencies:
-      '@smalti/codegen':
-        specifier: workspace:^
-        version: link:../../tooling/codegen
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -1570,6 +1645,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/core-internal':
+        specifier: workspace:^
+        version: link:../../packages/core-internal
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
@@ -1844,6 +1922,9 @@ importers:
       '@smalti/integration-tests':
         specifier: workspace:^
         version: link:../integration-tests
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../../packages/simulator
@@ -1871,6 +1952,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/core-internal':
+        specifier: workspace:^
+        version: link:../../packages/core-internal
       '@smalti/repo-checks':
         specifier: workspace:^
         version: link:../repo-checks
@@ -1936,6 +2020,9 @@ importers:
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../../packages/platform-node
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../../packages/storage-memory
@@ -1973,6 +2060,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/core-internal':
+        specifier: workspace:^
+        version: link:../../packages/core-internal
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../../packages/keyspace
@@ -2332,6 +2422,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/core-internal':
+        specifier: workspace:^
+        version: link:../../packages/core-internal
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../../packages/keyspace

@@ -1,5 +1,5 @@
 import { type Clock, type Entry, textCodec, toHex } from '@smalti/core';
-import type { Ancestry, AncestryPort, Epoch } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort, Epoch } from '@smalti/core-internal';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { expect } from 'vitest';
 import { ArchiveClient, ArchivedHistory, type ClusterOrigin, type RestorePoint } from '../src/index.ts';

@@ -9,9 +9,10 @@ import {
   toTerm,
   writeSafeInteger,
 } from '@smalti/core';
-import { encodeMarker, encodeOutcome } from '@smalti/core/checkpoint';
 import { Framer } from '@smalti/core/internal';
+import { encodeOutcome } from '@smalti/core-internal';
 import { nodeCompressor } from '@smalti/platform-node';
+import { encodeMarker } from '@smalti/raft/internal';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
 import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } from '../src/index.ts';

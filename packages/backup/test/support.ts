@@ -8,13 +8,9 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import {
-  CheckpointCutter,
-  type CheckpointFormat,
-  type CheckpointHeader,
-  itemSource,
-} from '@smalti/core/checkpoint';
+import type { CheckpointFormat, CheckpointHeader } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
 import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';

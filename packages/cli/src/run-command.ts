@@ -1,4 +1,4 @@
-import { checkOptions } from '@smalti/core/internal';
+import { checkOptions } from '@smalti/core-internal';
 import type { NodeDeps } from '@smalti/node';
 import { NODE_DEPS_FIELDS, PROGRAM_PLUGINS } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';

@@ -1,6 +1,7 @@
 import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/backend';
-import { type OptionNames, SmaltiError } from '@smalti/core';
-import { ANY_SERVICE, synchronous, wrongResult } from '@smalti/core/internal';
+import { SmaltiError } from '@smalti/core';
+import { synchronous, wrongResult } from '@smalti/core/internal';
+import { ANY_SERVICE, type OptionNames } from '@smalti/core-internal';
 import type { MachineDefinition } from '@smalti/machine';
 import type { ServiceDefinition } from '@smalti/machine/internal';
 import { Connection } from './connection.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from '@smalti/core';
-import { captureContext } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core-internal';
 
 /**
  * Calls a program's listeners. Each runs in its own microtask, so that it can call the client, and its

@@ -1,6 +1,6 @@
 import { endWith } from '@smalti/collections/backend';
 import { compareBytes, onAbort } from '@smalti/core';
-import { ClosableIterator } from '@smalti/core/internal';
+import { ClosableIterator } from '@smalti/core-internal';
 import { valueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import type { Subscription } from './subscriptions.ts';

@@ -1,6 +1,6 @@
 import { type CallOptions, type ReadOptions, readOptions } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core/internal';
+import { ANY_SERVICE } from '@smalti/core-internal';
 import type { CallFunction, CallsOf, InputOf, MachineQuery, ResultOf } from '@smalti/machine';
 import {
   encodeCall,

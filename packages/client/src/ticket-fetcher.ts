@@ -1,5 +1,5 @@
 import type { Timer } from '@smalti/core';
-import { captureContext } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core-internal';
 import type { ClientPlatform } from './platform.ts';
 import { MAX_HELLO_BYTES } from './protocol/limits.ts';
 

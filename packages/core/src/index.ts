@@ -1,6 +1,5 @@
 export { onAbort } from './building-blocks/abort.ts';
 export { backoffMs, withJitter } from './building-blocks/delays.ts';
-export type { OptionNames } from './building-blocks/known-options.ts';
 export { noopMachine } from './building-blocks/noop-machine.ts';
 export {
   type Bond,
@@ -102,11 +101,9 @@ export {
   RejectCommand,
   SmaltiError,
 } from './errors/smalti-error.ts';
-export type { SessionPlace } from './formats/command-envelope.ts';
 export type { Configuration, ConfigurationExtension, Member, Preference } from './formats/configuration.ts';
 export { type Entry, EntryKind } from './formats/entry.ts';
 export { joinFrames, payloadOf, readFrames } from './formats/frame.ts';
-export type { AnyCheckedMachine } from './host/checked-plugins/checked-machine.ts';
 export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
 export type { CompressionCodec, Compressor, CompressorCallback } from './ports/compressor.ts';
 export {

@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { noopMachine, type PluginDescriptor, PluginMismatch } from '../src/index.ts';
-import {
-  checkDescriptor,
-  checkMachineDescriptor,
-  SERVICE,
-  SERVICE_CONTRACT_VERSION,
-} from '../src/internal.ts';
+import { checkDescriptor } from '../src/internal.ts';
 
 const plugin: PluginDescriptor = {
   name: 'smalti-storage-tape',
@@ -42,27 +37,5 @@ describe('plugin descriptors', () => {
     expect(message).toContain('@smalti/core supports log-store 1');
     expect(message).toContain(advice);
     if (descriptor !== undefined) expect(message).toContain('smalti-storage-tape 2.3.4');
-  });
-});
-
-describe('the descriptor of a service', () => {
-  const service = (contractVersion: number) => ({
-    ...noopMachine().descriptor,
-    contractVersion,
-    [SERVICE]: true,
-  });
-  const check = (contractVersion: number) => () =>
-    checkMachineDescriptor(service(contractVersion), SERVICE_CONTRACT_VERSION);
-
-  it('is accepted from the same release', () => expect(check(SERVICE_CONTRACT_VERSION)).not.toThrow());
-
-  it('is refused from another release, naming the package to upgrade', () => {
-    expect(check(SERVICE_CONTRACT_VERSION - 1)).toThrow(/upgrade .*@smalti\/machine/);
-    expect(check(SERVICE_CONTRACT_VERSION + 1)).toThrow(/upgrade .*@smalti\/raft/);
-  });
-
-  it('must be of release 0.6.0 for the packages of that release, which name no version', () => {
-    expect(() => checkMachineDescriptor(service(2))).not.toThrow();
-    expect(() => checkMachineDescriptor(service(SERVICE_CONTRACT_VERSION))).toThrow(/another release/);
   });
 });

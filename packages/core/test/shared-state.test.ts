@@ -2,8 +2,6 @@ import { expect, it } from 'vitest';
 import { NODE_CHECKPOINT_FORMAT } from '../src/building-blocks/checkpoint/format.ts';
 import { BufferPool, lendTo } from '../src/codec/buffer-pool.ts';
 import { needsCopies } from '../src/codec/codec.ts';
-import { GuardedQuery } from '../src/host/checked-plugins/machine-hooks.ts';
-import { wasTerminated } from '../src/host/handlers/terminations.ts';
 
 const loadCopy = <Module>(path: string): Promise<Module> => import(`${path}?copy`);
 
@@ -12,22 +10,6 @@ it('withoutCopies of another copy of the package saves the copies', async () => 
   expect(other.needsCopies).not.toBe(needsCopies);
   expect(needsCopies(other.withoutCopies({ ...other.bytesCodec }))).toBe(false);
   expect(needsCopies(other.bytesCodec)).toBe(true);
-});
-
-it('a node knows of a handler that was terminated in another copy', async () => {
-  const other = await loadCopy<typeof import('../src/host/handlers/terminations.ts')>(
-    '../src/host/handlers/terminations.ts',
-  );
-  const watchdog = () => true;
-  other.recordTermination(watchdog, 'the action mail');
-  expect(wasTerminated(watchdog, 'the action mail')).toBe(true);
-});
-
-it('a guarded query of another copy is not mistaken for a query of the machine', async () => {
-  const other = await loadCopy<typeof import('../src/host/checked-plugins/machine-hooks.ts')>(
-    '../src/host/checked-plugins/machine-hooks.ts',
-  );
-  expect(new other.GuardedQuery(() => null) instanceof GuardedQuery).toBe(true);
 });
 
 it("a group recognizes another copy's default checkpoint format, and so does not convert its checkpoints", async () => {

@@ -1,5 +1,7 @@
 import { type AnyStateMachine, type Index, type StateSync, withoutCopies } from '@smalti/core';
-import { EntryServer, EntrySession, entryCodec } from '@smalti/sync-kit';
+import { entryCodec } from './entry-messages.ts';
+import { EntryServer } from './entry-server.ts';
+import { EntrySession } from './entry-session.ts';
 import type { LogReplayMessage } from './messages.ts';
 import { type LogReplayOptions, resolveSettings } from './options.ts';
 

@@ -1,6 +1,5 @@
-import type { EntryAsk, EntryFetch, EntryMessage, EntryRange, EntryRefusal } from '@smalti/sync-kit';
+import type { EntryAsk, EntryFetch, EntryMessage, EntryRange, EntryRefusal } from './entry-messages.ts';
 
-export type { EntryRun } from '@smalti/sync-kit';
 export type Ask = EntryAsk;
 export type Available = EntryRange;
 export type Fetch = EntryFetch;

@@ -1,4 +1,5 @@
-import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
+import { checkIntegerOptions, type OptionBounds } from '@smalti/sync-kit';
+import type { EntrySettings } from './entry-settings.ts';
 
 /**
  * Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may

@@ -1,4 +1,4 @@
-import { givenInputOf, type InputCheck, inputCheckOf } from '@smalti/core/internal';
+import { givenInputOf, type InputCheck, inputCheckOf } from '@smalti/core-internal';
 import { expect, it } from 'vitest';
 import { defineMachine, inputCodec } from '../src/index.ts';
 

@@ -1,6 +1,6 @@
 import { anyInput } from '@smalti/config/any-input';
 import { type ApplyContext, RejectCommand, SmaltiError, silentLogger } from '@smalti/core';
-import { type CallOrigin, diagnosticsOf, givenInputOf } from '@smalti/core/internal';
+import { type CallOrigin, diagnosticsOf, givenInputOf } from '@smalti/core-internal';
 import { describe, expect, it, vi } from 'vitest';
 import {
   defineMachine,

@@ -1,6 +1,6 @@
 import { type ChunkName, cursor } from '@smalti/core';
-import { CheckpointCutter, type CheckpointHeader, type ItemSource } from '@smalti/core/checkpoint';
-import { CheckpointViews } from '@smalti/core/internal';
+import type { CheckpointHeader } from '@smalti/core/checkpoint';
+import { CheckpointCutter, CheckpointViews, type ItemSource } from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
 
 export const HEADER = {

@@ -1,5 +1,5 @@
 import { RejectCommand } from '@smalti/core';
-import { diagnosticsOf } from '@smalti/core/internal';
+import { diagnosticsOf } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, defineService, mapOf } from '../src/index.ts';
 import { ServiceReplica } from './service-replica.ts';

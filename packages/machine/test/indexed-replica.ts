@@ -1,5 +1,5 @@
 import { type Cursor, RejectCommand, SmaltiError } from '@smalti/core';
-import type { ServiceHost } from '@smalti/core/internal';
+import type { ServiceHost } from '@smalti/core-internal';
 import { encodeWrites } from '../src/formats/service-codecs.ts';
 import {
   defineService,

@@ -1,5 +1,5 @@
 import { seeds } from '@smalti/config/thorough';
-import type { ReadSetShare } from '@smalti/core/internal';
+import type { ReadSetShare } from '@smalti/core-internal';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { ServiceCall } from '../src/formats/service-codecs.ts';

@@ -1,7 +1,7 @@
 import { often } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, type Snapshot, type SnapshotItem, textCodec } from '@smalti/core';
-import { itemSource } from '@smalti/core/checkpoint';
 import { OrderedTree } from '@smalti/keyspace/tree';
+import { itemSource } from '@smalti/raft/internal';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, mapOf, PagedStore } from '../src/index.ts';

@@ -1,5 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
-import type { PinnedState } from '@smalti/core/internal';
+import type { PinnedState } from '@smalti/core-internal';
 import { describe, expect, it, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
 import { ServiceReplica } from './service-replica.ts';

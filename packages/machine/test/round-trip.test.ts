@@ -1,7 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, type Snapshot } from '@smalti/core';
-import { type CheckpointBase, CheckpointCutter } from '@smalti/core/checkpoint';
-import { isLossless } from '@smalti/core/internal';
+import { type CheckpointBase, CheckpointCutter, isLossless } from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -8,13 +8,8 @@ import {
   type Snapshot,
   silentLogger,
 } from '@smalti/core';
-import {
-  NEWEST_ACTIVATION,
-  type RoundCall,
-  type ServiceHooks,
-  type ServiceHost,
-  serviceOf,
-} from '@smalti/core/internal';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { type RoundCall, type ServiceHooks, type ServiceHost, serviceOf } from '@smalti/core-internal';
 import type { DefinedMachine, MachineCommand } from '../src/index.ts';
 import { Disk } from './disk.ts';
 

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import type { ServiceHost, TaskFilter } from '@smalti/core/internal';
+import type { ServiceHost, TaskFilter } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import { CallFlag } from '../src/formats/raw-call.ts';
 import { decodeCommand, type LoggedWrites, NO_INPUT, serviceCall } from '../src/formats/service-codecs.ts';

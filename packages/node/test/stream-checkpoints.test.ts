@@ -1,7 +1,7 @@
 import { cursor, toClusterId, toGroupId } from '@smalti/core';
-import { CheckpointCutter } from '@smalti/core/checkpoint';
 import { type KvCommand, KvMachine, streamId } from '@smalti/keyspace';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter } from '@smalti/raft/internal';
 import { expect, it } from 'vitest';
 
 /** Returns the names of the chunks of a checkpoint of the machine. */

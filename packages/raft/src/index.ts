@@ -1,3 +1,4 @@
+export { type ClientSessionId, type CommandId, toClientSessionId } from '@smalti/core-internal';
 export type { AdminOperation, AdminOperationOptions } from './api/admin-operations.ts';
 export type { CheckpointOptions, CheckpointOwner, PagingOptions } from './api/checkpoint-options.ts';
 export type {

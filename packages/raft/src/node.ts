@@ -10,17 +10,8 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
-import {
-  abortedError,
-  CheckedMachine,
-  checkedLogStore,
-  checkedSnapshotStore,
-  checkedTransport,
-  checkMachineDescriptor,
-  diagnosticsOf,
-  SERVICE_CONTRACT_VERSION,
-  warnOfSlowClose,
-} from '@smalti/core/internal';
+import { abortedError } from '@smalti/core/internal';
+import { checkMachineDescriptor, diagnosticsOf, SERVICE_CONTRACT_VERSION } from '@smalti/core-internal';
 import {
   type CheckpointOptions,
   type CheckpointOwner,
@@ -55,6 +46,11 @@ import {
   checkStrategiesWithoutCheckpoints,
   requireCheckpointStrategy,
 } from './catch-up/strategy-codecs.ts';
+import { checkedLogStore } from './checked/checked-log-store.ts';
+import { CheckedMachine } from './checked/checked-machine.ts';
+import { checkedSnapshotStore } from './checked/checked-snapshot-store.ts';
+import { checkedTransport } from './checked/checked-transport.ts';
+import { warnOfSlowClose } from './checked/slow-calls.ts';
 import { type Restored, restore } from './checkpoints/start/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';

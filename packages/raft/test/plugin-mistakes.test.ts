@@ -8,11 +8,12 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { checkedLogStore, checkedSnapshotStore } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import { StrategyCodecs } from '../src/catch-up/strategy-codecs.ts';
+import { checkedLogStore } from '../src/checked/checked-log-store.ts';
+import { checkedSnapshotStore } from '../src/checked/checked-snapshot-store.ts';
 import { createNode } from '../src/node.ts';
 import { ListMachine } from './machine/support/list-machine.ts';
 

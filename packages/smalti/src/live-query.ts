@@ -1,6 +1,6 @@
 import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/backend';
 import { compareBytes, onAbort, type SmaltiError, type StateMachine } from '@smalti/core';
-import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core/internal';
+import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core-internal';
 import { type MachineCommand, type MachineQuery, valueCodec } from '@smalti/machine';
 import type { Member } from '@smalti/node';
 

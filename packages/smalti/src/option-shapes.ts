@@ -1,5 +1,5 @@
 import { type CallOptions, readOptions } from '@smalti/collections/backend';
-import { checkOptionsObject } from '@smalti/core/internal';
+import { checkOptionsObject } from '@smalti/core-internal';
 
 /**
  * Checks the shapes of the options that a member passes on to its group, which checks their values.

@@ -1,5 +1,6 @@
 import { type CloseOptions, Collections } from '@smalti/collections';
-import type { Logger, OptionNames, SmaltiError } from '@smalti/core';
+import type { Logger, SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import type { KvGroup, Member } from '@smalti/node';
 import { gatewayOf, guardedGroup } from '@smalti/node/internal';
 import { createKeyspaceClient } from './open-collections.ts';

@@ -49,7 +49,6 @@ export type {
   Timer,
   Transport,
 } from '@smalti/core';
-export type { ClientSessionId, CommandId } from '@smalti/core/client-session';
 export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvResult } from '@smalti/keyspace';
 export type { QueueCounters, StringCondition } from '@smalti/keyspace/wire';
 export type { EntryMessage } from '@smalti/log-replay';
@@ -99,7 +98,9 @@ export type {
   CheckpointOwner,
   CheckpointStatus,
   Checkpoints,
+  ClientSessionId,
   ClockStatus,
+  CommandId,
   CommandOptions,
   CommandOutcome,
   Consistency,

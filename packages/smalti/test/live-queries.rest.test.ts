@@ -1,6 +1,6 @@
 import { anyInput } from '@smalti/config/any-input';
 import { cursor, silentLogger, type TicketValidator } from '@smalti/core';
-import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';

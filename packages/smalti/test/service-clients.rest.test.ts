@@ -8,7 +8,7 @@ import {
 import { anyInput } from '@smalti/config/any-input';
 import type { RejectCommand } from '@smalti/core';
 import { bytesCodec, type SmaltiError } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core/internal';
+import { ANY_SERVICE } from '@smalti/core-internal';
 import { defineService, type InputSchema } from '@smalti/machine';
 import { CallFlag, encodeCall, Form, valueCodec } from '@smalti/machine/internal';
 import type { IssuedGrants } from '@smalti/node';

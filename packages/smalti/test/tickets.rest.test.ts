@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
-import type { ClientSessionId } from '@smalti/core/client-session';
+import type { ClientSessionId } from '@smalti/core-internal';
 import { HTTP_ROUTES } from '@smalti/server/reference';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {

@@ -12,7 +12,7 @@ import {
   toIndex,
   toTerm,
 } from '@smalti/core';
-import { type EntryMessage, entryCodec } from '@smalti/sync-kit';
+import { type EntryMessage, entryCodec } from '@smalti/log-replay';
 import protobuf from 'protobufjs/minimal.js';
 import { smalti } from './generated/messages.js';
 

@@ -1,4 +1,5 @@
-import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
+import type { EntrySettings } from '@smalti/log-replay';
+import { checkIntegerOptions, type OptionBounds } from '@smalti/sync-kit';
 
 /**
  * Limits and timeouts for fetching and serving. They do not affect the group id, so they may differ between

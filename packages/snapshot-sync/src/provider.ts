@@ -6,7 +6,8 @@ import type {
   SyncProvider,
   SyncProviderContext,
 } from '@smalti/core';
-import { type EntryMessage, EntryServer, overrideContext } from '@smalti/sync-kit';
+import { type EntryMessage, EntryServer } from '@smalti/log-replay';
+import { overrideContext } from '@smalti/sync-kit';
 import { ChunkServer } from './chunk-server.ts';
 import { MAX_OFFERED, type Offered, type SnapshotSyncMessage } from './messages.ts';
 import { entrySettings, type Settings } from './options.ts';

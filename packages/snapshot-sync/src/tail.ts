@@ -1,5 +1,6 @@
 import type { AnyStateMachine, PeerId, SessionPoll, SyncSessionContext } from '@smalti/core';
-import { type EntryMessage, EntrySession, overrideContext } from '@smalti/sync-kit';
+import { type EntryMessage, EntrySession } from '@smalti/log-replay';
+import { overrideContext } from '@smalti/sync-kit';
 import type { SessionContext } from './context.ts';
 import { entrySettings, type Settings } from './options.ts';
 import type { Reports } from './reports.ts';

@@ -1,5 +1,6 @@
 import { type ChunkName, type Cursor, type Entry, type Manifest, textCodec } from '@smalti/core';
-import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { cluster, group } from '@smalti/sync-harness';
 

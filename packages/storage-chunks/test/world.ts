@@ -14,8 +14,8 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import { CheckpointCutter, itemSource } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
 import { type ChunksOptions, type ChunksOwner, openChunks } from '../src/index.ts';
 

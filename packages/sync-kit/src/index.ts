@@ -1,20 +1,7 @@
 export type { AsyncSessionContext, Received } from './async-context.ts';
 export { type AsyncSessionOptions, asyncSession } from './async-session.ts';
+export { CatchUpThrottle, type ThrottleSettings } from './catch-up-throttle.ts';
 export { type Choice, choosePeer } from './choose-peer.ts';
-export { CatchUpThrottle } from './entries/catch-up-throttle.ts';
-export {
-  type EntryAsk,
-  type EntryFetch,
-  type EntryMessage,
-  type EntryRange,
-  type EntryRefusal,
-  type EntryRun,
-  entryCodec,
-  RUN_OVERHEAD_BYTES,
-} from './entries/entry-messages.ts';
-export { EntryServer } from './entries/entry-server.ts';
-export { EntrySession } from './entries/entry-session.ts';
-export type { EntrySettings } from './entries/entry-settings.ts';
 export { type ImportedSection, importItems } from './import-items.ts';
 export { checkIntegerOptions, type OptionBounds } from './integer-options.ts';
 export {

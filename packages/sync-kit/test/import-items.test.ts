@@ -16,7 +16,8 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { describe, expect, it } from 'vitest';
 import { type AsyncSessionContext, asyncSession, type ImportedSection, importItems } from '../src/index.ts';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
-import { decodeEnvelope } from '@smalti/core/internal';
 import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { decodeEnvelope } from '@smalti/raft/internal';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it } from 'vitest';
 import { awaitCallback, readLogs } from '../src/log-content.ts';

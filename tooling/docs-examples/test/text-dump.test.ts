@@ -10,7 +10,8 @@ import {
   type SyncContext,
   silentLogger,
 } from '@smalti/core';
-import { CheckpointCutter, decodeRoot, itemSource } from '@smalti/core/checkpoint';
+import { decodeRoot } from '@smalti/core/checkpoint';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { asyncSession, importItems } from '@smalti/sync-kit';
 import { testCluster } from 'smalti/testing';
 import { describe, expect, it } from 'vitest';

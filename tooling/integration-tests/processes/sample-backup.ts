@@ -1,13 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { writeBackup } from '@smalti/backup';
 import { type ChunkName, cursor, textCodec, toClusterId, toGroupId } from '@smalti/core';
-import {
-  CheckpointCutter,
-  DEFAULT_CHECKPOINT_FORMAT,
-  itemSource,
-  StateSection,
-} from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter, itemSource, StateSection } from '@smalti/raft/internal';
 
 /** Writes a backup of a fictitious group with `keys` keys of 1 KiB each. */
 export async function writeSampleBackup(file: string, keys: number): Promise<void> {

@@ -1,9 +1,10 @@
 import { promisify } from 'node:util';
 import { type ChunkName, type Logger, type SnapshotStore, silentLogger } from '@smalti/core';
-import { openRoot, StateSection } from '@smalti/core/checkpoint';
+import { openRoot } from '@smalti/core/checkpoint';
 import { logReplay } from '@smalti/log-replay';
 import { nodeHasher } from '@smalti/platform-node';
 import type { JoinOptions, LoadProgress, SmaltiNode } from '@smalti/raft';
+import { StateSection } from '@smalti/raft/internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { check } from './scripted-cluster.ts';
 import { type JoinExtras, SimCluster, type SimClusterOptions } from './sim-cluster.ts';

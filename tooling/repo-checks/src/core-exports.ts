@@ -10,7 +10,7 @@ const CORE_INDEX_FILE = 'packages/core/src/index.ts';
  */
 const PUBLIC_NAMES = new Set(
   `
-  allocateWithHeadroom Anchor AnyCheckedMachine AnyStateMachine ApplyContext ArchivedChunks ArchiveObject backoffMs
+  allocateWithHeadroom Anchor AnyStateMachine ApplyContext ArchivedChunks ArchiveObject backoffMs
   Bond BondCredentials BondEvents BondLimits BondPulse BootNonce BufferLoan BufferPool
   ByteRange ByteReader bytesCodec ByteWriter CannotSync
   CheckpointArchive CheckpointView ChunkArchive ChunkName ChunkRead Clock ClusterId Codec CommittedLog compareBytes
@@ -21,9 +21,9 @@ const PUBLIC_NAMES = new Set(
   InvariantError isBorrower isSnapshotStateMachine ItemChange ItemCursor joinFrames jsonCodec KeyPosition Lane
   LARGEST_HANDSHAKE_BYTES Link LinkEvents LogExtent LogFields Logger LogStore LogView LogWrite Manifest
   MAX_DISCOVERED_ADDRESSES Member memberKey MemberKey Meter NetworkId NO_HARD_STATE NodeRecord noopMachine offset
-  onAbort OpenMode OptionNames ORIGIN Outcome ownBytes Pacer payloadOf PeerId PeerIdentity PluginDescriptor
+  onAbort OpenMode ORIGIN Outcome ownBytes Pacer payloadOf PeerId PeerIdentity PluginDescriptor
   PluginMismatch Preference ProviderPoll Random readFrames readSafeInteger Refusal RejectCommand retainBuffer ReusableWriter
-  reusedWriter sameCursor Scheduler SessionPlace SessionPoll Settled showCursor silentLogger silentMeter SmaltiError
+  reusedWriter sameCursor Scheduler SessionPoll Settled showCursor silentLogger silentMeter SmaltiError
   Snapshot SnapshotItem SnapshotLease SnapshotSpan SnapshotStateMachine SnapshotStore SnapshotView SnapshotWriter
   StateMachine StateSync StateSyncProvider StateSyncSession StoreCallback StoreIdentity Switchboard SwitchboardDeps
   SyncCloseContext SyncContext SyncCost SyncProgress SyncProvider SyncProviderContext SyncSession SyncSessionContext

@@ -7,6 +7,8 @@ import { parse } from './parse.ts';
 import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
+/** Only Smalti's own packages depend on this package. */
+export const CORE_INTERNAL = '@smalti/core-internal';
 const SOURCE_CONDITION = '@smalti/source';
 
 /** The adapters package imports no other Smalti package, and its types extend those of Node.js frameworks. */

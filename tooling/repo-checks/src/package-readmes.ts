@@ -1,13 +1,14 @@
 import { extractExamples, parseCodeBlocks } from './docs.ts';
-import { publishedPackages } from './manifests.ts';
+import { CORE_INTERNAL, publishedPackages } from './manifests.ts';
 import type { Repository, SourceFile, Violation } from './repository.ts';
 
 /**
- * Checks that the README of each published package shows how to install it, and has an example that the tests
- * compile.
+ * Checks that the README of each package that users install shows how to install it, and has an example that
+ * the tests compile.
  */
 export function checkPackageReadmes(repository: Repository): Violation[] {
-  return publishedPackages(repository).flatMap(({ folder, manifest: { name }, readme = '' }) => {
+  const installable = publishedPackages(repository).filter(({ manifest }) => manifest.name !== CORE_INTERNAL);
+  return installable.flatMap(({ folder, manifest: { name }, readme = '' }) => {
     const document = { path: `${folder}/README.md`, text: readme };
     const messages: string[] = [];
     // Users run or copy an app, so its README may install and import its components instead.

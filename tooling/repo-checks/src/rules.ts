@@ -26,6 +26,7 @@ export interface Zone {
 }
 
 const core = '@smalti/core';
+const coreInternal = '@smalti/core-internal';
 const wire = '@smalti/wire';
 const syncKit = '@smalti/sync-kit';
 const keyspace = 'packages/keyspace/src';
@@ -36,28 +37,42 @@ const keyspace = 'packages/keyspace/src';
  */
 export const zones: readonly Zone[] = [
   { folder: 'packages/core/src', portsOnly: true, mayImport: [] },
+  { folder: 'packages/core-internal/src', portsOnly: true, mayImport: [core] },
   { folder: 'packages/wire/src', portsOnly: true, mayImport: [core, 'protobufjs'] },
 
-  { folder: 'packages/raft/src/engine', portsOnly: true, mayImport: [core], mayImportTypesOf: [wire] },
-  { folder: 'packages/raft/src', portsOnly: true, mayImport: ['packages/raft/src/engine', wire, core] },
+  {
+    folder: 'packages/raft/src/engine',
+    portsOnly: true,
+    mayImport: [core, coreInternal, 'packages/raft/src/formats'],
+    mayImportTypesOf: [wire],
+  },
+  {
+    folder: 'packages/raft/src',
+    portsOnly: true,
+    mayImport: ['packages/raft/src/engine', wire, core, coreInternal],
+  },
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
   // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls
   // that code.
   { folder: `${keyspace}/storage/inspect`, portsOnly: false, mayImport: [core, `${keyspace}/storage`] },
-  { folder: keyspace, portsOnly: true, mayImport: [core, keyspace] },
+  { folder: keyspace, portsOnly: true, mayImport: [core, coreInternal, keyspace] },
   {
     folder: 'packages/machine/src',
     portsOnly: true,
-    mayImport: [core, '@smalti/collections', '@smalti/keyspace'],
+    mayImport: [core, coreInternal, '@smalti/collections', '@smalti/keyspace'],
   },
-  { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
+  {
+    folder: 'packages/collections/src',
+    portsOnly: true,
+    mayImport: [core, coreInternal, '@smalti/keyspace', anyLibrary],
+  },
   // The client runs in browsers: no Node.js built-ins, and nothing that loads the state machine or Raft.
   {
     folder: 'packages/client/src/host',
     portsOnly: false,
-    mayImport: [core, 'packages/client/src', '#node-dialer'],
+    mayImport: [core, coreInternal, 'packages/client/src', '#node-dialer'],
   },
   // Only Node.js loads this folder, through the conditional import `#node-dialer`.
   { folder: 'packages/client/src/node', portsOnly: false, mayImport: [node, 'ws', 'packages/client/src'] },
@@ -66,6 +81,7 @@ export const zones: readonly Zone[] = [
     portsOnly: true,
     mayImport: [
       core,
+      coreInternal,
       '@smalti/collections',
       '@smalti/keyspace',
       '@smalti/machine',
@@ -77,6 +93,7 @@ export const zones: readonly Zone[] = [
     portsOnly: false,
     mayImport: [
       core,
+      coreInternal,
       wire,
       '@smalti/platform-node',
       '@smalti/raft',
@@ -88,7 +105,7 @@ export const zones: readonly Zone[] = [
     ],
   },
 
-  // Plugins never import another plugin, raft or wire.
+  // Plugins never import raft, wire or internals.
   { folder: 'packages/storage-wal/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/storage-memory/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/storage-chunks/src', portsOnly: true, mayImport: [core, anyLibrary] },
@@ -96,13 +113,17 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/transport-memory/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/transport-*/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
 
-  // Sync strategies.
+  // Sync strategies. `snapshot-sync` fetches the entries after its checkpoint with `log-replay`.
   { folder: 'packages/sync-kit/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/log-replay/src', portsOnly: true, mayImport: [core, syncKit, anyLibrary] },
-  { folder: 'packages/snapshot-sync/src', portsOnly: true, mayImport: [core, syncKit, anyLibrary] },
+  {
+    folder: 'packages/snapshot-sync/src',
+    portsOnly: true,
+    mayImport: [core, syncKit, '@smalti/log-replay', anyLibrary],
+  },
   { folder: 'packages/auto-sync/src', portsOnly: true, mayImport: [core] },
 
-  { folder: 'packages/backup/src', portsOnly: true, mayImport: [core] },
+  { folder: 'packages/backup/src', portsOnly: true, mayImport: [core, coreInternal] },
 
   // The guides' examples: a program's own database, and a plugin as a third party would write it.
   { folder: 'tooling/docs-examples/src/database', portsOnly: false, mayImport: [node] },
@@ -152,7 +173,13 @@ const layeredAtEveryDepth = ['collections', 'machine', 'node', 'server', 'cli', 
 /** The rules for the folders in `src` of the large packages. */
 export const layout = {
   /** The packages whose README has a table of layers. */
-  layered: [...layeredAtEveryDepth, 'packages/core', 'packages/keyspace', 'packages/raft'],
+  layered: [
+    ...layeredAtEveryDepth,
+    'packages/core',
+    'packages/core-internal',
+    'packages/keyspace',
+    'packages/raft',
+  ],
   /** The packages in which subfolders have no cycles either. */
   withoutFolderCycles: layeredAtEveryDepth,
   /** The folders that serve only old data, each with the only files outside it that may import it. */

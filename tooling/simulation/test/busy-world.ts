@@ -1,5 +1,5 @@
 import type { ChunkName } from '@smalti/core';
-import { StateSection } from '@smalti/core/checkpoint';
+import { StateSection } from '@smalti/raft/internal';
 import { draw } from '../src/run/plan.ts';
 import { Clients } from '../src/workloads/clients.ts';
 import { World } from '../src/world/world.ts';

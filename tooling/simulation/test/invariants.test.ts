@@ -7,7 +7,9 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import { encodeConfiguration, encodeGenesis, encodeMachineVersion, encodeSkip } from '@smalti/core/internal';
+import { encodeConfiguration } from '@smalti/core/internal';
+import { encodeMachineVersion } from '@smalti/core-internal';
+import { encodeGenesis, encodeSkip } from '@smalti/raft/internal';
 import { describe, expect, it } from 'vitest';
 import { activeVersionIsSupported } from '../src/invariants/active-version-is-supported.ts';
 import { checkpointLeasesHold } from '../src/invariants/checkpoint-leases-hold.ts';

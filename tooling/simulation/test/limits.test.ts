@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core/client-session';
+import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core-internal';
 import { afterEach, describe, expect, it } from 'vitest';
 import { findMissingLimits, setLimits } from '../src/limits/adjustable.ts';
 import { LIMITS } from '../src/limits/catalogue.ts';
@@ -10,7 +10,7 @@ import { draw } from '../src/run/plan.ts';
 import '../src/run/run-plan.ts';
 import '@smalti/machine';
 
-const SESSION_IDLE_LIMIT = 'core/session-limits:SESSION_IDLE_MS';
+const SESSION_IDLE_LIMIT = 'core-internal/session-limits:SESSION_IDLE_MS';
 
 afterEach(() => setLimits({}));
 
@@ -29,7 +29,7 @@ describe('limits of a run', () => {
   });
 
   it('must be in the catalogue', () => {
-    expect(() => setLimits({ 'core/session-limits:NONE': 5 })).toThrow('is not a limit');
+    expect(() => setLimits({ 'core-internal/session-limits:NONE': 5 })).toThrow('is not a limit');
   });
 
   it('are each sampled by some seed, and none by many', () => {
@@ -44,6 +44,7 @@ describe('limits of a run', () => {
 /** Packages whose bounds matter to a cluster. */
 const PACKAGES = [
   'core',
+  'core-internal',
   'raft',
   'sync-kit',
   'log-replay',

@@ -143,8 +143,8 @@ describe('mutation sites', () => {
 
 it.runIf(THOROUGH)('tests see a changed source, and no other run does', { timeout: 120_000 }, async () => {
   const runner = new TestRunner('packages/core');
-  const test = 'packages/core/test/skip.test.ts';
-  const file = 'packages/core/src/formats/skip.ts';
+  const test = 'packages/raft/test/formats/skip.test.ts';
+  const file = 'packages/raft/src/formats/skip.ts';
   const run = async (source: string | null, limitMs = 60_000) => {
     const sources = source === null ? {} : { [file]: source };
     return (await runner.run({ tests: [{ test, limitMs }], sources })).failure;

@@ -15,14 +15,10 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import {
-  type CheckpointOutcome,
-  DEFAULT_CHECKPOINT_FORMAT,
-  encodeMarker,
-  encodeOutcome,
-  toChunkName,
-} from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT, toChunkName } from '@smalti/core/checkpoint';
 import { type EntryDraft, encodeConfiguration, Framer, keyOf } from '@smalti/core/internal';
+import { type CheckpointOutcome, encodeOutcome } from '@smalti/core-internal';
+import { encodeMarker } from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
 import type { CheckerFactory } from '../src/observe/checker.ts';
 import type { StoredLog } from '../src/observe/log-mirror.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { Ancestry } from '@smalti/core/internal';
+import type { Ancestry } from '@smalti/core-internal';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type ExpiryMemory, filterByPendingExpiry, toPendingExpiry } from '../upload/deferred-expiry.ts';
 import type {

@@ -12,7 +12,7 @@
  *   ends/<epoch>-<index>-<time>              the entry after which this history wrote nothing in layout 1
  */
 import { type ArchiveObject, type ClusterId, SmaltiError, textCodec } from '@smalti/core';
-import type { Epoch } from '@smalti/core/internal';
+import type { Epoch } from '@smalti/core-internal';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, byIndex, type Generation, groupByGeneration } from '../archive/layout.ts';
 import { parseSegments, type Segment } from '../archive/log-layout.ts';

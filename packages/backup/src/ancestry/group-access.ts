@@ -1,5 +1,5 @@
 import { type Clock, onAbort } from '@smalti/core';
-import type { Ancestry, AncestryPort } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort } from '@smalti/core-internal';
 import type { LogSource } from '../upload/segment-upload.ts';
 
 /** Uploads go on after this long if the group has not applied an entry that they asked for. */

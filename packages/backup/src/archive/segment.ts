@@ -14,8 +14,8 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
-import { decodeOutcome } from '@smalti/core/checkpoint';
 import { FRAME_HEADER_BYTES, Framer, MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
+import { decodeOutcome } from '@smalti/core-internal';
 import type { ArchiveClient, ArchivePorts } from './archive-client.ts';
 import { type Segment, segmentKey, shortName } from './log-layout.ts';
 

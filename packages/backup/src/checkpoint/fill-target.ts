@@ -1,5 +1,5 @@
 import type { ChunkName, Manifest, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
-import { checkStoreSupports } from '@smalti/core/internal';
+import { checkStoreSupports } from '@smalti/core-internal';
 
 /** The checkpoint that a new cluster begins with. */
 export interface NewCheckpoint {

@@ -1,5 +1,5 @@
 import { type CommittedLog, SmaltiError } from '@smalti/core';
-import type { Ancestry, AncestryPort } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort } from '@smalti/core-internal';
 import { EpochKeeper } from '../ancestry/epoch-keeper.ts';
 import { EpochLogUploader } from '../ancestry/epoch-log-uploader.ts';
 import { GroupAccess } from '../ancestry/group-access.ts';

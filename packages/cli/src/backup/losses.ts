@@ -1,8 +1,8 @@
 /** Finds the moments at which a cluster lost much of its data, so that an operator can choose `--to`. */
 import type { ArchivedCheckpoint, ArchivedHistory, DatedEntries, LogPoint } from '@smalti/backup';
 import { DecodeError, type Entry, EntryKind, payloadOf } from '@smalti/core';
-import { decodeEnvelope } from '@smalti/core/internal';
 import { kvCommands } from '@smalti/keyspace';
+import { decodeEnvelope } from '@smalti/raft/internal';
 
 /** A command that empties a database, with its index and calendar time. */
 export interface Flush extends LogPoint {

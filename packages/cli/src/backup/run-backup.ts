@@ -1,7 +1,7 @@
 import { type VerifiedBackup, verifyBackup } from '@smalti/backup';
 import { isBackup } from '@smalti/backup/internal';
 import { EntryKind, payloadOf } from '@smalti/core';
-import { decodeMachineVersion } from '@smalti/core/internal';
+import { decodeMachineVersion } from '@smalti/core-internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { type BackupSummary, showSummary, summarizeBackup } from '../backup-file/summary.ts';

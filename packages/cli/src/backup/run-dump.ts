@@ -1,9 +1,10 @@
 import { chunksOfDownload, openBackup } from '@smalti/backup/internal';
 import { onAbort, SmaltiError } from '@smalti/core';
-import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { definedNameOf } from '@smalti/machine/offline';
 import { UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
+import { StateSection } from '@smalti/raft/internal';
 import { BackupFile } from '../backup-file/backup-file.ts';
 import { type DumpSummary, describeDump, writeDump } from '../dump/dump-format.ts';
 import { type ReplayedState, replayHandlers, replayWrites, type StoredState } from '../dump/stored-state.ts';

@@ -2,7 +2,7 @@ import { type RestorePoint, restoreBackup, type Target } from '@smalti/backup';
 import { isBackup } from '@smalti/backup/internal';
 import { type Entry, EntryKind, payloadOf, SmaltiError, toNetworkId } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
-import { decodeMachineVersion, versionsOf } from '@smalti/core/internal';
+import { decodeMachineVersion, versionsOf } from '@smalti/core-internal';
 import type { TaskSummary } from '@smalti/machine/offline';
 import {
   auditCreation,

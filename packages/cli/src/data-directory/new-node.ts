@@ -9,7 +9,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import type { ClusterOrigin } from '@smalti/core/internal';
+import type { ClusterOrigin } from '@smalti/core-internal';
 import {
   beginRestore,
   DirectoryStores,

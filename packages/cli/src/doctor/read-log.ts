@@ -12,10 +12,12 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
-import { decodeActivation, decodeGenesis, decodeMachineVersion, Framer } from '@smalti/core/internal';
+import { decodeActivation, Framer } from '@smalti/core/internal';
+import { decodeMachineVersion } from '@smalti/core-internal';
 import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
+import { decodeGenesis } from '@smalti/raft/internal';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { damageFinding, type Finding, isReadFailure, noteFinding, toDamageFinding } from './finding.ts';
 import { explainLogWarning, findingsLogger } from './findings-logger.ts';

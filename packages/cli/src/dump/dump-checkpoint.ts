@@ -1,10 +1,11 @@
 /** Turns the rows of a dump into the first checkpoint of a new cluster. */
 import { type ChunkName, cursor } from '@smalti/core';
-import { type CheckpointRoot, StateSection, TreeBuilder } from '@smalti/core/checkpoint';
+import { type CheckpointRoot, TreeBuilder } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
 import { type StoredRow, signatureOf } from '@smalti/machine/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint, type Founding } from '@smalti/raft';
+import { StateSection } from '@smalti/raft/internal';
 import { awaitStore } from '../data-directory/await-store.ts';
 import type { NewNode } from '../data-directory/new-node.ts';
 import type { DumpHeader } from './dump-format.ts';

@@ -2,7 +2,8 @@
  * Writes and checks the three kinds of line in a dump: the header, a row, and the end line with the counts.
  */
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
-import { isOptionsObject, NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/offline';
 import { cell } from '../terminal/format.ts';
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { SmaltiError } from '@smalti/core';
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 import { parseExactJson } from '@smalti/machine/internal';
 import {
   checkCatalogRow,

@@ -17,8 +17,7 @@ import {
   silentLogger,
   toIndex,
 } from '@smalti/core';
-import { type CheckpointRoot, openRoot, StateSection, walkTree } from '@smalti/core/checkpoint';
-import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
+import { type CheckpointRoot, openRoot, walkTree } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT, walkRange } from '@smalti/core/internal';
 import {
   ENTRY_KEY_RANGE,
@@ -29,7 +28,7 @@ import {
 } from '@smalti/machine/offline';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import type { GroupStores, Platform } from '@smalti/raft';
-import { OfflineReplay } from '@smalti/raft/internal';
+import { OfflineReplay, SessionTable, SessionTableReader, StateSection } from '@smalti/raft/internal';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { asBuffer, RowSorter } from './row-sorter.ts';
 

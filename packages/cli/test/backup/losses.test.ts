@@ -1,9 +1,10 @@
 import { EntryKind, toIndex, toTerm } from '@smalti/core';
-import { sessionKeyOf, toClientSessionId } from '@smalti/core/client-session';
-import { type CommandEnvelope, encodeEnvelope, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
+import { sessionKeyOf, toClientSessionId } from '@smalti/core-internal';
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { type KvCommand, kvCommands } from '@smalti/keyspace';
 import { nodeHasher } from '@smalti/platform-node';
+import { type CommandEnvelope, encodeEnvelope } from '@smalti/raft/internal';
 import { expect, it } from 'vitest';
 import { findFlushes } from '../../src/backup/losses.ts';
 

@@ -24,8 +24,6 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { verifyCheckpoint, type Walk, walkTree } from '@smalti/core/checkpoint';
-import { SessionTableReader } from '@smalti/core/client-session';
-import { decodeGenesis } from '@smalti/core/internal';
 import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
 import {
@@ -36,6 +34,7 @@ import {
   type NodeSettings,
 } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { decodeGenesis, SessionTableReader } from '@smalti/raft/internal';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

@@ -29,7 +29,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
-import { encodeActivation, encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
+import { encodeActivation, Framer } from '@smalti/core/internal';
+import { encodeMachineVersion } from '@smalti/core-internal';
 import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,
@@ -41,6 +42,7 @@ import {
   type Plugins,
 } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { encodeGenesis } from '@smalti/raft/internal';
 import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';

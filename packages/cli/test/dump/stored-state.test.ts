@@ -8,27 +8,23 @@ import {
   toPeerId,
   toTerm,
 } from '@smalti/core';
-import {
-  CheckpointCutter,
-  DEFAULT_CHECKPOINT_FORMAT,
-  type ItemSource,
-  itemSource,
-} from '@smalti/core/checkpoint';
-import { SessionTable, sessionKeyAt } from '@smalti/core/client-session';
-import {
-  type EntryDraft,
-  encodeActivation,
-  encodeEnvelope,
-  encodeMachineVersion,
-  encodeSkip,
-  Framer,
-  nameOfEntry,
-} from '@smalti/core/internal';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { type EntryDraft, encodeActivation, Framer } from '@smalti/core/internal';
+import { encodeMachineVersion, sessionKeyAt } from '@smalti/core-internal';
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { defineMachine, defineService, mapOf } from '@smalti/machine';
 import { Form, valueCodec } from '@smalti/machine/internal';
 import { ENTRY_KEY_RANGE, STAMP_KEY, toJsonRow } from '@smalti/machine/offline';
 import { nodeHasher } from '@smalti/platform-node';
+import {
+  CheckpointCutter,
+  encodeEnvelope,
+  encodeSkip,
+  type ItemSource,
+  itemSource,
+  nameOfEntry,
+  SessionTable,
+} from '@smalti/raft/internal';
 import { describe, expect, it } from 'vitest';
 import {
   type ReplayedState,

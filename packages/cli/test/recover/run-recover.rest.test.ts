@@ -30,7 +30,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { encodeGenesis, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
 import { filledMachine, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   deriveGroupIds,
@@ -42,7 +42,7 @@ import {
   NodeRuntime,
 } from '@smalti/node/internal';
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
-import { ancestryOf } from '@smalti/raft/internal';
+import { ancestryOf, encodeGenesis } from '@smalti/raft/internal';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

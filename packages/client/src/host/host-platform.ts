@@ -7,7 +7,7 @@ import {
   silentLogger,
   type Timer,
 } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { runDetached } from '@smalti/core-internal';
 import { nodeDialer } from '#node-dialer';
 import type { ClientPlatform, Dial } from '../platform.ts';
 import { type HostTime, isFake, realTime } from './real-time.ts';

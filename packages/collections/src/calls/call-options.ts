@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 
 /** The timeout and the abort signal of a call. */
 export interface CallOptions {

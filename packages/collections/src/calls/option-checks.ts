@@ -1,5 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
-import { checkOptions } from '@smalti/core/internal';
+import { SmaltiError } from '@smalti/core';
+import { checkOptions, type OptionNames } from '@smalti/core-internal';
 import { isTimestamp } from './durations.ts';
 import { describeValue } from './stored-text.ts';
 

@@ -1,5 +1,5 @@
-import type { OptionNames } from '@smalti/core';
-import { ClosableIterator, checkOptions } from '@smalti/core/internal';
+import type { OptionNames } from '@smalti/core-internal';
+import { ClosableIterator, checkOptions } from '@smalti/core-internal';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';

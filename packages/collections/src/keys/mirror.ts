@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { onAbort, SmaltiError } from '@smalti/core';
-import { captureContext } from '@smalti/core/internal';
+import { captureContext } from '@smalti/core-internal';
 import { dequal } from 'dequal';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from '../backend/state-view.ts';
 import { textIn, throwIfError, throwIfFailed, valuesOf } from '../calls/results.ts';

@@ -1,5 +1,6 @@
-import { type Codec, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
+import { type Codec, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
+import type { OptionNames } from '@smalti/core-internal';
 import { dequal } from 'dequal';
 import { subjectGuard } from '../calls/results.ts';
 import {

@@ -1,4 +1,5 @@
-import { type OptionNames, onAbort, SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {

@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import { badOption, readOptions, toDuration, toNumber, wholeNumber } from '../calls/option-checks.ts';
 
 /** A rate: at most `limit` units in `windowMs` milliseconds. */

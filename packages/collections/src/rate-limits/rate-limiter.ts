@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import type { KvResult } from '@smalti/keyspace/wire';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';

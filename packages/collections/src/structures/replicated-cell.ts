@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';

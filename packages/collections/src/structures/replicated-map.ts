@@ -1,5 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
-import { isOptionsObject } from '@smalti/core/internal';
+import { SmaltiError } from '@smalti/core';
+import { isOptionsObject, type OptionNames } from '@smalti/core-internal';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';

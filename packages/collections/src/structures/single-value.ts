@@ -1,4 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import { addDecimals, type KvStep, parseDecimal } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { type OptionNames, onAbort, SmaltiError } from '@smalti/core';
-import { ClosableIterator } from '@smalti/core/internal';
+import { onAbort, SmaltiError } from '@smalti/core';
+import { ClosableIterator, type OptionNames } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace/wire';
 import type { TopicListener, TopicPort } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';

@@ -1,4 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/wire';
 import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';

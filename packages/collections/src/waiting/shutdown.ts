@@ -1,5 +1,5 @@
 import { type Clock, SmaltiError } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { runDetached } from '@smalti/core-internal';
 import { continuous, Notifier } from './deadline.ts';
 
 /** After the close timeout, work has this long to react to its signal and give its lock or job back. */

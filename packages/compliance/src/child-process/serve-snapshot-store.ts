@@ -7,9 +7,9 @@ import {
   toGroupId,
   toIncarnation,
 } from '@smalti/core';
-import { supportsGetMany } from '@smalti/core/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import type { CheckpointStoreContext } from '@smalti/raft';
+import { supportsGetMany } from '@smalti/raft/internal';
 import { JumpingClock } from './jumping-clock.ts';
 import { CLOCK_TARGET } from './protocol.ts';
 import { serveStore } from './serve-store.ts';

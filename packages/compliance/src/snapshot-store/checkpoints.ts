@@ -8,8 +8,9 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CheckpointCutter, type CheckpointFormat, itemSource } from '@smalti/core/checkpoint';
+import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 
 /** A format whose trees have several levels even with few items. */

@@ -1,5 +1,5 @@
 import { BufferPool, type ChunkName, type SnapshotStore } from '@smalti/core';
-import { supportsGetMany } from '@smalti/core/internal';
+import { supportsGetMany } from '@smalti/raft/internal';
 import { same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { SnapshotStoreCase } from './case-list.ts';

@@ -1,11 +1,7 @@
 import { type AnyStateMachine, type Codec, isSnapshotStateMachine } from '@smalti/core';
-import {
-  CheckedMachine,
-  checkMachineDescriptor,
-  decodeTrusted,
-  SERVICE_CONTRACT_VERSION,
-  versionsOf,
-} from '@smalti/core/internal';
+import { decodeTrusted } from '@smalti/core/internal';
+import { checkMachineDescriptor, SERVICE_CONTRACT_VERSION, versionsOf } from '@smalti/core-internal';
+import { CheckedMachine } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import {
   checkDecodesOrThrows,

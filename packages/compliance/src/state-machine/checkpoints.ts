@@ -6,8 +6,13 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CheckpointCutter, type ItemSource, StateSection } from '@smalti/core/checkpoint';
-import { CheckpointViews, type StoredCheckpoint } from '@smalti/core/internal';
+import {
+  CheckpointCutter,
+  CheckpointViews,
+  type ItemSource,
+  StateSection,
+  type StoredCheckpoint,
+} from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
 
 /** The chunks are as small as possible, so that even a small state has several. */

@@ -1,5 +1,6 @@
 import { type ApplyContext, type Index, type Term, toGroupId, toNetworkId } from '@smalti/core';
-import { NEWEST_ACTIVATION, SERVICE, versionsOf } from '@smalti/core/internal';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { SERVICE, versionsOf } from '@smalti/core-internal';
 import { SimRandom } from '@smalti/simulator';
 import { check } from '../suite/expect.ts';
 import type { StateMachineFactory } from './factory.ts';

@@ -1,6 +1,6 @@
 import type { Snapshot } from '@smalti/core';
-import { itemSource } from '@smalti/core/checkpoint';
-import type { StoredCheckpoint } from '@smalti/core/internal';
+import type { StoredCheckpoint } from '@smalti/raft/internal';
+import { itemSource } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';

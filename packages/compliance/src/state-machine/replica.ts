@@ -9,18 +9,16 @@ import {
   type StateMachine,
   toHex,
 } from '@smalti/core';
-import { itemSource } from '@smalti/core/checkpoint';
+import { decodeTrusted } from '@smalti/core/internal';
 import {
-  CheckedMachine,
-  decodeTrusted,
   loneHost,
   prepareAlone,
   SERVICE,
   type ServiceHooks,
-  type StoredCheckpoint,
   serviceOf,
   versionsOf,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
+import { CheckedMachine, itemSource, type StoredCheckpoint } from '@smalti/raft/internal';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { ComplianceError, check } from '../suite/expect.ts';
 import { Checkpoints, isOpen } from './checkpoints.ts';

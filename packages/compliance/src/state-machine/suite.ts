@@ -1,5 +1,7 @@
-import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
-import { CheckedMachine, synchronous } from '@smalti/core/internal';
+import type { AnyStateMachine } from '@smalti/core';
+import { synchronous } from '@smalti/core/internal';
+import type { AnyCheckedMachine } from '@smalti/raft/internal';
+import { CheckedMachine } from '@smalti/raft/internal';
 import { abilityCase } from '../suite/abilities.ts';
 import { bindCase } from '../suite/bind-case.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';

@@ -1,4 +1,4 @@
-import { versionsOf } from '@smalti/core/internal';
+import { versionsOf } from '@smalti/core-internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';

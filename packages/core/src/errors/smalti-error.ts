@@ -55,7 +55,7 @@ export class SmaltiError extends Error {
   }
 }
 
-/** All error codes. `ERROR_CATALOGUE` in `@smalti/core/errors` gives the meaning of each, and what to do. */
+/** All error codes. The [reference](docs/reference/errors.md) gives the meaning of each, and what to do. */
 export type ErrorCode =
   | 'NO_COMMANDS'
   | 'COMMAND_TOO_LARGE'

@@ -5,7 +5,8 @@ import {
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
-import { itemCursor, LOSSLESS } from '@smalti/core/internal';
+import { itemCursor } from '@smalti/core/internal';
+import { LOSSLESS } from '@smalti/core-internal';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
 import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
 import {

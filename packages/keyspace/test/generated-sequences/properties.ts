@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ApplyContext } from '@smalti/core';
-import type { CheckpointBase } from '@smalti/core/checkpoint';
+import type { CheckpointBase } from '@smalti/raft/internal';
 import {
   type Changes,
   demandsOf,

@@ -1,10 +1,6 @@
 import type { ChunkName, Snapshot } from '@smalti/core';
-import {
-  type CheckpointBase,
-  CheckpointCutter,
-  type CheckpointFormat,
-  type CheckpointHeader,
-} from '@smalti/core/checkpoint';
+import type { CheckpointFormat, CheckpointHeader } from '@smalti/core/checkpoint';
+import { type CheckpointBase, CheckpointCutter } from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
 
 /** With these sizes, a small state has a tree of several levels. */

@@ -1,7 +1,9 @@
 import { often } from '@smalti/config/thorough';
 import { cursor } from '@smalti/core';
-import type { CheckpointBase, Section } from '@smalti/core/checkpoint';
-import { BaseRecorder, isLossless, observeWalk } from '@smalti/core/internal';
+import type { Section } from '@smalti/core/checkpoint';
+import { observeWalk } from '@smalti/core/internal';
+import type { CheckpointBase } from '@smalti/raft/internal';
+import { BaseRecorder, isLossless } from '@smalti/raft/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';

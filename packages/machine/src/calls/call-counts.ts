@@ -2,7 +2,7 @@
 // Undeclared names share one label, and so do the reasons with which handlers reject, so the number of labels
 // is bounded.
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import { ServiceReason, type ServiceStats } from '@smalti/core/internal';
+import { ServiceReason, type ServiceStats } from '@smalti/core-internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { Form } from '../formats/raw-call.ts';
 import type { ServiceCommand } from '../formats/service-codecs.ts';

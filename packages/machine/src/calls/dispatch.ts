@@ -2,7 +2,7 @@
 // receives a call from a client records the caller in it, and refuses internal commands. The node that runs
 // the call looks up the handler, checks the input against its schema, and encodes the result.
 import { type ByteWriter, compareBytes, RejectCommand, SmaltiError } from '@smalti/core';
-import { type CallOrigin, type DefinedCall, ServiceReason } from '@smalti/core/internal';
+import { type CallOrigin, type DefinedCall, ServiceReason } from '@smalti/core-internal';
 import { type CallKind, outcomeOf, parseInput } from '../declaration/call-input.ts';
 import {
   type Handler,

@@ -2,7 +2,7 @@
 // can be replicated and returned to the caller. It also reports bugs in handlers and failed tasks to the
 // node's logger, at a limited rate.
 import { type LogFields, RejectCommand, SmaltiError } from '@smalti/core';
-import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core-internal';
 import { type CallKind, outcomeOf, SchemaPromiseError } from '../declaration/call-input.ts';
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { ScheduledTask } from '../declaration/service-types.ts';

@@ -2,7 +2,7 @@
 // writes instead of the call. Only the last value of each key is kept. The call is rejected as soon as its
 // writes are too large for one log entry.
 import { RejectCommand } from '@smalti/core';
-import { ServiceReason } from '@smalti/core/internal';
+import { ServiceReason } from '@smalti/core-internal';
 import { HandlerScope } from '../maps/machine-map.ts';
 import { ITEM_OVERHEAD_BYTES } from '../store/store.ts';
 import type { AnyStore, Writes } from '../store/writes.ts';

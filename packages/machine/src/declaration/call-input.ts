@@ -3,7 +3,8 @@
 // service, it runs just before the handler. No schema runs on a logged command, so a stricter schema cannot
 // stop a replay.
 import { compareBytes, SmaltiError } from '@smalti/core';
-import { GIVEN_INPUT, type InputCheck, isBytes } from '@smalti/core/internal';
+import { isBytes } from '@smalti/core/internal';
+import { GIVEN_INPUT, type InputCheck } from '@smalti/core-internal';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import type { Operation } from './handler-table.ts';

@@ -2,7 +2,7 @@
 // it into a table in which replicas look up handlers by name. An invalid declaration throws here, before any
 // replica exists.
 import { SmaltiError } from '@smalti/core';
-import { isOptionsObject, versionsOf } from '@smalti/core/internal';
+import { isOptionsObject, versionsOf } from '@smalti/core-internal';
 import { ACTION_OPTIONS, type Action, parseAction } from './action-options.ts';
 import { type IndexDeclaration, parseIndexes } from './map-declarations.ts';
 import type { InputSchema, MachineDeclaration } from './types.ts';

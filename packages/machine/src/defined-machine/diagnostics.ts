@@ -2,7 +2,8 @@
 // stored map that is no longer declared. Each warning is logged once. A warning never changes the outcome of
 // a handler, because replicas would then differ.
 import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
-import { type MachineDiagnostics, NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import type { MachineDiagnostics } from '@smalti/core-internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { decodeText, fromCharCodes } from '../values/binary-string.ts';
 

@@ -9,7 +9,8 @@ import {
   RejectCommand,
   type Snapshot,
 } from '@smalti/core';
-import { BEFORE_READ, DIAGNOSTICS, isActivated, ServiceReason } from '@smalti/core/internal';
+import { isActivated } from '@smalti/core/internal';
+import { BEFORE_READ, DIAGNOSTICS, ServiceReason } from '@smalti/core-internal';
 import type { Handler, HandlerTable } from '../declaration/handler-table.ts';
 import type {
   CommandContext,

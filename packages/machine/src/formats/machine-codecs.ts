@@ -2,7 +2,7 @@
 // must run each logged command, so the codec throws for a command that this code should know, but has no
 // handler for.
 import { SmaltiError, withoutCopies } from '@smalti/core';
-import { INPUT_CHECK } from '@smalti/core/internal';
+import { INPUT_CHECK } from '@smalti/core-internal';
 import { createInputCheck, outcomeOf } from '../declaration/call-input.ts';
 import type { HandlerTable, Operation } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition } from '../declaration/types.ts';

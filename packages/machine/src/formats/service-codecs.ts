@@ -3,7 +3,7 @@
 // it logs after a failure. Logs and archives store these encodings, so they must never change. The decoders
 // look up no name and decode no input, so a log can be replayed without its handlers.
 import { type ByteWriter, DecodeError, withoutCopies } from '@smalti/core';
-import { INPUT_CHECK, SERVICE } from '@smalti/core/internal';
+import { INPUT_CHECK, SERVICE } from '@smalti/core-internal';
 import { type CallKind, createInputCheck } from '../declaration/call-input.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition, MachineQuery } from '../declaration/types.ts';

@@ -1,6 +1,6 @@
 // This file lets operators see the indexes of one replica, and read rows through them.
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import type { IndexHooks, IndexStatus } from '@smalti/core/internal';
+import type { IndexHooks, IndexStatus } from '@smalti/core-internal';
 import { toError } from '../calls/failures.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';

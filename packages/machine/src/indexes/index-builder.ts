@@ -1,7 +1,7 @@
 // The leader uses this file to stamp the state, and to send the steps of its background work one at a time.
 // It is independent of the task runner, so a hold of the tasks does not stop it.
 import { onAbort, RejectCommand, type Timer } from '@smalti/core';
-import type { TaskRunnerHost } from '@smalti/core/internal';
+import type { TaskRunnerHost } from '@smalti/core-internal';
 import type { AnyStore } from '../store/writes.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { STAMP_KEY } from './catalog.ts';

@@ -1,7 +1,7 @@
 // This file defines the built-in call `@index`. With it, a leader does one step of its background work, and
 // an operator drops an index.
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import type { IndexHooks } from '@smalti/core/internal';
+import type { IndexHooks } from '@smalti/core-internal';
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import { inputCodec } from '../values/value-codec.ts';

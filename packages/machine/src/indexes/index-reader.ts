@@ -1,6 +1,6 @@
 // This file implements the property `by` of a map. It turns the values, bounds and cursors of a read into a
 // range of positions, and returns the rows in that range.
-import { isOptionsObject, ServiceReason } from '@smalti/core/internal';
+import { isOptionsObject, ServiceReason } from '@smalti/core-internal';
 import { OwnRejection } from '../calls/failures.ts';
 import type { IndexBounds, IndexListOptions, IndexPageOptions } from '../declaration/index-types.ts';
 import { PREFIX_END } from '../maps/machine-map.ts';

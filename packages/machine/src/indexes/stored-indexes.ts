@@ -1,6 +1,6 @@
 // These functions let the command line handle the indexes of a service that is not running, as in a dump or a
 // backup. They take the keys and values of the store, which are binary strings.
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 import { MEMBER_NAME_PATTERN } from '../declaration/handler-table.ts';
 import { isField } from '../declaration/map-declarations.ts';
 import { encodeWrites } from '../formats/service-codecs.ts';

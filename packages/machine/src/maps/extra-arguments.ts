@@ -4,7 +4,7 @@
 // Every replica of a machine from `defineMachine` runs these checks, and stores their texts in its client
 // sessions. A change of a rule or a text therefore needs a new activation. No function here throws or calls a
 // getter.
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 
 /** The advice for each method that programs without a type check tend to call with an argument too many. */
 const ADVICE = {

@@ -1,7 +1,7 @@
 // This file implements the sorted maps that handlers receive as their state. All maps share one store, in
 // which each key starts with the name of its map. Values are stored in encoded form, so every read returns a
 // copy.
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 import { PagedState } from '../store/paged-state.ts';
 import type { Store } from '../store/store.ts';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';

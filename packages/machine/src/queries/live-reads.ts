@@ -2,7 +2,7 @@
 // ranges that its last run has read. When the replica applies a write to one of those ranges, the query is
 // marked as stale, and its subscriber is notified. All read sets share a memory budget.
 import { SmaltiError } from '@smalti/core';
-import type { ReadSetShare, TrackedQuery } from '@smalti/core/internal';
+import type { ReadSetShare, TrackedQuery } from '@smalti/core-internal';
 import type { ServiceCall } from '../formats/service-codecs.ts';
 import { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore, Writes } from '../store/writes.ts';

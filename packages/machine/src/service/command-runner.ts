@@ -3,14 +3,14 @@
 // writes and result, or its failure. The fork is then discarded, so a call takes effect only when its entry
 // is applied.
 import { type ApplyContext, ByteWriter } from '@smalti/core';
-import type { SessionKey } from '@smalti/core/client-session';
+import type { SessionKey } from '@smalti/core-internal';
 import {
   type CommandTurns,
   joinIssues,
   type RoundCall,
   type ServiceHost,
   ServiceReason,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from '../calls/dispatch.ts';
 import { AWAITS_INDEX, type Failure, OwnRejection } from '../calls/failures.ts';
 import { COPIES_IN_MEMORY, WriteSet } from '../calls/write-set.ts';

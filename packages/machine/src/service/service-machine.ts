@@ -16,7 +16,7 @@ import {
   type ServiceStats,
   type TaskRunnerHost,
   type TrackedQuery,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { CallCounts } from '../calls/call-counts.ts';
 import {
   checkedInput,

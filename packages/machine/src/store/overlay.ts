@@ -2,7 +2,7 @@
 // checkpoint on demand, and the *overlay* keeps the later writes and deletions in memory. A change in the
 // overlay takes precedence over the view's item with the same key.
 import type { CheckpointView } from '@smalti/core';
-import { CHECK_HEAP } from '@smalti/core/internal';
+import { CHECK_HEAP } from '@smalti/core-internal';
 import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 

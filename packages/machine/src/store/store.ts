@@ -1,6 +1,6 @@
 // This file implements the store of a machine without paging, which keeps all its keys and values in memory.
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
-import { LOSSLESS } from '@smalti/core/internal';
+import { LOSSLESS } from '@smalti/core-internal';
 import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 

@@ -1,7 +1,7 @@
 // This file runs one attempt of an action, within its time limits.
 import { isUnrecoverableError } from '@smalti/collections/internal';
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core/internal';
+import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core-internal';
 import { type Failure, toFailure } from '../calls/failures.ts';
 import type { Action } from '../declaration/action-options.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';

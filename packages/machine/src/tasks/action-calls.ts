@@ -2,7 +2,7 @@
 // that may have effects outside the state. An attempt of an action ends only when all its calls have settled.
 // The error of a call that the action has not awaited is reported instead of being lost.
 import { SmaltiError } from '@smalti/core';
-import type { ActionHandle, TaskRunnerHost } from '@smalti/core/internal';
+import type { ActionHandle, TaskRunnerHost } from '@smalti/core-internal';
 import { failedCalls } from '../calls/failures.ts';
 import { type CallKind, outcomeOf, tryEncode } from '../declaration/call-input.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';

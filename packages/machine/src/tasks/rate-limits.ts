@@ -6,7 +6,7 @@
 // time, and any other leader assumes the deadline.
 import type { RateLimit } from '@smalti/collections';
 import type { Clock } from '@smalti/core';
-import type { TaskRunnerHost } from '@smalti/core/internal';
+import type { TaskRunnerHost } from '@smalti/core-internal';
 import { type HandlerScope, MapWriter } from '../maps/machine-map.ts';
 
 /** Has the deadline of each recent slot, under the action's name, a zero byte and the slot's number. */

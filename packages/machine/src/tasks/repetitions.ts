@@ -11,7 +11,7 @@ import {
   type Timing,
 } from '@smalti/collections/cron';
 import { type ApplyContext, compareBytes, SmaltiError } from '@smalti/core';
-import { checkOptions, isOptionsObject, type ServiceHost } from '@smalti/core/internal';
+import { checkOptions, isOptionsObject, type ServiceHost } from '@smalti/core-internal';
 import {
   corrected,
   judgeOccurrence,

@@ -3,7 +3,8 @@
 // functions need no definition of the service, and take the keys and values of the store, which are binary
 // strings.
 import { parseTiming } from '@smalti/collections/cron';
-import { isBytes, isOptionsObject } from '@smalti/core/internal';
+import { isBytes } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 import { encodeWrites } from '../formats/service-codecs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
 import { decodeStored, encodeStored, inputCodec, valueCodec } from '../values/value-codec.ts';

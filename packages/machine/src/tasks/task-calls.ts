@@ -3,7 +3,7 @@
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
 import { isTimestamp } from '@smalti/collections/internal';
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
-import { checkOptions, type TaskFilter } from '@smalti/core/internal';
+import { checkOptions, type TaskFilter } from '@smalti/core-internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
 import type { Failure } from '../calls/failures.ts';
 import type { WriteSet } from '../calls/write-set.ts';

@@ -4,7 +4,7 @@
 // committed, and it is retried if it fails or its leader is lost.
 import { jobBackoffMs } from '@smalti/collections/internal';
 import { onAbort, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
-import { ServiceReason, type TaskRunnerHost } from '@smalti/core/internal';
+import { ServiceReason, type TaskRunnerHost } from '@smalti/core-internal';
 import { AWAITS_INDEX, type Failure } from '../calls/failures.ts';
 import type { Action } from '../declaration/action-options.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';

@@ -1,7 +1,7 @@
 // This file lets operators list, retry and cancel the tasks that match a filter. Each call visits a bounded
 // number of tasks in the order of their keys, and returns the key after which the next call continues.
 import { SmaltiError } from '@smalti/core';
-import type { SelectedTasks, TaskFilter, TaskHooks } from '@smalti/core/internal';
+import type { SelectedTasks, TaskFilter, TaskHooks } from '@smalti/core-internal';
 import type { WriteSet } from '../calls/write-set.ts';
 import type { ScheduledTask } from '../declaration/service-types.ts';
 import { encodeText } from '../values/binary-string.ts';

@@ -2,7 +2,7 @@
 // later time. Tasks are rows of maps that handlers cannot see, so they are replicated with the rest of the
 // state. Logs and checkpoints hold these rows, so released nodes must be able to read them.
 import type { ApplyContext } from '@smalti/core';
-import type { ServiceStats, TaskFilter } from '@smalti/core/internal';
+import type { ServiceStats, TaskFilter } from '@smalti/core-internal';
 import { OTHER_NAME } from '../calls/call-counts.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { ScheduledTask, TaskListOptions } from '../declaration/service-types.ts';

@@ -4,7 +4,7 @@
 // alone, because the process may have stalled. After a second overrun the call fails, and similar calls are
 // *barred*, which means that they fail without running for a while.
 import { compareBytes } from '@smalti/core';
-import { type ServiceHost, ServiceReason } from '@smalti/core/internal';
+import { type ServiceHost, ServiceReason } from '@smalti/core-internal';
 import { type Failure, FaultLog, toFailure } from '../calls/failures.ts';
 import type { CallKind } from '../declaration/call-input.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';

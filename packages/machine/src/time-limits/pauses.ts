@@ -1,7 +1,7 @@
 // This file computes how long slow handlers must wait after handlers have blocked the event loop for a long
 // time. Such a *pause* lasts a multiple of the blocked time, so that the node can send its heartbeats and
 // keep the leadership. Quick calls continue during a pause, unless repeated blocks have made it very long.
-import type { ServiceHost } from '@smalti/core/internal';
+import type { ServiceHost } from '@smalti/core-internal';
 import { type RunKind, START_WINDOW } from './service-slice.ts';
 
 /**

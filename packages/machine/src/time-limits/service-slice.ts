@@ -2,7 +2,7 @@
 // watchdog. Calls start only early in the slice, so that the slice cannot block the event loop for much
 // longer than one call may. The file also catches the rejections of promises that commands and queries
 // create, which would otherwise end the process.
-import { HandlerSlice, type ServiceHost } from '@smalti/core/internal';
+import { HandlerSlice, type ServiceHost } from '@smalti/core-internal';
 import { type Failure, type FaultLog, toFailure } from '../calls/failures.ts';
 import type { CallKind } from '../declaration/call-input.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';

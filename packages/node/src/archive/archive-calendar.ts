@@ -1,6 +1,6 @@
 import type { LogPoint, LogSource } from '@smalti/backup';
 import { type CommittedLog, type Entry, EntryKind } from '@smalti/core';
-import type { Ancestry, AncestryPort } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort } from '@smalti/core-internal';
 import type { CalendarLeadChange } from '@smalti/raft';
 import { leadChangeOf } from '@smalti/raft/internal';
 

@@ -3,7 +3,7 @@
  * the backups of production from those of a copy. Text from the archive is reduced to printable ASCII.
  */
 import type { ArchivedCluster } from '@smalti/backup';
-import type { ClusterOrigin } from '@smalti/core/internal';
+import type { ClusterOrigin } from '@smalti/core-internal';
 
 /** Names a cluster with its last backup and, where the archive has them, its hosts and its origin. */
 export function describeCluster({ cluster, time, hosts = [], origin }: ArchivedCluster): string {

@@ -8,8 +8,8 @@ import {
   type Manifest,
   type Timer,
 } from '@smalti/core';
-import type { AncestryPort } from '@smalti/core/internal';
 import { run, TimeSlice, yieldToForeground } from '@smalti/core/steps';
+import type { AncestryPort } from '@smalti/core-internal';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';

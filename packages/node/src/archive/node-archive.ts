@@ -9,7 +9,7 @@ import {
   invariant,
   isSnapshotStateMachine,
 } from '@smalti/core';
-import type { AncestryPort } from '@smalti/core/internal';
+import type { AncestryPort } from '@smalti/core-internal';
 import type { Platform } from '@smalti/raft';
 import { ancestryOf } from '@smalti/raft/internal';
 import { refuseBuildOutput } from '../data-directory/build-output.ts';

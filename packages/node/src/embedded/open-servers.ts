@@ -1,4 +1,4 @@
-import { runDetached } from '@smalti/core/internal';
+import { runDetached } from '@smalti/core-internal';
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/node-metrics.ts';

@@ -1,4 +1,4 @@
-import { type IndexStatus, type ServiceStats, serviceOf } from '@smalti/core/internal';
+import { type IndexStatus, type ServiceStats, serviceOf } from '@smalti/core-internal';
 import type { KvService } from '../service/node-service.ts';
 import type { Reading } from './metric.ts';
 import type { Sources } from './sources.ts';

@@ -1,4 +1,4 @@
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import { performance } from '@smalti/platform-node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';

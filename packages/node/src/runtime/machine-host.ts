@@ -1,9 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type AnyCheckedMachine, type AnyStateMachine, onAbort, SmaltiError } from '@smalti/core';
-import { abortedError, CheckedMachine, type ClosePorts } from '@smalti/core/internal';
+import { type AnyStateMachine, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
+import { type AnyCheckedMachine, CheckedMachine, type ClosePorts } from '@smalti/raft/internal';
 import { makeDirectory } from '../data-directory/create.ts';
 import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { NODE_FOLDERS } from '../data-directory/layout.ts';

@@ -1,5 +1,4 @@
 import {
-  type AnyCheckedMachine,
   type AnyStateMachine,
   isSnapshotStateMachine,
   type Logger,
@@ -13,7 +12,7 @@ import {
   runDetached,
   SERVICE_CONTRACT_VERSION,
   serviceOf,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
@@ -25,7 +24,7 @@ import type {
   LoadProgress,
   Platform,
 } from '@smalti/raft';
-import { closeRefused } from '@smalti/raft/internal';
+import { type AnyCheckedMachine, closeRefused } from '@smalti/raft/internal';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
 import { AuditLog } from '../audit/audit-log.ts';

@@ -8,9 +8,8 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { deriveGroupId } from '@smalti/core/internal';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
-import { closeRefused, isHub } from '@smalti/raft/internal';
+import { closeRefused, deriveGroupId, isHub } from '@smalti/raft/internal';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
 import type { DirectoryStores } from '../data-directory/directory-stores.ts';

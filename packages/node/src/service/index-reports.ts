@@ -1,5 +1,5 @@
 /** Describes the indexes of a service for operators, with a warning for each thing that needs their care. */
-import { type IndexStatus, serviceOf } from '@smalti/core/internal';
+import { type IndexStatus, serviceOf } from '@smalti/core-internal';
 import { printableKey } from '../settings/printable.ts';
 import { showCommand } from '../settings/shell-quoting.ts';
 import type { IndexReport } from '../view/view.ts';

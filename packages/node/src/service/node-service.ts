@@ -1,15 +1,8 @@
-import type {
-  AnyCheckedMachine,
-  AnyStateMachine,
-  Clock,
-  Cursor,
-  Meter,
-  Random,
-  Scheduler,
-} from '@smalti/core';
-import { CheckedMachine } from '@smalti/core/internal';
+import type { AnyStateMachine, Clock, Cursor, Meter, Random, Scheduler } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
+import type { AnyCheckedMachine } from '@smalti/raft/internal';
+import { CheckedMachine } from '@smalti/raft/internal';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
 import { type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import type { PluginStatus } from '../plugins/node-plugins.ts';

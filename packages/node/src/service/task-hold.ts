@@ -1,4 +1,4 @@
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import type { TaskHold } from '../view/view.ts';
 import type { NodeService } from './node-service.ts';
 

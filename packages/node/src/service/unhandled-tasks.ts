@@ -1,4 +1,4 @@
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import { printableKey } from '../settings/printable.ts';
 import { showCommand } from '../settings/shell-quoting.ts';
 import type { UnhandledTasks } from '../view/view.ts';

@@ -3,17 +3,15 @@
  * command needs at most one.
  */
 import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
+import { isThenable } from '@smalti/core/internal';
 import {
-  CheckedMachine,
-  type ClosePorts,
   checkMachineDescriptor,
   isMarkedAsService,
-  isThenable,
-  machineError,
   SERVICE_CONTRACT_VERSION,
   versionsOf,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { KvMachine } from '@smalti/keyspace';
+import { CheckedMachine, type ClosePorts, machineError } from '@smalti/raft/internal';
 import {
   isKeyspace,
   type MachineContext,

@@ -1,4 +1,4 @@
-import { checkOptions } from '@smalti/core/internal';
+import { checkOptions } from '@smalti/core-internal';
 import { isBuiltInPlugin } from '../plugins/kinds.ts';
 import { readConfig } from './config-file.ts';
 import type { Environment } from './environment.ts';

@@ -1,5 +1,5 @@
 import type { TicketGrants } from '@smalti/core';
-import { isOptionsObject } from '@smalti/core/internal';
+import { isOptionsObject } from '@smalti/core-internal';
 
 /**
  * Every grant is one row. The validation of tickets and the flags of `smalti ticket` are derived from the

@@ -1,7 +1,8 @@
 /** Issues tickets as JSON Web Tokens. `jose` is loaded lazily, when the first ticket is handled. */
 
-import type { OptionNames, TicketClaims } from '@smalti/core';
+import type { TicketClaims } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
+import type { OptionNames } from '@smalti/core-internal';
 import * as checks from '../settings/checks.ts';
 import { checked } from '../settings/flag-values.ts';
 import { decodeText } from '../settings/text-encoding.ts';

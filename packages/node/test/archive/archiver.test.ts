@@ -8,9 +8,10 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import type { GroupEvent, Platform } from '@smalti/raft';
+import { CheckpointCutter } from '@smalti/raft/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { ArchiveMemory } from '../../src/archive/archive-memory.ts';

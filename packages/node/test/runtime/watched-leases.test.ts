@@ -1,8 +1,8 @@
 import { callbackify } from 'node:util';
 import type { SnapshotStore } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
-import { checkedSnapshotStore } from '@smalti/core/internal';
 import { nodePlatform } from '@smalti/platform-node';
+import { checkedSnapshotStore } from '@smalti/raft/internal';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import { WatchedLeases } from '../../src/runtime/watched-leases.ts';

@@ -1,4 +1,4 @@
-import type { IndexStatus } from '@smalti/core/internal';
+import type { IndexStatus } from '@smalti/core-internal';
 import { expect, it } from 'vitest';
 import { toIndexReport } from '../../src/service/index-reports.ts';
 

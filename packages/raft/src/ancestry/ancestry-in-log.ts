@@ -1,5 +1,5 @@
 import { type ClusterId, type Entry, EntryKind, fromHex, type Hasher, payloadOf, toHex } from '@smalti/core';
-import type { Ancestry, Epoch } from '@smalti/core/internal';
+import type { Ancestry, Epoch } from '@smalti/core-internal';
 import { EPOCH_ID_BYTES, type LogRecord, leadChangeOf, recordOf } from '../engine/log/records.ts';
 import {
   decodeElectionStep,

@@ -1,7 +1,9 @@
-import { type AnyCheckedMachine, type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
-import type { Ancestry, AncestryPort, EntryDraft } from '@smalti/core/internal';
+import { type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
+import type { Ancestry, AncestryPort } from '@smalti/core-internal';
 import { waitFor } from '../api/wait-for.ts';
 import type { Retry } from '../async/retry.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { draftRecord, RECORD_RANDOM_BYTES } from '../engine/log/records.ts';

@@ -1,5 +1,4 @@
 import {
-  type AnyCheckedMachine,
   type AnyStateMachine,
   type GroupId,
   type Hasher,
@@ -12,14 +11,10 @@ import {
   type SnapshotStore,
 } from '@smalti/core';
 import { type CheckpointFormat, checkFormat, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
-import {
-  CheckpointViews,
-  type CheckpointViewsDeps,
-  checkDescriptor,
-  checkOptionsObject,
-  missingMethod,
-  NODE_CHECKPOINT_FORMAT,
-} from '@smalti/core/internal';
+import { checkDescriptor, missingMethod, NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
+import { checkOptionsObject } from '@smalti/core-internal';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
+import { CheckpointViews, type CheckpointViewsDeps } from '../paging/checkpoint-views.ts';
 import type { DivergedStateSaver } from './checkpoints.ts';
 
 const MIB = 1024 * 1024;

@@ -11,8 +11,10 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import type { CommandId } from '@smalti/core/client-session';
-import { abortedError, brand, SKIPPED_REASON, splitIssues } from '@smalti/core/internal';
+import { abortedError, brand } from '@smalti/core/internal';
+import type { CommandId } from '@smalti/core-internal';
+import { splitIssues } from '@smalti/core-internal';
+import { SKIPPED_REASON } from '../formats/skip.ts';
 
 /** An error from a call on a group. */
 export class GroupError extends SmaltiError {

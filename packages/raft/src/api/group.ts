@@ -19,7 +19,7 @@ import type {
   Term,
   Transport,
 } from '@smalti/core';
-import type { ClientSessionId, CommandId } from '@smalti/core/client-session';
+import type { ClientSessionId, CommandId } from '@smalti/core-internal';
 import type { AdminOperation } from './admin-operations.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';
 import type { Checkpoints, LoadProgress } from './checkpoints.ts';

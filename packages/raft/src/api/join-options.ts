@@ -10,13 +10,8 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
-import {
-  checkDescriptor,
-  deriveGroupId,
-  isAddress,
-  MAX_ADDRESS_BYTES,
-  missingMethod,
-} from '@smalti/core/internal';
+import { checkDescriptor, isAddress, MAX_ADDRESS_BYTES, missingMethod } from '@smalti/core/internal';
+import { deriveGroupId } from '../formats/group-id.ts';
 import type { GroupNames, JoinOptions } from './group.ts';
 
 const MIN_KEY_BYTES = 16;

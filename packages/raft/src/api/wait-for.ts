@@ -1,5 +1,5 @@
 import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { checkOptionsObject } from '@smalti/core/internal';
+import { checkOptionsObject } from '@smalti/core-internal';
 import { callAbortedError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 

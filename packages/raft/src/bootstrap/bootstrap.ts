@@ -17,19 +17,11 @@ import {
   type Timer,
   toHex,
 } from '@smalti/core';
-import {
-  decodeGenesis,
-  encodeGenesis,
-  Framer,
-  type Genesis,
-  keyOf,
-  memberId,
-  memberIncarnation,
-  membersOf,
-} from '@smalti/core/internal';
+import { Framer, keyOf, memberId, memberIncarnation, membersOf } from '@smalti/core/internal';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { decodeGenesis, encodeGenesis, type Genesis } from '../formats/genesis.ts';
 import { isListableAddress } from '../members/members.ts';
 import { type BootstrapCheck, runBootstrapCheck } from './bootstrap-check.ts';
 import { type BootstrapDecision, type ConnectedPeer, decideBootstrap } from './bootstrap-decision.ts';

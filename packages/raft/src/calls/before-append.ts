@@ -1,5 +1,5 @@
 import { type MemberKey, SmaltiError, type StateMachine } from '@smalti/core';
-import { decodeEnvelope } from '@smalti/core/internal';
+import { decodeEnvelope } from '../formats/command-envelope.ts';
 
 /**
  * A hook that a leader calls for each command just before it is appended, in log order.

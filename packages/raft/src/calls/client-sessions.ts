@@ -1,7 +1,13 @@
-import type { Index, SessionPlace } from '@smalti/core';
-import { type CommandId, SESSION_IDLE_MS, type SessionKey, sessionKeyOf } from '@smalti/core/client-session';
-import { InFlightMap } from '@smalti/core/internal';
+import type { Index } from '@smalti/core';
+import {
+  type CommandId,
+  InFlightMap,
+  SESSION_IDLE_MS,
+  type SessionKey,
+  sessionKeyOf,
+} from '@smalti/core-internal';
 import { sequenceUnassigned } from '../api/errors.ts';
+import type { SessionPlace } from '../formats/command-envelope.ts';
 
 /**
  * If a caller got an unknown outcome, its command's result is kept until the caller requests the outcome, or

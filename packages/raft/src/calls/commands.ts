@@ -5,17 +5,18 @@ import {
   invariant,
   type Outcome,
   onAbort,
-  type SessionPlace,
   type SmaltiError,
   type Term,
 } from '@smalti/core';
-import { type CommandId, type SessionKey, sessionKeyAt, sessionKeyOf } from '@smalti/core/client-session';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import {
-  DEFAULT_CALL_TIMEOUT_MS,
-  encodeEnvelope,
+  type CommandId,
   InFlightMap,
+  type SessionKey,
+  sessionKeyAt,
+  sessionKeyOf,
   withUnknownOutcome,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import {
   callAbortedError,
   commandOvertaken,
@@ -28,6 +29,7 @@ import {
 import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { GroupContext } from '../context/context.ts';
+import { encodeEnvelope, type SessionPlace } from '../formats/command-envelope.ts';
 import type { CommandResult, PendingCommands } from '../machine/pending-commands.ts';
 import type { Admission } from './admission.ts';
 import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.ts';

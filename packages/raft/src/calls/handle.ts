@@ -1,20 +1,6 @@
-import {
-  type AnyCheckedMachine,
-  type Codec,
-  type Cursor,
-  type Outcome,
-  SmaltiError,
-  type StateMachine,
-} from '@smalti/core';
-import {
-  type Asker,
-  copyOf,
-  DEFAULT_CALL_TIMEOUT_MS,
-  GuardedQuery,
-  isBytes,
-  type QueryHooks,
-  type SenderHooks,
-} from '@smalti/core/internal';
+import { type Codec, type Cursor, type Outcome, SmaltiError, type StateMachine } from '@smalti/core';
+import { copyOf, DEFAULT_CALL_TIMEOUT_MS, isBytes } from '@smalti/core/internal';
+import { type Asker, GuardedQuery, type QueryHooks, type SenderHooks } from '@smalti/core-internal';
 import { callError, handleClosedError, unsupportedByService } from '../api/errors.ts';
 import type {
   Answer,
@@ -30,6 +16,7 @@ import type {
 } from '../api/group.ts';
 import type { CallOptions, Platform } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { copyAnswer } from '../machine/result-copies.ts';
 import type { Health } from '../status/health.ts';
 import type { Admission } from './admission.ts';

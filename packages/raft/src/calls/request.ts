@@ -1,8 +1,8 @@
-import { type ByteWriter, type Index, type SessionPlace, SmaltiError, type Term } from '@smalti/core';
-import { type CommandId, type SessionKey, sessionIdOf, toClientSessionId } from '@smalti/core/client-session';
-import { encodeEnvelope, MAX_RUN_PARTS } from '@smalti/core/internal';
+import { type ByteWriter, type Index, SmaltiError, type Term } from '@smalti/core';
+import { type CommandId, type SessionKey, sessionIdOf, toClientSessionId } from '@smalti/core-internal';
 import { type GroupLimits, largeCommandBytes } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
+import { encodeEnvelope, MAX_RUN_PARTS, type SessionPlace } from '../formats/command-envelope.ts';
 import { type ClientSession, OwnSession, type Waiter } from './client-sessions.ts';
 import type { HandleCalls } from './handle-calls.ts';
 

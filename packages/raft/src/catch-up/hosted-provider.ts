@@ -11,8 +11,8 @@ import {
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
-import { CheckedSnapshot } from '@smalti/core/internal';
 import type { AnyStateSync } from '../api/sync.ts';
+import { CheckedSnapshot } from '../cutting/checked-snapshot.ts';
 import { MAX_PENDING_PROMISES } from './bounds.ts';
 import { createContext } from './contexts.ts';
 import { errorMessage, refusedError } from './errors.ts';

@@ -8,7 +8,8 @@ import {
   type StoreCallback,
 } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
-import { isBytes, supportsGetMany } from '@smalti/core/internal';
+import { isBytes } from '@smalti/core/internal';
+import { supportsGetMany } from '../checked/checked-snapshot-store.ts';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
 import type { HeldLease } from './download-leases.ts';
 import { refusedError } from './errors.ts';

@@ -7,9 +7,10 @@ import {
   type MemberKey,
   type Term,
 } from '@smalti/core';
-import { type CheckpointOutcome, encodeMarker, encodeOutcome } from '@smalti/core/checkpoint';
 import type { EntryDraft } from '@smalti/core/internal';
+import { type CheckpointOutcome, encodeOutcome } from '@smalti/core-internal';
 import type { GroupContext } from '../context/context.ts';
+import { encodeMarker } from '../cutting/marker.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';

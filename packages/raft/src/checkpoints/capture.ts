@@ -7,17 +7,13 @@ import {
   type Snapshot,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import {
-  type CheckpointCutterOptions,
-  type CheckpointFormat,
-  type CheckpointHeader,
-  type ItemSource,
-  itemSource,
-  type Marker,
-  StateSection,
-} from '@smalti/core/checkpoint';
-import type { SessionTable } from '@smalti/core/client-session';
+import type { CheckpointFormat, CheckpointHeader } from '@smalti/core/checkpoint';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import type { SessionTable } from '../client-sessions/session-table.ts';
+import type { CheckpointCutterOptions } from '../cutting/checkpoint-cutter.ts';
+import { type ItemSource, itemSource } from '../cutting/item-source.ts';
+import type { Marker } from '../cutting/marker.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 
 /** An immutable snapshot of this replica's state, right after an entry was applied. */
 export interface CapturedState {

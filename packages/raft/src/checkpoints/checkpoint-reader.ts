@@ -18,7 +18,6 @@ import {
   DamagedChunk,
   nameOfChunk,
   openRoot,
-  StateSection,
   type Walk,
   type WalkAnswer,
 } from '@smalti/core/checkpoint';
@@ -30,6 +29,7 @@ import {
 } from '@smalti/core/internal';
 import { call, run, type Steps, TimeSlice } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */

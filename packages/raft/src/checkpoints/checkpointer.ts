@@ -14,20 +14,16 @@ import {
   sameCursor,
   type Timer,
 } from '@smalti/core';
-import {
-  type CheckpointFormat,
-  type CheckpointOutcome,
-  decodeMarker,
-  decodeOutcome,
-  type Marker,
-} from '@smalti/core/checkpoint';
-import { checkStoreSupports, type EntryDraft, memberId, memberIncarnation } from '@smalti/core/internal';
+import type { CheckpointFormat } from '@smalti/core/checkpoint';
+import { type EntryDraft, memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
+import { type CheckpointOutcome, checkStoreSupports, decodeOutcome } from '@smalti/core-internal';
 import type { CheckpointReport } from '@smalti/wire';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { QuarantineReason } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
+import { decodeMarker, type Marker } from '../cutting/marker.ts';
 import type { Driver } from '../driver/driver.ts';
 import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';

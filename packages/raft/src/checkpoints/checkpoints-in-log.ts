@@ -9,13 +9,10 @@ import {
   ORIGIN,
   sameCursor,
 } from '@smalti/core';
-import type {
-  CheckpointBase,
-  CheckpointFormat,
-  CheckpointHeader,
-  CheckpointOutcome,
-  Marker,
-} from '@smalti/core/checkpoint';
+import type { CheckpointFormat, CheckpointHeader } from '@smalti/core/checkpoint';
+import type { CheckpointOutcome } from '@smalti/core-internal';
+import type { CheckpointBase } from '../cutting/checkpoint-cutter.ts';
+import type { Marker } from '../cutting/marker.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 import { recordOf } from '../engine/log/records.ts';
 

@@ -6,8 +6,8 @@ import {
   memberId,
   membersOf,
   NEWEST_CHECKPOINT_VERSION,
-  storeCheckpointVersion,
 } from '@smalti/core/internal';
+import { storeCheckpointVersion } from '@smalti/core-internal';
 import type { CheckpointReport } from '@smalti/wire';
 import { DEFAULT_OVERLAY_BYTES, type ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { GroupContext } from '../context/context.ts';

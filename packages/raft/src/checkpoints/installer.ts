@@ -6,8 +6,8 @@ import {
   type SnapshotStore,
   showCursor,
 } from '@smalti/core';
-import { checkStoreSupports } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
+import { checkStoreSupports } from '@smalti/core-internal';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { discardState } from '../machine/machine-calls.ts';

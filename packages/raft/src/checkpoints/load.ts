@@ -8,24 +8,20 @@ import {
   type Snapshot,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import {
-  type CheckpointBase,
-  type CheckpointRoot,
-  DEFAULT_CHECKPOINT_FORMAT,
-  StateSection,
-} from '@smalti/core/checkpoint';
-import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
-import {
-  BaseRecorder,
-  type CheckpointViews,
-  isLossless,
-  machineError,
-  readItemBatches,
-  versionsOf,
-} from '@smalti/core/internal';
+import { type CheckpointRoot, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import type { Steps } from '@smalti/core/steps';
+import { versionsOf } from '@smalti/core-internal';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import { machineError } from '../checked/checked-machine.ts';
+import { SessionTable } from '../client-sessions/session-table.ts';
+import { SessionTableReader } from '../client-sessions/session-table-reader.ts';
+import { BaseRecorder } from '../cutting/base-recorder.ts';
+import { isLossless } from '../cutting/checked-snapshot.ts';
+import type { CheckpointBase } from '../cutting/checkpoint-cutter.ts';
+import { readItemBatches } from '../cutting/item-source.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 import type { InstallableState } from '../machine/machine-calls.ts';
+import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
 const KNOWN_SECTIONS: readonly string[] = Object.values(StateSection);

@@ -1,18 +1,14 @@
-import {
-  type AnyCheckedMachine,
-  type ChunkName,
-  type Index,
-  SmaltiError,
-  type SnapshotStore,
-} from '@smalti/core';
-import { DamagedChunk, StateSection } from '@smalti/core/checkpoint';
-import { machineError, type StoredCheckpoint } from '@smalti/core/internal';
+import { type ChunkName, type Index, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { DamagedChunk } from '@smalti/core/checkpoint';
 import { run } from '@smalti/core/steps';
 import type { ResolvedPaging } from '../api/checkpoint-options.ts';
 import type { PagingStatus } from '../api/checkpoints.ts';
+import { type AnyCheckedMachine, machineError } from '../checked/checked-machine.ts';
 import type { GroupContext } from '../context/context.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 import { votersOf } from '../engine/state/quorum.ts';
 import type { Applier } from '../machine/applier.ts';
+import type { StoredCheckpoint } from '../paging/checkpoint-views.ts';
 import type { CapturedState } from './capture.ts';
 import { verifyChunks } from './chunk-check.ts';
 import { isCheckpointCheap, type MarkerView } from './marker-policy.ts';

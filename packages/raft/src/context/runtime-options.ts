@@ -1,5 +1,4 @@
 import type {
-  AnyCheckedMachine,
   BootNonce,
   ClusterId,
   Discovery,
@@ -21,6 +20,7 @@ import type { Platform, Timing } from '../api/options.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { RestoreRecord } from '../api/restore-record.ts';
 import type { AnyStateSync } from '../api/sync.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 
 /** The validated options and dependencies of a group's runtime. */
 export interface RuntimeOptions {

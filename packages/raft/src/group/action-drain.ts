@@ -1,4 +1,5 @@
-import { keyOf, type TaskHooks } from '@smalti/core/internal';
+import { keyOf } from '@smalti/core/internal';
+import type { TaskHooks } from '@smalti/core-internal';
 import { membershipRetryMs } from '../engine/timing.ts';
 import type { GroupComponents } from './components.ts';
 

@@ -11,14 +11,15 @@ import {
   type StateMachine,
   toIndex,
 } from '@smalti/core';
+import { sharedState } from '@smalti/core/internal';
 import {
+  type AncestryPort,
   type ClientSessionId,
   type CommandId,
   sessionIdOf,
   sessionKeyOf,
   toClientSessionId,
-} from '@smalti/core/client-session';
-import { type AncestryPort, sharedState } from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { createAncestryPort } from '../ancestry/ancestry-keeper.ts';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { resolveActionDrainMs } from '../api/defaults.ts';

@@ -1,5 +1,4 @@
 import {
-  type AnyCheckedMachine,
   type Bond,
   type ClusterId,
   type Cursor,
@@ -12,14 +11,9 @@ import {
   SmaltiError,
   type TransportGroup,
 } from '@smalti/core';
-import {
-  checkOptionsObject,
-  type EntryDraft,
-  type ServiceHooks,
-  serviceOf,
-  versionsOf,
-} from '@smalti/core/internal';
+import type { EntryDraft } from '@smalti/core/internal';
 import { storageErrorOf } from '@smalti/core/storage';
+import { checkOptionsObject, type ServiceHooks, serviceOf, versionsOf } from '@smalti/core-internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import {
@@ -48,6 +42,7 @@ import { ScriptRounds } from '../calls/rounds/script-rounds.ts';
 import { ServiceRounds } from '../calls/rounds/service-rounds.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { checkpointOf, genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/start/restore.ts';
 import { type Consensus, UNINITIALIZED_CONSENSUS } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';

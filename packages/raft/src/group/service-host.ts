@@ -1,7 +1,8 @@
-import { type AnyCheckedMachine, PluginMismatch } from '@smalti/core';
-import { isMarkedAsService, type ServiceHost, serviceOf, type TaskHooks } from '@smalti/core/internal';
+import { PluginMismatch } from '@smalti/core';
+import { isMarkedAsService, type ServiceHost, serviceOf, type TaskHooks } from '@smalti/core-internal';
 import { groupClosedError } from '../api/errors.ts';
 import { Handle, type HandlePort } from '../calls/handle.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { prepareLimitMs } from '../engine/timing.ts';
 import { memoryShortageAdvice } from '../members/crowding.ts';
 import type { GroupComponents } from './components.ts';

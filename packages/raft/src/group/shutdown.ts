@@ -1,5 +1,5 @@
 import type { Cursor, Index, Member, SmaltiError } from '@smalti/core';
-import { diagnosticsOf } from '@smalti/core/internal';
+import { diagnosticsOf } from '@smalti/core-internal';
 import {
   callAfterRemovalError,
   groupClosedError,

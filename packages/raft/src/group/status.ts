@@ -1,13 +1,6 @@
 import { type Index, type MemberKey, ORIGIN, SmaltiError } from '@smalti/core';
-import {
-  describeTerminations,
-  keyOf,
-  memberId,
-  memberIncarnation,
-  membersOf,
-  NEWEST_ACTIVATION,
-  versionsOf,
-} from '@smalti/core/internal';
+import { keyOf, memberId, memberIncarnation, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { describeTerminations, versionsOf } from '@smalti/core-internal';
 import { quarantinedError } from '../api/errors.ts';
 import type { MemoryUse } from '../api/memory.ts';
 import type { MachineFailureStatus } from '../api/skips.ts';

@@ -1,7 +1,6 @@
 import { type Entry, EntryKind, type MemberKey, type PeerId, payloadOf, SmaltiError } from '@smalti/core';
 import {
   decodeActivation,
-  decodeGenesis,
   encodeActivation,
   keyOf,
   memberId,
@@ -10,6 +9,7 @@ import {
 } from '@smalti/core/internal';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
+import { decodeGenesis } from '../formats/genesis.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import type { Bonds } from '../peers/bonds.ts';
 import type { SkipsInLog } from './skips-in-log.ts';

@@ -6,7 +6,8 @@ import {
   payloadOf,
   SmaltiError,
 } from '@smalti/core';
-import { decodeGenesis, decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core/internal';
+import { decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core-internal';
+import { decodeGenesis } from '../formats/genesis.ts';
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the state machine declares invalid versions. */
 export function checkVersions(machine: AnyStateMachine): void {

@@ -1,5 +1,4 @@
 import {
-  type AnyCheckedMachine,
   type ApplyContext,
   type Clock,
   type Cursor,
@@ -12,36 +11,25 @@ import {
   ORIGIN,
   payloadOf,
   RejectCommand,
-  type SessionPlace,
   SmaltiError,
 } from '@smalti/core';
-import {
-  encodeResults,
-  NO_RESULTS,
-  SessionTable,
-  type SessionVerdict,
-  UNWRITTEN_RESULTS,
-} from '@smalti/core/client-session';
-import {
-  type CommandEnvelope,
-  decodeEnvelope,
-  decodeTrusted,
-  type EntryName,
-  FRAME_HEADER_BYTES,
-  type Framer,
-  inputCheckOf,
-  isKnownKind,
-  nameOfEntry,
-  runDetached,
-  type SessionFill,
-  SKIPPED_REASON,
-  violated,
-} from '@smalti/core/internal';
+import { decodeTrusted, FRAME_HEADER_BYTES, type Framer, isKnownKind, violated } from '@smalti/core/internal';
 import { TimeSlice } from '@smalti/core/steps';
+import { inputCheckOf, runDetached } from '@smalti/core-internal';
 import type { Platform } from '../api/options.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
+import { encodeResults, NO_RESULTS, UNWRITTEN_RESULTS } from '../client-sessions/session-reply.ts';
+import { SessionTable, type SessionVerdict } from '../client-sessions/session-table.ts';
 import type { Driver } from '../driver/driver.ts';
 import { decodeCalendarOffset } from '../engine/time/calendar.ts';
 import { decodeTimeJump } from '../engine/time/time-jumps.ts';
+import {
+  type CommandEnvelope,
+  decodeEnvelope,
+  type SessionFill,
+  type SessionPlace,
+} from '../formats/command-envelope.ts';
+import { type EntryName, nameOfEntry, SKIPPED_REASON } from '../formats/skip.ts';
 import { readActivation } from './activator.ts';
 import { ActiveVersion } from './active-version.ts';
 import { HeapGuard } from './heap-guard.ts';

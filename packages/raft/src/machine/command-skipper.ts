@@ -1,19 +1,16 @@
 import { EntryKind, type Index, invariant, type MemberKey, SmaltiError, showCursor } from '@smalti/core';
-import {
-  DEFAULT_CALL_TIMEOUT_MS,
-  type EntryName,
-  encodeSkip,
-  isSkipReason,
-  keyOf,
-  MAX_SKIP_REASON_BYTES,
-  memberId,
-  membersOf,
-  sameEntry,
-} from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS, keyOf, memberId, membersOf } from '@smalti/core/internal';
 import { callError, skipRefused } from '../api/errors.ts';
 import type { MachineFailureStatus, SkipOptions, SkippedCommand } from '../api/skips.ts';
 import { resolveImmediately, waitFor } from '../api/wait-for.ts';
 import type { GroupContext } from '../context/context.ts';
+import {
+  type EntryName,
+  encodeSkip,
+  isSkipReason,
+  MAX_SKIP_REASON_BYTES,
+  sameEntry,
+} from '../formats/skip.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import type { MachineFailure } from './applier.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';

@@ -1,4 +1,5 @@
-import { type AnyCheckedMachine, type AnyStateMachine, SmaltiError } from '@smalti/core';
+import { type AnyStateMachine, SmaltiError } from '@smalti/core';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 
 /** These members of a state machine or a snapshot do not depend on its state. */
 const STATELESS_MEMBERS: ReadonlySet<PropertyKey> = new Set([

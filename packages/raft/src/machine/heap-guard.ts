@@ -1,6 +1,7 @@
-import { type AnyCheckedMachine, SmaltiError } from '@smalti/core';
-import { diagnosticsOf } from '@smalti/core/internal';
+import { SmaltiError } from '@smalti/core';
+import { diagnosticsOf } from '@smalti/core-internal';
 import type { Platform } from '../api/options.ts';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 
 // These three sizes are shares of the heap's limit.
 /** From 80 % on, V8 aborts the process if its collections free too little. */

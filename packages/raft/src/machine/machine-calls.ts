@@ -1,5 +1,4 @@
 import {
-  type AnyCheckedMachine,
   type ApplyContext,
   type CheckpointView,
   type Cursor,
@@ -11,9 +10,11 @@ import {
   type Snapshot,
   type StateMachine,
 } from '@smalti/core';
-import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
-import type { SessionTable } from '@smalti/core/client-session';
-import { diagnosticsOf, machineError, serviceOf } from '@smalti/core/internal';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
+import { diagnosticsOf, serviceOf } from '@smalti/core-internal';
+import { type AnyCheckedMachine, machineError } from '../checked/checked-machine.ts';
+import type { SessionTable } from '../client-sessions/session-table.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.

@@ -1,5 +1,7 @@
-import type { Codec, Cursor, SessionPlace, Term } from '@smalti/core';
-import type { SessionKey, SessionTable, SessionVerdict } from '@smalti/core/client-session';
+import type { Codec, Cursor, Term } from '@smalti/core';
+import type { SessionKey } from '@smalti/core-internal';
+import type { SessionTable, SessionVerdict } from '../client-sessions/session-table.ts';
+import type { SessionPlace } from '../formats/command-envelope.ts';
 import { decodeStoredResults } from './result-copies.ts';
 
 /** A request from this node, with the reads of its handle that must be answered before it is applied. */

@@ -1,7 +1,7 @@
 import type { RejectCommand, StateMachine } from '@smalti/core';
-import { decodeResults } from '@smalti/core/client-session';
 import { decodeTrusted } from '@smalti/core/internal';
 import { callError } from '../api/errors.ts';
+import { decodeResults } from '../client-sessions/session-reply.ts';
 
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;
 

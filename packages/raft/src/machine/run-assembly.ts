@@ -1,5 +1,5 @@
 import { ByteWriter, type Cursor, type Entry } from '@smalti/core';
-import type { PlainCommand, SessionCommand } from '@smalti/core/internal';
+import type { PlainCommand, SessionCommand } from '../formats/command-envelope.ts';
 
 /** A standalone command, or one command of an atomic run. */
 export type RunPart = PlainCommand | SessionCommand;

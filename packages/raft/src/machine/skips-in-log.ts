@@ -12,10 +12,11 @@ import {
   SmaltiError,
   sameCursor,
 } from '@smalti/core';
-import { decodeOutcome } from '@smalti/core/checkpoint';
-import { decodeActivation, decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
+import { decodeActivation } from '@smalti/core/internal';
+import { decodeOutcome } from '@smalti/core-internal';
 import type { Consensus } from '../context/context.ts';
 import { recordOf } from '../engine/log/records.ts';
+import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '../formats/skip.ts';
 
 /** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;

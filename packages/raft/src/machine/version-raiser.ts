@@ -1,5 +1,6 @@
 import { EntryKind, type Index, type MemberKey, type Term } from '@smalti/core';
-import { encodeMachineVersion, keyOf, membersOf } from '@smalti/core/internal';
+import { keyOf, membersOf } from '@smalti/core/internal';
+import { encodeMachineVersion } from '@smalti/core-internal';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { MemberReports } from '../members/member-reports.ts';

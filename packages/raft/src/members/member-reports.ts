@@ -1,7 +1,7 @@
 import type { ChunkName, Index, MemberKey } from '@smalti/core';
-import { type EntryName, sameEntry } from '@smalti/core/internal';
 import type { CheckpointReport } from '@smalti/wire';
 import type { GroupContext } from '../context/context.ts';
+import { type EntryName, sameEntry } from '../formats/skip.ts';
 
 function isSameReport(a: CheckpointReport | null, b: CheckpointReport): boolean {
   return (

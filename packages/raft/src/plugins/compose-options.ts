@@ -1,6 +1,7 @@
 /** Validates the options of a composed node before anything is opened. */
-import { type OptionNames, SmaltiError, textCodec, toNetworkId, toPeerId } from '@smalti/core';
-import { checkOptions, checkOptionsObject, isOptionsObject } from '@smalti/core/internal';
+
+import { SmaltiError, textCodec, toNetworkId, toPeerId } from '@smalti/core';
+import { checkOptions, checkOptionsObject, isOptionsObject, type OptionNames } from '@smalti/core-internal';
 import type { ComposedJoinOptions, ComposeOptions } from '../api/composed-node.ts';
 import type { JoinOptions } from '../api/group.ts';
 import type { Limits, Timing } from '../api/options.ts';

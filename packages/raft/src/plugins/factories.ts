@@ -3,16 +3,14 @@
  * ready-made node.
  */
 import { type ContractName, type PluginDescriptor, SmaltiError, type Transport } from '@smalti/core';
-import {
-  checkDescriptor,
-  checkedLogStore,
-  checkedSnapshotStore,
-  checkedTransport,
-  limitClose,
-} from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core/internal';
 import type { Platform } from '../api/options.ts';
 import type { PluginFactory, TransportHub } from '../api/plugin-factories.ts';
 import type { AnyStateSync } from '../api/sync.ts';
+import { checkedLogStore } from '../checked/checked-log-store.ts';
+import { checkedSnapshotStore } from '../checked/checked-snapshot-store.ts';
+import { checkedTransport } from '../checked/checked-transport.ts';
+import { limitClose } from '../checked/slow-calls.ts';
 
 /**
  * The kinds of plugin that a factory opens. `guard` checks an opened plugin, and returns the plugin to use.

@@ -8,8 +8,9 @@ import {
   toIndex,
 } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
-import { decodeSkip, Framer, nameOfEntry, sameEntry } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
+import { decodeSkip, nameOfEntry, sameEntry } from '../formats/skip.ts';
 import { Translator } from './translator.ts';
 
 /** Committed entries of an old cluster that follow one of its checkpoints. */

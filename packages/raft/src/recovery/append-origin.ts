@@ -1,7 +1,9 @@
 import { type ClusterId, type Entry, EntryKind, type GroupLog, type Hasher, toIndex } from '@smalti/core';
-import { type ClusterOrigin, encodeEnvelope, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
+import type { ClusterOrigin } from '@smalti/core-internal';
 import { awaitCallback } from '../async/await-callback.ts';
 import { draftRecord } from '../engine/log/records.ts';
+import { encodeEnvelope } from '../formats/command-envelope.ts';
 
 /**
  * A restore commits these facts right after the origin, so they take effect before anything that the first

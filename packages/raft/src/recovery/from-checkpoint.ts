@@ -18,14 +18,15 @@ import {
 import {
   type CheckpointRoot,
   encodeRoot,
-  type ItemSource,
   nameOfChunk,
   type Section,
-  StateSection,
   TreeBuilder,
 } from '@smalti/core/checkpoint';
-import { SessionTable } from '@smalti/core/client-session';
-import { encodeGenesis, Framer, type Genesis } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
+import { SessionTable } from '../client-sessions/session-table.ts';
+import type { ItemSource } from '../cutting/item-source.ts';
+import { StateSection } from '../cutting/state-sections.ts';
+import { encodeGenesis, type Genesis } from '../formats/genesis.ts';
 
 /** The identity and the first member of a new cluster. */
 export interface Founder {

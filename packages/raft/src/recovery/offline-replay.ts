@@ -1,8 +1,9 @@
 import { type AnyStateMachine, type Entry, SmaltiError, toIndex, toNetworkId, toTerm } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
-import type { SessionTable } from '@smalti/core/client-session';
-import { CheckedMachine, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
 import type { Platform } from '../api/options.ts';
+import { CheckedMachine } from '../checked/checked-machine.ts';
+import type { SessionTable } from '../client-sessions/session-table.ts';
 import { Applier } from '../machine/applier.ts';
 import type { PendingCommands } from '../machine/pending-commands.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';

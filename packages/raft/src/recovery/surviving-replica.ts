@@ -15,10 +15,11 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { type CheckpointRoot, openRoot, StateSection } from '@smalti/core/checkpoint';
+import { type CheckpointRoot, openRoot } from '@smalti/core/checkpoint';
 import { Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { StateSection } from '../cutting/state-sections.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 import { type GroupStores, reachableChunks } from './group-stores.ts';
 

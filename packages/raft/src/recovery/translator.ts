@@ -7,8 +7,9 @@ import {
   payloadOf,
   SmaltiError,
 } from '@smalti/core';
-import { decodeSkip, encodeSkip, Framer, isKnownKind, nameOfEntry, sameEntry } from '@smalti/core/internal';
+import { Framer, isKnownKind } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
+import { decodeSkip, encodeSkip, nameOfEntry, sameEntry } from '../formats/skip.ts';
 
 /** The entry kinds that concern only the old cluster: its membership and its checkpoint agreement. */
 const OLD_CLUSTER_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([

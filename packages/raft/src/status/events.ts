@@ -1,5 +1,5 @@
 import { type Clock, type Cursor, type PeerId, SmaltiError } from '@smalti/core';
-import { checkOptionsObject } from '@smalti/core/internal';
+import { checkOptionsObject } from '@smalti/core-internal';
 import type { EventOptions, GroupEvent, GroupEventBody } from '../api/events.ts';
 import type { Role } from '../api/options.ts';
 import { checkSignal } from '../api/wait-for.ts';

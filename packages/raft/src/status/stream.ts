@@ -1,5 +1,5 @@
 import { type Clock, onAbort, type SmaltiError, type Timer } from '@smalti/core';
-import { ClosableIterator, type IteratorSource } from '@smalti/core/internal';
+import { ClosableIterator, type IteratorSource } from '@smalti/core-internal';
 import { errorWithCause } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 

@@ -1,7 +1,7 @@
 import { jsonCodec, type MemberKey, textCodec } from '@smalti/core';
-import { encodeEnvelope } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { rejectUndecodable } from '../../src/calls/before-append.ts';
+import { encodeEnvelope } from '../../src/formats/command-envelope.ts';
 
 it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const commands = {

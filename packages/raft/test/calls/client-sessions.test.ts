@@ -1,5 +1,5 @@
 import type { Index } from '@smalti/core';
-import { sessionIdOf, sessionKeyAt } from '@smalti/core/client-session';
+import { sessionIdOf, sessionKeyAt } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import { OpenSessions, OwnSession } from '../../src/calls/client-sessions.ts';
 

@@ -1,4 +1,4 @@
-import { toClientSessionId } from '@smalti/core/client-session';
+import { toClientSessionId } from '@smalti/core-internal';
 import { expect, it } from 'vitest';
 import { checkedId } from '../../src/calls/request.ts';
 

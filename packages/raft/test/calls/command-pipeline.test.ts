@@ -1,12 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { type Entry, type Index, type MemberKey, SmaltiError, type Term } from '@smalti/core';
-import { sessionIdOf, sessionKeyAt } from '@smalti/core/client-session';
-import {
-  DEFAULT_CALL_TIMEOUT_MS,
-  decodeEnvelope,
-  type EntryDraft,
-  encodeEnvelope,
-} from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS, type EntryDraft } from '@smalti/core/internal';
+import { sessionIdOf, sessionKeyAt } from '@smalti/core-internal';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { describe, expect, it, vi } from 'vitest';
@@ -23,6 +18,7 @@ import { Proposals } from '../../src/calls/proposals.ts';
 import type { Settle } from '../../src/calls/request.ts';
 import { PLAIN_ROUNDS } from '../../src/calls/rounds/rounds.ts';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
+import { decodeEnvelope, encodeEnvelope } from '../../src/formats/command-envelope.ts';
 
 const TERM = 5 as Term;
 const LEADER = 'leader@1' as MemberKey;

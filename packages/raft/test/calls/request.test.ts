@@ -1,8 +1,8 @@
 import { cursor, RejectCommand } from '@smalti/core';
-import { MAX_RUN_PARTS } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { toRequestEnd } from '../../src/calls/command-results.ts';
 import { checkAndCountBytes, outcomeOf, Request } from '../../src/calls/request.ts';
+import { MAX_RUN_PARTS } from '../../src/formats/command-envelope.ts';
 
 const request = new Request(1, { type: 'session' }, [], null, 0, () => {});
 

@@ -1,9 +1,10 @@
 import { EntryKind } from '@smalti/core';
-import { sessionKeyAt } from '@smalti/core/client-session';
-import { type EntryDraft, encodeEnvelope } from '@smalti/core/internal';
+import type { EntryDraft } from '@smalti/core/internal';
+import { sessionKeyAt } from '@smalti/core-internal';
 import { expect, it } from 'vitest';
 import { UNPREPARED_ROUND } from '../../src/calls/rounds/prepared-round.ts';
 import { SlowSessions } from '../../src/calls/rounds/slow-sessions.ts';
+import { encodeEnvelope } from '../../src/formats/command-envelope.ts';
 
 const CAPACITY = { entries: 100, bytes: 1e6 };
 

@@ -1,6 +1,7 @@
 import type { ChunkName, Index, MemberKey, Term } from '@smalti/core';
-import { DEFAULT_CHECKPOINT_FORMAT, encodeOutcome } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import type { EntryDraft } from '@smalti/core/internal';
+import { encodeOutcome } from '@smalti/core-internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Agreement, tallyReports } from '../../src/checkpoints/agreement.ts';

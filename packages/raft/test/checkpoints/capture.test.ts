@@ -1,8 +1,10 @@
 import { type ChunkName, EntryKind, type Index } from '@smalti/core';
-import { CheckpointCutter, decodeMarker, StateSection } from '@smalti/core/checkpoint';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
+import { CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
+import { decodeMarker } from '../../src/cutting/marker.ts';
+import { StateSection } from '../../src/cutting/state-sections.ts';
 import { ApplierHarness, ScriptedLog } from '../machine/support/applier-harness.ts';
 
 function computeRoot({ checkpoint }: CapturedState, stepBytes = 64 * 1024): ChunkName {

@@ -10,12 +10,13 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { type CheckpointBase, CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { CheckpointWriter } from '../../src/checkpoints/writer/checkpoint-writer.ts';
+import { type CheckpointBase, CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
 
 const MIB = 1024 * 1024;
 const FULL_EVERY_MS = 1_000_000;

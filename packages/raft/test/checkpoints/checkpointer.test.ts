@@ -1,7 +1,8 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { type Anchor, type ChunkName, EntryKind, type Index, payloadOf, SmaltiError } from '@smalti/core';
-import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT, encodeMarker } from '@smalti/core/checkpoint';
+import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
+import { encodeMarker } from '../../src/cutting/marker.ts';
 import { configuration } from '../engine/support/members.ts';
 import { CheckpointerWorld, REPEAT_MS } from './support/checkpointer-world.ts';
 

@@ -9,8 +9,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
-import { sessionIdOf } from '@smalti/core/client-session';
-import { encodeMachineVersion } from '@smalti/core/internal';
+import { encodeMachineVersion, sessionIdOf } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError, type Snapshot } from '@smalti/core';
-import { LOSSLESS } from '@smalti/core/internal';
+import { LOSSLESS } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it, vi } from 'vitest';
 import type { LoadedCheckpoint } from '../../src/checkpoints/load.ts';

@@ -1,8 +1,8 @@
 import { cursor, type Index } from '@smalti/core';
-import type { StoredCheckpoint } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
+import type { StoredCheckpoint } from '../../src/paging/checkpoint-views.ts';
 
 /**
  * Returns a pager, a function that stores the snapshot at an index, and the indexes that the machine was told

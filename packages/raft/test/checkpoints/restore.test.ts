@@ -12,14 +12,17 @@ import {
   type Term,
   textCodec,
 } from '@smalti/core';
-import { decodeRoot, encodeOutcome, StateSection, toChunkName } from '@smalti/core/checkpoint';
-import type { SessionTable } from '@smalti/core/client-session';
-import { encodeConfiguration, encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
+import { decodeRoot, toChunkName } from '@smalti/core/checkpoint';
+import { encodeConfiguration, Framer } from '@smalti/core/internal';
 import { LogState } from '@smalti/core/storage';
+import { encodeMachineVersion, encodeOutcome } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { LoadedCheckpoint } from '../../src/checkpoints/load.ts';
 import { type Restored, restore } from '../../src/checkpoints/start/restore.ts';
+import type { SessionTable } from '../../src/client-sessions/session-table.ts';
+import { StateSection } from '../../src/cutting/state-sections.ts';
+import { encodeGenesis } from '../../src/formats/genesis.ts';
 import { ApplierHarness, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore, memoryLog } from './support/fake-chunk-store.ts';

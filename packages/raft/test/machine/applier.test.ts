@@ -1,7 +1,8 @@
 import { type Entry, EntryKind, type Index, type SmaltiError, type Term } from '@smalti/core';
-import { encodeEnvelope, encodeMachineVersion } from '@smalti/core/internal';
+import { encodeMachineVersion } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { encodeEnvelope } from '../../src/formats/command-envelope.ts';
 import { ApplierHarness, ScriptedLog } from './support/applier-harness.ts';
 
 it('an entry with a flipped bit in the store is not applied, and stops the node', async () => {

@@ -6,14 +6,15 @@ import {
   type SmaltiError,
   type Term,
 } from '@smalti/core';
-import { encodeOutcome, toChunkName } from '@smalti/core/checkpoint';
-import { type EntryName, nameOfEntry } from '@smalti/core/internal';
+import { toChunkName } from '@smalti/core/checkpoint';
+import { encodeOutcome } from '@smalti/core-internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { GroupError } from '../../src/api/errors.ts';
 import type { SkipOptions, SkippedCommand } from '../../src/api/skips.ts';
 import { type Consensus, UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { PeerView } from '../../src/engine/view.ts';
+import { type EntryName, nameOfEntry } from '../../src/formats/skip.ts';
 import type { MachineFailure } from '../../src/machine/applier.ts';
 import { CommandSkipper } from '../../src/machine/command-skipper.ts';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';

@@ -1,6 +1,6 @@
 import { textCodec } from '@smalti/core';
-import { CheckedMachine } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
+import { CheckedMachine } from '../../src/checked/checked-machine.ts';
 import { guardedMachine } from '../../src/machine/guarded-machine.ts';
 
 class Capture {

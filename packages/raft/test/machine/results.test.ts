@@ -1,8 +1,9 @@
 import { bytesCodec, type Codec, jsonCodec, type SmaltiError } from '@smalti/core';
-import { encodeResults, sessionIdOf } from '@smalti/core/client-session';
+import { sessionIdOf } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Settlement } from '../../src/calls/request.ts';
+import { encodeResults } from '../../src/client-sessions/session-reply.ts';
 import { copyAnswer, copyResults } from '../../src/machine/result-copies.ts';
 import { ApplierHarness, numberedSessionKey, ScriptedLog } from './support/applier-harness.ts';
 import { ListMachine } from './support/list-machine.ts';

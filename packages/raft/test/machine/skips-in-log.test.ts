@@ -8,10 +8,11 @@ import {
   type Term,
   toPeerId,
 } from '@smalti/core';
-import { encodeOutcome, toChunkName } from '@smalti/core/checkpoint';
-import { type EntryName, encodeSkip, nameOfEntry } from '@smalti/core/internal';
+import { toChunkName } from '@smalti/core/checkpoint';
+import { encodeOutcome } from '@smalti/core-internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { type EntryName, encodeSkip, nameOfEntry } from '../../src/formats/skip.ts';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
 import { ScriptedLog } from './support/applier-harness.ts';
 

@@ -7,7 +7,8 @@ import {
   type Index,
   type Term,
 } from '@smalti/core';
-import { decodeMachineVersion, type EntryDraft } from '@smalti/core/internal';
+import type { EntryDraft } from '@smalti/core/internal';
+import { decodeMachineVersion } from '@smalti/core-internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { Retry } from '../../src/async/retry.ts';

@@ -1,7 +1,8 @@
 import { type ApplyContext, EntryKind, noopMachine } from '@smalti/core';
-import { encodeEnvelope, encodeMachineVersion } from '@smalti/core/internal';
+import { encodeMachineVersion } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { encodeEnvelope } from '../../src/formats/command-envelope.ts';
 import { checkVersions } from '../../src/machine/active-version.ts';
 import { ApplierHarness, ScriptedLog } from './support/applier-harness.ts';
 

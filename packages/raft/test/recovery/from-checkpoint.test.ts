@@ -17,10 +17,11 @@ import {
   toChunkName,
   walkTree,
 } from '@smalti/core/checkpoint';
-import { SessionTableReader } from '@smalti/core/client-session';
-import { decodeGenesis, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { SessionTableReader } from '../../src/client-sessions/session-table-reader.ts';
+import { decodeGenesis } from '../../src/formats/genesis.ts';
 import { bootstrapFromCheckpoint, type Founder } from '../../src/index.ts';
 
 const MACHINE = { name: 'machine', top: toChunkName('ab'.repeat(32)), items: 3, bytes: 300 };

@@ -15,26 +15,18 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import {
-  CheckpointCutter,
-  type CheckpointRoot,
-  decodeRoot,
-  encodeOutcome,
-  itemSource,
-} from '@smalti/core/checkpoint';
-import type { SessionTable } from '@smalti/core/client-session';
-import {
-  decodeGenesis,
-  encodeConfiguration,
-  encodeMachineVersion,
-  encodeSkip,
-  Framer,
-  nameOfEntry,
-} from '@smalti/core/internal';
+import { type CheckpointRoot, decodeRoot } from '@smalti/core/checkpoint';
+import { encodeConfiguration, Framer } from '@smalti/core/internal';
 import { LogState } from '@smalti/core/storage';
+import { encodeMachineVersion, encodeOutcome } from '@smalti/core-internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { openGenesisEntry } from '../../src/bootstrap/bootstrap.ts';
+import type { SessionTable } from '../../src/client-sessions/session-table.ts';
+import { CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
+import { itemSource } from '../../src/cutting/item-source.ts';
+import { decodeGenesis } from '../../src/formats/genesis.ts';
+import { encodeSkip, nameOfEntry } from '../../src/formats/skip.ts';
 import {
   bootstrapFromSurvivor,
   type Founder,

@@ -1,4 +1,4 @@
-import type { CallOrigin, DefinedCall } from '@smalti/core/internal';
+import type { CallOrigin, DefinedCall } from '@smalti/core-internal';
 import { checkedMachineOf } from '@smalti/node/internal';
 import { decodeCommand, decodeQuery } from './call-codec.ts';
 import type { ClientContext } from './client-context.ts';

@@ -1,6 +1,6 @@
 import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
 import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
-import type { ClientSessionId, CommandId } from '@smalti/core/client-session';
+import type { ClientSessionId, CommandId } from '@smalti/core-internal';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, Executed, GroupHandle } from '@smalti/raft';

@@ -13,7 +13,7 @@ import {
   toWireFailure,
 } from '@smalti/client/internal';
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core/internal';
+import { ANY_SERVICE } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
 import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';

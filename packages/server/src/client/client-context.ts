@@ -1,6 +1,6 @@
 import type { OutgoingReply } from '@smalti/client/internal';
 import { type Clock, type Random, SmaltiError } from '@smalti/core';
-import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import {
   type Access,
   checkedMachineOf,

@@ -1,6 +1,6 @@
 import type { Hello } from '@smalti/client/internal';
 import { type Outcome, SmaltiError, type Timer } from '@smalti/core';
-import { type CallOrigin, type DefinedCall, inputCheckOf } from '@smalti/core/internal';
+import { type CallOrigin, type DefinedCall, inputCheckOf } from '@smalti/core-internal';
 import type { KvCommand, KvQuery } from '@smalti/keyspace';
 import { checkedMachineOf, Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
 import { readBriefStatus } from '@smalti/raft/internal';

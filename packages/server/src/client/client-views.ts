@@ -18,7 +18,7 @@ import {
   workersIn,
 } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
-import type { DefinedCall } from '@smalti/core/internal';
+import type { DefinedCall } from '@smalti/core-internal';
 import {
   type KvMachine,
   type KvQuery,

@@ -1,5 +1,5 @@
 import { type Logger, SmaltiError } from '@smalti/core';
-import { type CallOrigin, type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core/internal';
+import { type CallOrigin, type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core-internal';
 import { checkedMachineOf, type NodeService } from '@smalti/node/internal';
 
 /** Checks the calls of clients with the schemas of this node's defined machine. */

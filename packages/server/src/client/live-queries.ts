@@ -4,7 +4,7 @@ import {
   type ReadSetShare,
   ServiceReason,
   type TrackedQuery,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { valueCodec } from '@smalti/machine/internal';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import {

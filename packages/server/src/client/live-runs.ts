@@ -2,7 +2,7 @@
 // (`store-steps.ts`) share.
 import { createHash } from 'node:crypto';
 import { SmaltiError } from '@smalti/core';
-import type { QueryHooks, ReadSetShare } from '@smalti/core/internal';
+import type { QueryHooks, ReadSetShare } from '@smalti/core-internal';
 import type { Tenant } from '../shares/tenant.ts';
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
 

@@ -1,4 +1,4 @@
-import { type AnyCheckedMachine, type Clock, type Cursor, type Logger, SmaltiError } from '@smalti/core';
+import { type Clock, type Cursor, type Logger, SmaltiError } from '@smalti/core';
 import {
   BEFORE_READ,
   type DefinedCall,
@@ -7,10 +7,10 @@ import {
   HandlerSlice,
   inputCheckOf,
   type Watchdog,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
-import { readBriefStatus } from '@smalti/raft/internal';
+import { type AnyCheckedMachine, readBriefStatus } from '@smalti/raft/internal';
 
 /**
  * Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they

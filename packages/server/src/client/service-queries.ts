@@ -1,4 +1,4 @@
-import type { QueryHooks } from '@smalti/core/internal';
+import type { QueryHooks } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
 import type { Tenant } from '../shares/tenant.ts';
 

@@ -2,14 +2,14 @@
 // not exist. The stores move in *steps*: the stale ones run on one pinned state, and their results leave in
 // one frame. The others need no run, because no write has touched their read sets.
 import { type Clock, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import {
   type DefinedCall,
-  isBytes,
   type PinnedState,
   type ReadSetShare,
   ServiceReason,
   type TrackedQuery,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
 import { valueCodec } from '@smalti/machine/internal';
 import { readBriefStatus } from '@smalti/raft/internal';

@@ -3,7 +3,7 @@
  * only once. With a ticket, the session's id is derived from the ticket's holder too, so that one user cannot
  * use the session of another.
  */
-import type { ClientSessionId } from '@smalti/core/client-session';
+import type { ClientSessionId } from '@smalti/core-internal';
 import type { NodeService } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import type { Context } from 'hono';

@@ -7,7 +7,8 @@ export interface HttpErrorDescription {
 }
 
 /**
- * The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`.
+ * The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of
+ * `@smalti/core-internal`.
  */
 export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescription>> = {
   KEY_NOT_FOUND: { meaning: 'The key does not exist.', advice: '' },

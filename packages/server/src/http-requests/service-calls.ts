@@ -3,7 +3,7 @@
  * and map a failure to an HTTP status. The routes for callers and the admin routes share them.
  */
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
-import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core/internal';
+import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core-internal';
 import { inputCodec, parseExactJson } from '@smalti/machine/internal';
 import { gatewayOf, type NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';

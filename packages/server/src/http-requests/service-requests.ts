@@ -4,7 +4,7 @@ import {
   serviceOf,
   type TaskFilter,
   type TaskGroup,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { decodeText, encodeText } from '@smalti/machine/internal';
 import { type NodeService, percentEncoded } from '@smalti/node/internal';
 import type { Context } from 'hono';

@@ -1,5 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import { type DefinedCall, isBytes, serviceOf } from '@smalti/core/internal';
+import { isBytes } from '@smalti/core/internal';
+import { type DefinedCall, serviceOf } from '@smalti/core-internal';
 import { encodeCall } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';

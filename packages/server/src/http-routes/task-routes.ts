@@ -1,4 +1,4 @@
-import type { SelectedTasks } from '@smalti/core/internal';
+import type { SelectedTasks } from '@smalti/core-internal';
 import { toTagged } from '@smalti/machine/internal';
 import { type NodeService, readTaskHold, readUnhandledTasks } from '@smalti/node/internal';
 import type { TaskListing } from '@smalti/node/view';

@@ -1,5 +1,5 @@
 import type { ErrorCode, Logger } from '@smalti/core';
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { dashboardRoutes } from '../dashboard/dashboard-routes.ts';

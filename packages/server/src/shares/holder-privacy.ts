@@ -2,8 +2,7 @@
 // ticket.
 import { createHash } from 'node:crypto';
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import { type ClientSessionId, toClientSessionId } from '@smalti/core/client-session';
-import { ServiceReason } from '@smalti/core/internal';
+import { type ClientSessionId, ServiceReason, toClientSessionId } from '@smalti/core-internal';
 
 export const SESSION_SECRET_BYTES = 32;
 

@@ -6,7 +6,7 @@ import {
   type GuardedQuery,
   INPUT_CHECK,
   type Watchdog,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import { nodePlatform } from '@smalti/platform-node';
 import { expect, it, vi } from 'vitest';
 import { LimitedQueries } from '../../src/client/limited-queries.ts';

@@ -1,6 +1,6 @@
 import { PROTOCOL_VERSION } from '@smalti/client/internal';
 import { silentLogger } from '@smalti/core';
-import { ANY_SERVICE, type ServiceHooks } from '@smalti/core/internal';
+import { ANY_SERVICE, type ServiceHooks } from '@smalti/core-internal';
 import { defineService } from '@smalti/machine';
 import { encodeCall } from '@smalti/machine/internal';
 import { openMember } from '@smalti/node';

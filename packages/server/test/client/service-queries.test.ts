@@ -1,4 +1,4 @@
-import type { ServiceHooks } from '@smalti/core/internal';
+import type { ServiceHooks } from '@smalti/core-internal';
 import { expect, it, vi } from 'vitest';
 import { ServiceQueries } from '../../src/client/service-queries.ts';
 

@@ -1,7 +1,7 @@
 import { type OutgoingRequest, PROTOCOL_VERSION, type Reply } from '@smalti/client/internal';
 import { anyInput } from '@smalti/config/any-input';
 import { cursor, SmaltiError, silentLogger } from '@smalti/core';
-import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core/internal';
+import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core-internal';
 import { defineService, mapOf } from '@smalti/machine';
 import { encodeCall, valueCodec } from '@smalti/machine/internal';
 import { openMember } from '@smalti/node';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { SERVICE, type SelectedTasks } from '@smalti/core/internal';
+import { SERVICE, type SelectedTasks } from '@smalti/core-internal';
 import { expect, it, vi } from 'vitest';
 import { toHttpError } from '../../src/http-requests/http-error.ts';
 import { adminRoutes } from '../../src/http-routes/admin/route-table.ts';

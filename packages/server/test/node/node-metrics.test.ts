@@ -1,5 +1,5 @@
 import { cursor, silentLogger } from '@smalti/core';
-import { SERVICE } from '@smalti/core/internal';
+import { SERVICE } from '@smalti/core-internal';
 import {
   allMetrics,
   CommandTimes,

@@ -1,5 +1,5 @@
 import { type Cursor, cursor, type GroupId, SmaltiError, toGroupId } from '@smalti/core';
-import { type ClientSessionId, toClientSessionId } from '@smalti/core/client-session';
+import { type ClientSessionId, toClientSessionId } from '@smalti/core-internal';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
 import type { ArchiveStatus, KvGroup, KvHandle, KvService } from '@smalti/node/internal';
 import type {

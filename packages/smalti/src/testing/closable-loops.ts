@@ -1,5 +1,5 @@
 import { onAbort } from '@smalti/core';
-import { ClosableIterator } from '@smalti/core/internal';
+import { ClosableIterator } from '@smalti/core-internal';
 import type { SimProcess } from '@smalti/simulator';
 import type { ProcessContext } from './process-context.ts';
 

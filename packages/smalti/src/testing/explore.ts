@@ -1,6 +1,6 @@
 import type { ServiceClient } from '@smalti/client';
-import { type LogFields, type OptionNames, SmaltiError } from '@smalti/core';
-import { checkOptions } from '@smalti/core/internal';
+import { type LogFields, SmaltiError } from '@smalti/core';
+import { checkOptions, type OptionNames } from '@smalti/core-internal';
 import type { MachineDefinition, ServiceDefinition } from '@smalti/machine';
 import type { HandWrittenMachine } from '@smalti/node';
 import type { SimProcess, SimRandom } from '@smalti/simulator';

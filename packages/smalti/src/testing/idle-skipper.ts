@@ -1,5 +1,5 @@
 import type { AnyStateMachine } from '@smalti/core';
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import type { Member } from '@smalti/node';
 import { isKeyspace } from '@smalti/node/internal';
 import type { TestNode } from './test-node.ts';

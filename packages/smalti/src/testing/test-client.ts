@@ -6,7 +6,7 @@ import {
   SmaltiClient,
 } from '@smalti/client/internal';
 import type { AnyStateMachine, Clock } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core/internal';
+import { ANY_SERVICE } from '@smalti/core-internal';
 import { isMachineDefinition, type MachineDefinition } from '@smalti/machine';
 import { toLogger } from '@smalti/platform-node';
 import type { SimNode } from '@smalti/simulator';

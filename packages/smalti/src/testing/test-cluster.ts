@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { DefinedClient, MachineClient, ServiceClient, SmaltiClient } from '@smalti/client';
 import { SmaltiError } from '@smalti/core';
-import { checkOptions } from '@smalti/core/internal';
+import { checkOptions } from '@smalti/core-internal';
 import type { MachineDefinition, ServiceDefinition } from '@smalti/machine';
 import type { HandWrittenMachine, MemberOptions, Plugins } from '@smalti/node';
 import { memberSettings } from '@smalti/node/internal';

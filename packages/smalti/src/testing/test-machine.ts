@@ -1,11 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type AnyCheckedMachine, type AnyStateMachine, SmaltiError } from '@smalti/core';
-import type { Watchdog } from '@smalti/core/internal';
+import { type AnyStateMachine, SmaltiError } from '@smalti/core';
+import type { Watchdog } from '@smalti/core-internal';
 import type { MachineOpener, MemberSettings } from '@smalti/node';
 import { openMachine } from '@smalti/node/internal';
 import { isInspectorOpen, vmWatchdog } from '@smalti/platform-node/internal';
+import type { AnyCheckedMachine } from '@smalti/raft/internal';
 import type { VirtualTime } from './virtual-time.ts';
 
 type MachineSetting = MemberSettings['machine'];

@@ -1,5 +1,5 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
-import type { Watchdog } from '@smalti/core/internal';
+import type { Watchdog } from '@smalti/core-internal';
 import { type Member, type MemberOptions, type MemberSettings, NodeRuntime } from '@smalti/node';
 import {
   type Access,

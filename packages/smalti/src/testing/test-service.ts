@@ -1,18 +1,18 @@
 import type { CallOptions, ReadOptions } from '@smalti/collections';
 import { type Cursor, RejectCommand, SmaltiError, toGroupId, toNetworkId } from '@smalti/core';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import {
   checkMachineDescriptor,
   checkOptions,
   diagnosticsOf,
   loneHost,
-  NEWEST_ACTIVATION,
   prepareAlone,
   SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
   ServiceReason,
   serviceOf,
   splitIssues,
-} from '@smalti/core/internal';
+} from '@smalti/core-internal';
 import type {
   CallsOf,
   DefinedMachine,

@@ -1,6 +1,6 @@
 import { preloadCron } from '@smalti/collections/cron';
 import type { Clock, Timer } from '@smalti/core';
-import { runDetached } from '@smalti/core/internal';
+import { runDetached } from '@smalti/core-internal';
 import type { NodeDeps } from '@smalti/node';
 import { type SimNode, type SimProcess, Simulation } from '@smalti/simulator';
 import { ProcessContext } from './process-context.ts';

@@ -2,7 +2,7 @@
  * Measures the CPU time of indexes in one replica, without Raft, a disk or a network to dilute the ratios.
  */
 import type { ApplyContext } from '@smalti/core';
-import { loneHost, type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { loneHost, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import { nodePlatform } from '@smalti/platform-node';
 import { boardName, type CardRow, cardRow, declared, handKept } from './card-services.ts';
 

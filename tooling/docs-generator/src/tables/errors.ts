@@ -1,4 +1,4 @@
-import { ERROR_CATALOGUE, type ErrorDescription } from '@smalti/core/errors';
+import { ERROR_CATALOGUE, type ErrorDescription } from '@smalti/core-internal';
 import { HTTP_ERROR_CATALOGUE } from '@smalti/server/reference';
 import { code, table } from '../markdown.ts';
 

@@ -9,7 +9,8 @@ export const API_INDEX = `${API_FOLDER}/README.md`;
  * Entry points without entries: internals, commands, and the parts from which `smalti` is assembled. Their
  * types still get entries when a public signature uses them.
  */
-const UNLISTED = /\/(internal|offline)$|^create-|^@smalti\/(cli|collections|keyspace|node|server|wire)(\/|$)/;
+const UNLISTED =
+  /\/(internal|offline)$|^create-|^@smalti\/(cli|collections|core-internal|keyspace|node|server|wire)(\/|$)/;
 
 /**
  * An export of this entry point gets an entry only if a public signature uses it, or another entry point
@@ -331,7 +332,7 @@ const TOOLKIT_API: Part = {
       title: 'Checkpoint trees and client sessions',
       guides: { Checkpoints: 'reference/checkpoints.md' },
       main: ['CheckpointCutter', 'ChunkPlan', 'SessionTable'],
-      sources: ['core/building-blocks/checkpoint/', 'core/building-blocks/client-session/'],
+      sources: ['core/building-blocks/checkpoint/'],
     },
     {
       file: 'archives.md',

@@ -14,7 +14,7 @@ import {
   silentLogger,
   silentMeter,
 } from '@smalti/core';
-import type { AncestryPort } from '@smalti/core/internal';
+import type { AncestryPort } from '@smalti/core-internal';
 import { ArchiveMemory, Archiver, type ArchiverDeps } from '@smalti/node/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';

@@ -17,9 +17,10 @@ import {
   toTerm,
   writeSafeInteger,
 } from '@smalti/core';
-import { CheckpointCutter, encodeOutcome, itemSource } from '@smalti/core/checkpoint';
-import { type Epoch, encodeSkip, Framer, nameOfEntry } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
+import { type Epoch, encodeOutcome } from '@smalti/core-internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
+import { CheckpointCutter, encodeSkip, itemSource, nameOfEntry } from '@smalti/raft/internal';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 
 export const CLUSTER = toClusterId('c3'.repeat(16));

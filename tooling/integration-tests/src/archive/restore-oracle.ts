@@ -12,9 +12,9 @@ import {
 } from '@smalti/backup';
 import { type Entry, EntryKind, type GroupLog, payloadOf, toClusterId, toHex } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
-import { decodeSkip, nameOfEntry, sameEntry } from '@smalti/core/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { appendArchived } from '@smalti/raft';
+import { decodeSkip, nameOfEntry, sameEntry } from '@smalti/raft/internal';
 import { checkTime } from '@smalti/simulation/restore-times';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';

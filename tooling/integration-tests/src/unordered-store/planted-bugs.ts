@@ -7,7 +7,7 @@ export const BUGS: readonly Bug[] = bugsFor(
   {
     'completion-passed-on-early': {
       what: 'A write that completes before an earlier one counts as proof that both are on disk',
-      file: 'packages/core/src/host/checked-plugins/checked-log-store.ts',
+      file: 'packages/raft/src/checked/checked-log-store.ts',
       find: 'write.call([batch], inOrder(done))',
       replace: 'write.call([batch], done)',
     },

@@ -1,8 +1,9 @@
 import { often } from '@smalti/config/thorough';
 import { cursor, toClusterId, toGroupId } from '@smalti/core';
-import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { KvMachine } from '@smalti/node-cluster';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { expect, it } from 'vitest';
 
 const FIELDS = often(50_000, 1_000_000);

@@ -1,4 +1,4 @@
-import type { Ancestry } from '@smalti/core/internal';
+import type { Ancestry } from '@smalti/core-internal';
 import { ancestryOf } from '@smalti/raft/internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';

@@ -1,5 +1,5 @@
 import { oneIn } from '@smalti/config/thorough';
-import type { CommandId } from '@smalti/core/client-session';
+import type { CommandId } from '@smalti/core-internal';
 import type { GroupHandle } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import {

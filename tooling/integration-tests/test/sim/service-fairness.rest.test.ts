@@ -2,7 +2,7 @@
  * These handlers move only the clock of their service, so a call's latency on the simulation's clock is the
  * time that it waits for pauses and commits.
  */
-import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import {
   defineService,
   type MachineCommand,

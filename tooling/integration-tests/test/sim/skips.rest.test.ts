@@ -1,5 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
-import type { CommandId } from '@smalti/core/client-session';
+import type { CommandId } from '@smalti/core-internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
 import { capture } from '../../src/counter-cluster.ts';

@@ -1,4 +1,4 @@
-import { StateSection } from '@smalti/core/checkpoint';
+import { StateSection } from '@smalti/raft/internal';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { flipBits, pickChunkBits } from './corrupt-chunk.ts';

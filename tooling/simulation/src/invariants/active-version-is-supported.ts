@@ -1,5 +1,6 @@
 import { EntryKind, payloadOf } from '@smalti/core';
-import { decodeMachineVersion, membersOf } from '@smalti/core/internal';
+import { membersOf } from '@smalti/core/internal';
+import { decodeMachineVersion } from '@smalti/core-internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**

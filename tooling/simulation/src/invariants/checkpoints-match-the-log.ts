@@ -1,5 +1,6 @@
 import { type Entry, EntryKind, payloadOf } from '@smalti/core';
-import { decodeGenesis, decodeMachineVersion } from '@smalti/core/internal';
+import { decodeMachineVersion } from '@smalti/core-internal';
+import { decodeGenesis } from '@smalti/raft/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 import { entryKey } from '../observe/oracle.ts';
 

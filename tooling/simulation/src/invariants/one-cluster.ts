@@ -1,5 +1,5 @@
 import { EntryKind, payloadOf } from '@smalti/core';
-import { decodeGenesis } from '@smalti/core/internal';
+import { decodeGenesis } from '@smalti/raft/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /** A group is bootstrapped only once. A second cluster would accept writes that the first never sees. */

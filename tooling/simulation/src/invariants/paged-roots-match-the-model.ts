@@ -1,6 +1,7 @@
 import type { ApplyContext } from '@smalti/core';
-import { type CheckpointFormat, StateSection, TreeBuilder } from '@smalti/core/checkpoint';
+import { type CheckpointFormat, TreeBuilder } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
+import { StateSection } from '@smalti/raft/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 import type { AppliedAt, KvCommand } from '../world/kv-machine.ts';
 import { createPagedKvState, PAGED_KV } from '../world/paged-machine.ts';

@@ -14,16 +14,16 @@ const SPENT_SLICE = -1;
 export const LIMITS: Limits = {
   // Replicas must agree on these: a client session that expired on only one replica would make states
   // diverge.
-  'core/session-limits': [
+  'core-internal/session-limits': [
     { name: 'SESSION_IDLE_MS', values: [600, 2_000, 8_000] },
     { name: 'SESSION_STEP_MS', values: [100, 2_000] },
     { name: 'MAX_SESSIONS', values: [2, 4, 12] },
     { name: 'MAX_SESSION_REPLY_BYTES', values: [200, 4_000] },
     { name: 'MAX_REPLY_BYTES', values: [800, 16_000] },
   ],
-  'core/session-table': [{ name: 'FREED_REPLY_BYTES', values: [0, 100, 700] }],
-  'core/open-session': [{ name: 'MIN_SWEEP_REPLIES', values: [1, 4] }],
-  'core/item-source': [{ name: 'MAX_BATCH_ITEMS', values: [1, 8] }],
+  'raft/session-table': [{ name: 'FREED_REPLY_BYTES', values: [0, 100, 700] }],
+  'raft/open-session': [{ name: 'MIN_SWEEP_REPLIES', values: [1, 4] }],
+  'raft/item-source': [{ name: 'MAX_BATCH_ITEMS', values: [1, 8] }],
   'core/walk': [
     { name: 'MAX_BATCH_CHUNKS', values: [1, 4] },
     { name: 'MAX_YIELD_BYTES', values: [64, 2_048] },
@@ -131,11 +131,11 @@ export const LIMITS: Limits = {
 
   'sync-kit/request-table': [{ name: 'MAX_LATE', values: [1, 8] }],
   'sync-kit/latencies': [{ name: 'SAMPLES', values: [2, 16] }],
-  'sync-kit/appender': [
+  'log-replay/appender': [
     { name: 'MAX_PENDING', values: [1, 8] },
     { name: 'MAX_PENDING_BYTES', values: [1_000, 64_000] },
   ],
-  'sync-kit/entry-server': [
+  'log-replay/entry-server': [
     { name: 'MAX_QUEUED', values: [1, 4] },
     { name: 'MAX_OPEN', values: [1, 4] },
   ],
@@ -193,7 +193,7 @@ export const LIMITS: Limits = {
   // Listed last, so that the values sampled for the other limits are unaffected.
   'snapshot-sync/peer-leases': [{ name: 'MAX_REMEMBERED', values: [1, 2] }],
   'raft/limited-warnings': [{ name: 'MAX_KEYS', values: [1, 16] }],
-  'core/initial-view': [{ name: 'MAX_COPY_BYTES', values: [0] }],
+  'raft/initial-view': [{ name: 'MAX_COPY_BYTES', values: [0] }],
   'raft/restore': [{ name: 'MIN_DEFERRED_BYTES', values: [0] }],
 };
 

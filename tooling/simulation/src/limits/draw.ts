@@ -10,7 +10,7 @@ const KIB = 1024;
  * The limits that expire client sessions. They are sampled separately, and are overridden far more often than
  * the other limits.
  */
-const SESSION_LIMITS_FILE = 'core/session-limits';
+const SESSION_LIMITS_FILE = 'core-internal/session-limits';
 
 /**
  * The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that

@@ -14,7 +14,7 @@ export interface Limit {
   readonly shares?: Readonly<Record<string, number>>;
 }
 
-/** Limits keyed by package and source file name, without folders: `core/session-limits`. */
+/** Limits keyed by package and source file name, without folders: `core-internal/session-limits`. */
 export type Limits = Readonly<Record<string, readonly Limit[]>>;
 
 /** A plan's overrides, keyed by `<source>:<name>`. Constants that are not listed keep their source values. */

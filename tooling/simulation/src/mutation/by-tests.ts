@@ -44,6 +44,7 @@ interface TimeLimits {
 const INTEGRATION_TESTS = 'tooling/integration-tests';
 /** Packages that are also tested through the packages built on them. */
 const DEPENDENT_PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  'packages/core': ['packages/raft'],
   'packages/sync-kit': ['packages/log-replay'],
 };
 /**

@@ -11,11 +11,10 @@ import { findBranches } from './branches.ts';
  */
 const INSTRUMENTED_PATHS = [
   'packages/raft/src',
-  'packages/core/src/building-blocks/client-session',
   'packages/core/src/building-blocks/checkpoint',
   'packages/core/src/building-blocks/steps',
   'packages/core/src/building-blocks/storage/log-index',
-  'packages/core/src/formats/session-key',
+  'packages/core-internal/src/client-sessions',
   'packages/storage-wal/src',
   'packages/storage-chunks/src',
   'packages/log-replay/src',

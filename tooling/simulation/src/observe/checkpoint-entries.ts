@@ -1,5 +1,5 @@
 import { type Entry, EntryKind, payloadOf } from '@smalti/core';
-import { type CheckpointOutcome, decodeOutcome } from '@smalti/core/checkpoint';
+import { type CheckpointOutcome, decodeOutcome } from '@smalti/core-internal';
 
 /**
  * A log entry about a checkpoint: either the marker entry that requests the checkpoint, or the entry that

@@ -1,6 +1,5 @@
 import { type Entry, EntryKind, payloadOf } from '@smalti/core';
-import { NO_RESULTS, SessionTable } from '@smalti/core/client-session';
-import { decodeEnvelope } from '@smalti/core/internal';
+import { decodeEnvelope, NO_RESULTS, SessionTable } from '@smalti/raft/internal';
 
 /** Replays the log's client sessions under this run's limits. It is used only for statistics. */
 export class ClientSessions {

@@ -6,7 +6,8 @@ import {
   type MemberKey,
   payloadOf,
 } from '@smalti/core';
-import { decodeConfiguration, decodeGenesis, keyOf } from '@smalti/core/internal';
+import { decodeConfiguration, keyOf } from '@smalti/core/internal';
+import { decodeGenesis } from '@smalti/raft/internal';
 
 /** A configuration and the entry that contains it. */
 export interface ConfigurationAt {

@@ -1,5 +1,5 @@
 import { type Cursor, type Entry, EntryKind, type MemberKey, payloadOf } from '@smalti/core';
-import { decodeSkip, type EntryName } from '@smalti/core/internal';
+import { decodeSkip, type EntryName } from '@smalti/raft/internal';
 import type { KvCommand } from '../world/kv-machine.ts';
 
 /** The position of an entry. */

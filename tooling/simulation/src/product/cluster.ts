@@ -1,6 +1,6 @@
 import { SleepAwareClock } from '@smalti/client/internal';
 import type { Clock, Timer } from '@smalti/core';
-import type { ClientSessionId } from '@smalti/core/client-session';
+import type { ClientSessionId } from '@smalti/core-internal';
 import type { Member, MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';

@@ -118,7 +118,7 @@ function drawInitialState(settings: Settings): Settings {
   return {
     ...settings,
     paging: { ...paging, initialRecords: 40 },
-    limits: { ...limits, 'core/initial-view:MAX_COPY_BYTES': 0 },
+    limits: { ...limits, 'raft/initial-view:MAX_COPY_BYTES': 0 },
   };
 }
 

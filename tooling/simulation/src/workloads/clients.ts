@@ -1,5 +1,5 @@
 import { cursor, type SmaltiError } from '@smalti/core';
-import type { CommandId } from '@smalti/core/client-session';
+import type { CommandId } from '@smalti/core-internal';
 import type { CallOptions, Consistency, ExecutedMany, Group } from '@smalti/raft';
 import { HistoryRecorder, type OperationHandle, SimRandom } from '@smalti/simulator';
 import type { ClientResponse } from '../observe/checker.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { ClientSessionId } from '@smalti/core/client-session';
+import type { ClientSessionId } from '@smalti/core-internal';
 import type { Clients, Results, Send } from './clients.ts';
 import type { Workload } from './workload.ts';
 

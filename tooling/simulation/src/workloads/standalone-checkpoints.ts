@@ -11,19 +11,15 @@ import {
 import {
   type CheckpointFormat,
   type CheckpointHeader,
-  type CheckpointOutcome,
   DamagedChunk,
   decodeFormat,
-  decodeMarker,
-  decodeOutcome,
   decodeRoot,
   encodeFormat,
-  encodeMarker,
-  encodeOutcome,
   encodeRoot,
-  itemSource,
 } from '@smalti/core/checkpoint';
+import { type CheckpointOutcome, decodeOutcome, encodeOutcome } from '@smalti/core-internal';
 import { nodeHasher } from '@smalti/platform-node';
+import { decodeMarker, encodeMarker, itemSource } from '@smalti/raft/internal';
 import { type SimRandom, simHasher } from '@smalti/simulator';
 import { areSameItems, fuzzDecoder } from '../standalone/byte-fuzzing.ts';
 import { ChunkStore, type LoadedCheckpoint } from '../standalone/checkpoints/chunk-store.ts';

@@ -7,18 +7,15 @@ import {
   SmaltiError,
   type SnapshotItem,
 } from '@smalti/core';
+import { MAX_SESSIONS, sessionIdOf, sessionKeyOf, toClientSessionId } from '@smalti/core-internal';
 import {
   decodeResults,
   encodeResults,
-  MAX_SESSIONS,
   SessionTable,
   SessionTableReader,
   type SessionVerdict,
-  sessionIdOf,
-  sessionKeyOf,
-  toClientSessionId,
   UNWRITTEN_RESULTS,
-} from '@smalti/core/client-session';
+} from '@smalti/raft/internal';
 import type { SimRandom } from '@smalti/simulator';
 import { areSameItems, decodedOrNull, mutateBytes } from '../standalone/byte-fuzzing.ts';
 import type { Workload } from './workload.ts';

@@ -1,7 +1,8 @@
 import { type Entry, EntryKind, type Manifest, payloadOf } from '@smalti/core';
-import { type CheckpointFormat, decodeMarker } from '@smalti/core/checkpoint';
+import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import { membersOf } from '@smalti/core/internal';
 import type { CheckpointOptions } from '@smalti/raft';
+import { decodeMarker } from '@smalti/raft/internal';
 import type { Checker } from '../observe/checker.ts';
 import { CONVERSION_POINTS } from './crash-points.ts';
 import type { Member } from './member.ts';

@@ -8,7 +8,7 @@ import {
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
-import { LOSSLESS } from '@smalti/core/internal';
+import { LOSSLESS } from '@smalti/core-internal';
 
 // The library is CommonJS with an export named `default`. Module loaders differ in how they import such an
 // export, but `require` is consistent.

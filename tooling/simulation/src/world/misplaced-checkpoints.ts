@@ -14,18 +14,12 @@ import {
   toPeerId,
   toTerm,
 } from '@smalti/core';
-import {
-  type CheckpointRoot,
-  encodeOutcome,
-  encodeRoot,
-  nameOfChunk,
-  openRoot,
-  StateSection,
-  TreeBuilder,
-} from '@smalti/core/checkpoint';
+import { type CheckpointRoot, encodeRoot, nameOfChunk, openRoot, TreeBuilder } from '@smalti/core/checkpoint';
 import { Framer } from '@smalti/core/internal';
+import { encodeOutcome } from '@smalti/core-internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint } from '@smalti/raft';
+import { StateSection } from '@smalti/raft/internal';
 import type { SimRandom } from '@smalti/simulator';
 import { type CopiedStores, FORGED_VALUE } from './directory-copy.ts';
 import { emptyValues, KvSnapshot } from './kv-snapshot.ts';

@@ -7,8 +7,8 @@ import {
   type SnapshotStore,
   toPeerId,
 } from '@smalti/core';
-import { deriveGroupId } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
+import { deriveGroupId } from '@smalti/raft/internal';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { folderDisk, makeFolder } from './folder-disk.ts';

@@ -1,6 +1,6 @@
 import type { ChunkName, SmaltiError } from '@smalti/core';
-import { StateSection } from '@smalti/core/checkpoint';
 import type { Group, JoinOptions, LoadProgress, SmaltiNode } from '@smalti/raft';
+import { StateSection } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 import type { Member } from './member.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { awaitNextPart } from '@smalti/core/internal';
+import { awaitNextPart } from '@smalti/core-internal';
 import {
   type BatchPage,
   type CancelledPage,

@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import {
   type JobBackoff,
   type JobExtras,

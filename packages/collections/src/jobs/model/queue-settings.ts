@@ -1,4 +1,4 @@
-import type { OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toDuration, toNumber } from '../../calls/option-checks.ts';

@@ -1,5 +1,5 @@
 /* The calls that look up, cancel and remove jobs from outside their handlers. */
-import { awaitNextPart } from '@smalti/core/internal';
+import { awaitNextPart } from '@smalti/core-internal';
 import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';

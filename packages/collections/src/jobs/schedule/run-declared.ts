@@ -1,5 +1,6 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
+import type { OptionNames } from '@smalti/core-internal';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';

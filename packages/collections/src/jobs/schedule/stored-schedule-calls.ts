@@ -1,4 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import {
   formatJobId,
   type JobExtras,

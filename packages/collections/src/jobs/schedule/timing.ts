@@ -1,4 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core-internal';
 import { OVERLAPS } from '@smalti/keyspace/wire';
 import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';

@@ -1,5 +1,6 @@
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { DEFAULT_CALL_TIMEOUT_MS, runDetached } from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { runDetached } from '@smalti/core-internal';
 import {
   formatJobId,
   type JobTerms,

@@ -1,5 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
-import { captureContext } from '@smalti/core/internal';
+import { SmaltiError } from '@smalti/core';
+import { captureContext, type OptionNames } from '@smalti/core-internal';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';

@@ -2,12 +2,6 @@
  * Builds, walks, compares and verifies a checkpoint's Merkle tree. For authors of checkpoint stores and sync
  * strategies.
  */
-export {
-  type CheckpointBase,
-  CheckpointCutter,
-  type CheckpointCutterOptions,
-  type CutCheckpoint,
-} from './checkpoint-cutter.ts';
 export { MAX_ITEM_BYTES } from './chunk-codec.ts';
 export { type ChunkMemory, ReusedChunkMemory } from './chunk-memory.ts';
 export { cacheAsVerified, isCachedAsVerified, isNameOf, nameOfChunk, toChunkName } from './chunk-name.ts';
@@ -22,9 +16,6 @@ export {
   encodeFormat,
   SEGMENT_BOUNDS,
 } from './format.ts';
-export { type ItemSource, itemSource } from './item-source.ts';
-export { decodeMarker, encodeMarker, type Marker } from './marker.ts';
-export { type CheckpointOutcome, decodeOutcome, encodeOutcome } from './outcome.ts';
 export { type Reach, type ReachStep, reach } from './reach.ts';
 export {
   type CheckpointHeader,
@@ -36,7 +27,6 @@ export {
   type Section,
 } from './root.ts';
 export type { CutChunk } from './split-item.ts';
-export { StateSection } from './state-sections.ts';
 export { type Tree, TreeBuilder } from './tree-builder.ts';
 export { openRoot, verifyCheckpoint } from './verify.ts';
 export { type Walk, type WalkAnswer, type WalkStep, walkTree } from './walk.ts';

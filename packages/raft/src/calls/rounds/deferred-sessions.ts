@@ -1,6 +1,6 @@
 import { EntryKind } from '@smalti/core';
-import type { SessionKey } from '@smalti/core/client-session';
 import type { EntryDraft } from '@smalti/core/internal';
+import type { SessionKey } from '@smalti/core-internal';
 
 const EMPTY_DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 /** The memory that a deferred envelope needs in addition to its bytes. */

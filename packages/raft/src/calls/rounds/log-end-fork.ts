@@ -1,6 +1,6 @@
 import { type ApplyContext, type Entry, EntryKind, type Index, payloadOf, type Term } from '@smalti/core';
-import type { SessionPreview } from '@smalti/core/client-session';
 import type { CommandPreparer, MachineFork, PreparationLimits } from '../../api/preparer.ts';
+import type { SessionPreview } from '../../client-sessions/session-preview.ts';
 import type { Driver } from '../../driver/driver.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
 import { decodeCalendarOffset } from '../../engine/time/calendar.ts';

@@ -1,16 +1,16 @@
 import { type Codec, type Index, RejectCommand } from '@smalti/core';
-import {
-  type CommandEnvelope,
-  decodeEnvelope,
-  encodeEnvelope,
-  type SessionCommand,
-} from '@smalti/core/internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { CommandPreparer, PreparationLimits } from '../../api/preparer.ts';
 import type { GroupContext } from '../../context/context.ts';
 import type { RuntimeOptions } from '../../context/runtime-options.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
 import { inlinePrepareLimitMs, prepareLimitMs } from '../../engine/timing.ts';
+import {
+  type CommandEnvelope,
+  decodeEnvelope,
+  encodeEnvelope,
+  type SessionCommand,
+} from '../../formats/command-envelope.ts';
 import type { Capacity } from '../backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 

@@ -1,13 +1,9 @@
 import { ByteWriter, type Cursor, EntryKind, type Index, type Timer } from '@smalti/core';
-import {
-  decodeEnvelope,
-  type EntryDraft,
-  encodeEnvelope,
-  type RoundCall,
-  type RoundHooks,
-} from '@smalti/core/internal';
+import type { EntryDraft } from '@smalti/core/internal';
+import type { RoundCall, RoundHooks } from '@smalti/core-internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
+import { decodeEnvelope, encodeEnvelope } from '../../formats/command-envelope.ts';
 import type { RunPart } from '../../machine/run-assembly.ts';
 import type { Health } from '../../status/health.ts';
 import type { Capacity } from '../backlog.ts';

@@ -1,15 +1,10 @@
 import { EntryKind, type Index, type Term, type Timer } from '@smalti/core';
-import {
-  DEFAULT_CALL_TIMEOUT_MS,
-  decodeEnvelope,
-  type EntryDraft,
-  encodeEnvelope,
-  type SessionCommand,
-} from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS, type EntryDraft } from '@smalti/core/internal';
 import { LARGE_COMMAND_FACTOR } from '../../api/defaults.ts';
 import type { GroupContext } from '../../context/context.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
 import { slowCommandLimitMs } from '../../engine/timing.ts';
+import { decodeEnvelope, encodeEnvelope, type SessionCommand } from '../../formats/command-envelope.ts';
 import type { Backlog } from '../backlog.ts';
 import type { DeferredEnvelope } from './deferred-sessions.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';

@@ -1,7 +1,8 @@
 import { EntryKind } from '@smalti/core';
-import type { SessionKey } from '@smalti/core/client-session';
-import { decodeEnvelope, type EntryDraft, isBytes } from '@smalti/core/internal';
+import { type EntryDraft, isBytes } from '@smalti/core/internal';
+import type { SessionKey } from '@smalti/core-internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
+import { decodeEnvelope } from '../../formats/command-envelope.ts';
 import type { Capacity } from '../backlog.ts';
 import { type DeferredEnvelope, DeferredSessions } from './deferred-sessions.ts';
 import type { PreparedRound } from './prepared-round.ts';

@@ -1,16 +1,14 @@
 import { EntryKind } from '@smalti/core';
-import type { SessionKey } from '@smalti/core/client-session';
-import {
-  type CommandEnvelope,
-  type CommandTurns,
-  DEFAULT_CALL_TIMEOUT_MS,
-  decodeEnvelope,
-  type EntryDraft,
-  encodeEnvelope,
-  type SessionCommand,
-} from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS, type EntryDraft } from '@smalti/core/internal';
+import type { CommandTurns, SessionKey } from '@smalti/core-internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { GroupContext } from '../../context/context.ts';
+import {
+  type CommandEnvelope,
+  decodeEnvelope,
+  encodeEnvelope,
+  type SessionCommand,
+} from '../../formats/command-envelope.ts';
 import type { Capacity } from '../backlog.ts';
 import type { Commands } from '../commands.ts';
 import { DeferredSessions } from './deferred-sessions.ts';

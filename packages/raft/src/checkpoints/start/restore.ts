@@ -11,11 +11,14 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { CheckpointCutter, itemSource, StateSection } from '@smalti/core/checkpoint';
-import { checkStoreSupports, membersOf, NEWEST_CHECKPOINT_VERSION, versionsOf } from '@smalti/core/internal';
+import { membersOf, NEWEST_CHECKPOINT_VERSION } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
+import { checkStoreSupports, versionsOf } from '@smalti/core-internal';
 import { type GenesisEntry, openGenesisEntry } from '../../bootstrap/bootstrap.ts';
 import type { EarlierCheckpoint } from '../../bootstrap/earlier-checkpoints.ts';
+import { CheckpointCutter } from '../../cutting/checkpoint-cutter.ts';
+import { itemSource } from '../../cutting/item-source.ts';
+import { StateSection } from '../../cutting/state-sections.ts';
 import { decodeEntryConfiguration } from '../../engine/log/log.ts';
 import { discardState } from '../../machine/machine-calls.ts';
 import { CheckpointReader } from '../checkpoint-reader.ts';

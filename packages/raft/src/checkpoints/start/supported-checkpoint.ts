@@ -7,9 +7,8 @@ import {
   type Index,
   payloadOf,
 } from '@smalti/core';
-import { decodeOutcome } from '@smalti/core/checkpoint';
-import { decodeMachineVersion, type KnownVersions } from '@smalti/core/internal';
 import { call, type Steps } from '@smalti/core/steps';
+import { decodeMachineVersion, decodeOutcome, type KnownVersions } from '@smalti/core-internal';
 
 /** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;

@@ -6,9 +6,13 @@ import {
   type SnapshotStore,
   type Timer,
 } from '@smalti/core';
-import { type CheckpointBase, CheckpointCutter, type CutCheckpoint } from '@smalti/core/checkpoint';
 import { call, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../../context/context.ts';
+import {
+  type CheckpointBase,
+  CheckpointCutter,
+  type CutCheckpoint,
+} from '../../cutting/checkpoint-cutter.ts';
 import type { CapturedState } from '../capture.ts';
 import type { Pager } from '../pager.ts';
 import { ChunkBatches } from './chunk-batches.ts';

@@ -1,6 +1,6 @@
 import { type ChunkName, type Cursor, type Manifest, type SmaltiError, sameCursor } from '@smalti/core';
-import type { CheckpointBase } from '@smalti/core/checkpoint';
 import { run, type Steps } from '@smalti/core/steps';
+import type { CheckpointBase } from '../../cutting/checkpoint-cutter.ts';
 import type { CapturedState } from '../capture.ts';
 import type { CheckpointStart } from '../checkpoints-in-log.ts';
 import type { Pager } from '../pager.ts';

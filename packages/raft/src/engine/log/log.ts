@@ -13,8 +13,9 @@ import {
   type Term,
   type TermStart,
 } from '@smalti/core';
-import { decodeConfiguration, decodeGenesis, keyOf, membersOf } from '@smalti/core/internal';
+import { decodeConfiguration, keyOf, membersOf } from '@smalti/core/internal';
 import { LogIndex } from '@smalti/core/storage';
+import { decodeGenesis } from '../../formats/genesis.ts';
 import { EntryWindow } from './entry-window.ts';
 
 export interface ConfigurationAt {

@@ -17,7 +17,8 @@ import {
   payloadOf,
   toHex,
 } from '@smalti/core';
-import { type ClusterOrigin, type EntryDraft, type Epoch, FRAME_HEADER_BYTES } from '@smalti/core/internal';
+import { type EntryDraft, FRAME_HEADER_BYTES } from '@smalti/core/internal';
+import type { ClusterOrigin, Epoch } from '@smalti/core-internal';
 import { type CalendarLeadChange, decodeCalendarLeadChange } from '../time/calendar.ts';
 
 const RECORD_TYPES = { term: 1, clock: 2, table: 3, switch: 4, origin: 5 } as const;

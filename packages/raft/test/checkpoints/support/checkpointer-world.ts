@@ -15,14 +15,9 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import {
-  CHECKPOINT_VERSION,
-  DEFAULT_CHECKPOINT_FORMAT,
-  decodeOutcome,
-  itemSource,
-  type Marker,
-} from '@smalti/core/checkpoint';
-import { type EntryDraft, encodeConfiguration, encodeGenesis } from '@smalti/core/internal';
+import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { type EntryDraft, encodeConfiguration } from '@smalti/core/internal';
+import { decodeOutcome } from '@smalti/core-internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import type { GroupMessage } from '@smalti/wire';
@@ -32,6 +27,9 @@ import type { CapturedState } from '../../../src/checkpoints/capture.ts';
 import { Checkpointer } from '../../../src/checkpoints/checkpointer.ts';
 import type { CheckpointStart } from '../../../src/checkpoints/checkpoints-in-log.ts';
 import { type Consensus, UNINITIALIZED_CONSENSUS } from '../../../src/context/context.ts';
+import { itemSource } from '../../../src/cutting/item-source.ts';
+import type { Marker } from '../../../src/cutting/marker.ts';
+import { encodeGenesis } from '../../../src/formats/genesis.ts';
 import { MemberReports } from '../../../src/members/member-reports.ts';
 import { configuration, framer, key, nodeNames } from '../../engine/support/members.ts';
 

@@ -8,9 +8,9 @@ import {
   type SnapshotStore,
   sameCursor,
 } from '@smalti/core';
-import { CheckpointCutter } from '@smalti/core/checkpoint';
 import { LogState, logOver } from '@smalti/core/storage';
 import type { CapturedState } from '../../../src/checkpoints/capture.ts';
+import { CheckpointCutter } from '../../../src/cutting/checkpoint-cutter.ts';
 import { GROUP } from '../../machine/support/applier-harness.ts';
 
 /** A minimal in-memory snapshot store for a replica. It records requests and can inject failures. */

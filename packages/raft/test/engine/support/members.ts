@@ -15,11 +15,12 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
-import { encodeGenesis, Framer } from '@smalti/core/internal';
+import { Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import type { LogMetadata } from '../../../src/engine/io.ts';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { EngineOptions } from '../../../src/engine/state/core.ts';
+import { encodeGenesis } from '../../../src/formats/genesis.ts';
 
 /** Short timeouts keep tests with many elections fast: a heartbeat is 20 ms, an election 100 to 200 ms. */
 export const TIMING = { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200, diskStallMs: 200 } as const;

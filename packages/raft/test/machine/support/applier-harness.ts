@@ -15,21 +15,20 @@ import {
   type Term,
   toIncarnation,
 } from '@smalti/core';
-import { DEFAULT_CHECKPOINT_FORMAT, decodeMarker, encodeMarker, type Marker } from '@smalti/core/checkpoint';
-import { type SessionKey, SessionTable, sessionKeyOf, toClientSessionId } from '@smalti/core/client-session';
-import {
-  CheckedMachine,
-  type EntryDraft,
-  encodeEnvelope,
-  encodeGenesis,
-  Framer,
-} from '@smalti/core/internal';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { type EntryDraft, Framer } from '@smalti/core/internal';
+import { type SessionKey, sessionKeyOf, toClientSessionId } from '@smalti/core-internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { resolveLimits } from '../../../src/api/defaults.ts';
 import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';
 import { Admission } from '../../../src/calls/admission.ts';
 import { Commands } from '../../../src/calls/commands.ts';
+import { CheckedMachine } from '../../../src/checked/checked-machine.ts';
 import { type CapturedState, captureState } from '../../../src/checkpoints/capture.ts';
+import { SessionTable } from '../../../src/client-sessions/session-table.ts';
+import { decodeMarker, encodeMarker, type Marker } from '../../../src/cutting/marker.ts';
+import { encodeEnvelope } from '../../../src/formats/command-envelope.ts';
+import { encodeGenesis } from '../../../src/formats/genesis.ts';
 import { type AppliedState, Applier } from '../../../src/machine/applier.ts';
 import { SkipsInLog } from '../../../src/machine/skips-in-log.ts';
 import { Watches } from '../../../src/machine/watches.ts';

@@ -2,7 +2,7 @@
  * The page of a service shows its calls, maps, indexes and scheduled tasks, and has a form that calls a
  * handler.
  */
-import type { ServiceStats } from '@smalti/core/internal';
+import type { ServiceStats } from '@smalti/core-internal';
 import type { IndexReport, ServiceOutline, TaskListing } from '@smalti/node/view';
 import { confirmChange, runOnce } from './action-bar.ts';
 import { byId, make, setChildren, setText } from './dom.ts';

@@ -1,4 +1,4 @@
-import { awaitNextPart } from '@smalti/core/internal';
+import { awaitNextPart } from '@smalti/core-internal';
 import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
 import { createdAt, type JobView } from '@smalti/keyspace/wire';
 import type { JobsChanged } from '@smalti/node/view';

@@ -1,7 +1,7 @@
 import { type Member, toIncarnation, toPeerId } from '@smalti/core';
-import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
 import { whyUnreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
+import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/raft/internal';
 import type { Context } from 'hono';
 import { badRequest } from '../../http-requests/http-error.ts';
 import { wholeNumber } from '../../http-requests/parameters.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { ServiceHooks } from '@smalti/core/internal';
+import type { ServiceHooks } from '@smalti/core-internal';
 import { fromTagged, toTagged } from '@smalti/machine/internal';
 import { type NodeService, toIndexReport } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/view';

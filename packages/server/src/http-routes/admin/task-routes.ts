@@ -1,5 +1,5 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import type { TaskFilter } from '@smalti/core/internal';
+import type { TaskFilter } from '@smalti/core-internal';
 import { isRepetitionKey } from '@smalti/machine/internal';
 import { printableKey } from '@smalti/node/internal';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';

@@ -1,4 +1,4 @@
-import type { ClientSessionId } from '@smalti/core/client-session';
+import type { ClientSessionId } from '@smalti/core-internal';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { findRefusal } from '../execution/refusals.ts';
 import { LOADING_ERROR } from '../execution/writes.ts';

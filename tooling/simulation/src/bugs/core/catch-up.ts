@@ -7,7 +7,7 @@ export const CATCH_UP_BUGS: readonly Bug[] = [
     'never-asks-again': {
       what: 'H12: A session requests missing entries only once',
       seed: 4,
-      file: 'packages/sync-kit/src/entries/entry-session.ts',
+      file: 'packages/log-replay/src/entry-session.ts',
       find: '    fetcher.hedge();\n    fetcher.plan();',
       replace: '    if (requests.nextId === 1) fetcher.plan();',
     },
@@ -30,7 +30,7 @@ export const CATCH_UP_BUGS: readonly Bug[] = [
       replace: '    if (this.bytes >= 0) return { items, bytes: all };',
       also: [
         {
-          file: 'packages/sync-kit/src/entries/fetcher.ts',
+          file: 'packages/log-replay/src/fetcher.ts',
           find: '    return bytes <= settings.windowBytes ||',
           replace: '    return bytes > 0 ||',
         },

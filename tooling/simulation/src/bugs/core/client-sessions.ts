@@ -14,7 +14,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
     'out-of-order-accepted': {
       what: 'H7: A sequence number is accepted although lower ones are missing',
       seed: 16,
-      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
+      file: 'packages/raft/src/client-sessions/session-table.ts',
       find: '  if (sequence === session.next) return NEXT_VERDICT;',
       replace:
         '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT_VERDICT;\n  }',
@@ -22,7 +22,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
     'reply-of-another-number': {
       what: 'H7: The result of a command is stored under the next sequence number',
       seed: 9,
-      file: 'packages/core/src/building-blocks/client-session/open-session.ts',
+      file: 'packages/raft/src/client-sessions/open-session.ts',
       find: '(this.next - sequence);',
       replace: '(this.next - sequence) - 1;',
     },
@@ -31,7 +31,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
     'copies-applied': {
       what: 'H7: A sequence number that was already applied is applied again',
       seed: 9,
-      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
+      file: 'packages/raft/src/client-sessions/session-table.ts',
       find: '  if (sequence === session.next) return NEXT_VERDICT;',
       replace: '  if (sequence <= session.next) return NEXT_VERDICT;',
     },
@@ -48,7 +48,7 @@ export const CLIENT_SESSION_BUGS: readonly Bug[] = [
     'forgets-by-the-local-clock': {
       what: 'H18: A replica expires a session by its own clock',
       seed: 9,
-      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
+      file: 'packages/raft/src/client-sessions/session-table.ts',
       find: '      if (this.#time - idle.used <= SESSION_IDLE_MS) return;',
       replace: '      if ((globalThis.sweeps = (globalThis.sweeps ?? 0) + 1) % 50 > 0) return;',
     },

@@ -12,7 +12,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/^a view keeps its chunks:/, {
     'view-without-lease': {
       what: 'A view does not lease its checkpoint',
-      file: 'packages/core/src/host/paging/checkpoint-views.ts',
+      file: 'packages/raft/src/paging/checkpoint-views.ts',
       find: '    this.#takeLease(this.root);',
       replace: '',
     },
@@ -61,7 +61,7 @@ export const PAGING_BUGS: readonly Bug[] = [
       what: 'A failed read of a large initial state is no damage, so a handler that catches it loses its write',
       seed: 294,
       symptom: /^answers are honest:|^an unverified state is never used:/,
-      file: 'packages/core/src/host/paging/checkpoint-views.ts',
+      file: 'packages/raft/src/paging/checkpoint-views.ts',
       find: 'checkHeap, (error) => this.report(error))',
       replace: 'checkHeap, () => {})',
     },

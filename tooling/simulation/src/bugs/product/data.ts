@@ -1,7 +1,7 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { archiveSeed, CLIENTS, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
 
-const ITERATOR_FILE = 'packages/core/src/building-blocks/closable-iterator.ts';
+const ITERATOR_FILE = 'packages/core-internal/src/calls/closable-iterator.ts';
 const TURN_FILE = 'packages/collections/src/locks/contention-turn.ts';
 const CHANGES_FILE = 'packages/keyspace/src/storage/changes/changes.ts';
 const SUBSCRIPTIONS_FILE = 'packages/client/src/subscriptions.ts';

@@ -1,5 +1,5 @@
 import { type Entry, EntryKind, type GroupLog, type Index, payloadOf } from '@smalti/core';
-import { decodeOutcome } from '@smalti/core/checkpoint';
+import { decodeOutcome } from '@smalti/core-internal';
 import { leadChangeOf } from '@smalti/raft/internal';
 import type { TestNode } from 'smalti/internal';
 import { CALENDAR_SETTLE_MS } from '../wall-clocks.ts';

@@ -1,4 +1,4 @@
-import { SESSION_IDLE_MS, SESSION_STEP_MS } from '@smalti/core/client-session';
+import { SESSION_IDLE_MS, SESSION_STEP_MS } from '@smalti/core-internal';
 import type { Cluster } from '../cluster.ts';
 import type { Fault, Shape } from '../plan.ts';
 import { probesOf } from '../probes.ts';

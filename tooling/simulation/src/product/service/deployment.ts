@@ -1,5 +1,5 @@
 import { type ApplyContext, type ChunkName, RejectCommand } from '@smalti/core';
-import { type RoundCall, type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { type RoundCall, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
 import { inputCodec } from '@smalti/machine/internal';
 import type { TestNode, TestNodeConfig } from 'smalti/internal';

@@ -1,4 +1,4 @@
-import type { ServiceHost } from '@smalti/core/internal';
+import type { ServiceHost } from '@smalti/core-internal';
 import type { SimProcess } from '@smalti/simulator';
 import type { World } from '../world.ts';
 

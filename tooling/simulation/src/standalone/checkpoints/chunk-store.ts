@@ -1,15 +1,13 @@
 import type { ChunkName, Hasher, SnapshotItem } from '@smalti/core';
 import {
-  CheckpointCutter,
   type CheckpointHeader,
   type CheckpointRoot,
   ChunkPlan,
-  type CutCheckpoint,
   DamagedChunk,
-  type ItemSource,
   nameOfChunk,
   verifyCheckpoint,
 } from '@smalti/core/checkpoint';
+import { CheckpointCutter, type CutCheckpoint, type ItemSource } from '@smalti/raft/internal';
 import type { SimRandom } from '@smalti/simulator';
 
 /** The probability that a requested chunk is lost, corrupted or duplicated. */

@@ -1,11 +1,8 @@
 import type { SnapshotItem } from '@smalti/core';
 import {
-  CheckpointCutter,
   type CheckpointHeader,
   decodeRoot,
-  encodeMarker,
   encodeRoot,
-  itemSource,
   MAX_ROOT_BYTES,
   MAX_SECTIONS,
   nameOfChunk,
@@ -13,6 +10,7 @@ import {
 } from '@smalti/core/checkpoint';
 import { NEWEST_CHECKPOINT_VERSION } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
+import { CheckpointCutter, encodeMarker, itemSource } from '@smalti/raft/internal';
 
 /** Returns requests for checkpoints that cannot exist. */
 export function invalidRequests(header: CheckpointHeader): Readonly<Record<string, () => unknown>> {

@@ -1,5 +1,5 @@
 import type { ApplyContext } from '@smalti/core';
-import type { ServiceHooks } from '@smalti/core/internal';
+import type { ServiceHooks } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
 import { inputCodec } from '@smalti/machine/internal';
 import { CATALOG_KEY } from '@smalti/machine/offline';

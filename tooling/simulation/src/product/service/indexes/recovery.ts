@@ -1,5 +1,5 @@
 /** Checks that the indexes of every replica recover, once the faults have ended. */
-import { serviceOf } from '@smalti/core/internal';
+import { serviceOf } from '@smalti/core-internal';
 import { isRebuiltKey, STAMP_KEY } from '@smalti/machine/offline';
 import type { TestNode } from 'smalti/internal';
 import { formatError } from '../../app.ts';

@@ -1,5 +1,5 @@
 import { type RejectCommand, SmaltiError } from '@smalti/core';
-import { type ServiceHooks, serviceOf } from '@smalti/core/internal';
+import { type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import { App, isNotApplied } from '../../app.ts';
 import { type Cluster, memberOf } from '../../cluster.ts';
 import type { Fault, RunningWorkload, Workload } from '../../plan.ts';

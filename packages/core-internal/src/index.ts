@@ -1,0 +1,93 @@
+/** These exports exist for Smalti's own packages, and may change in any release. */
+
+export { captureContext, runDetached } from './calls/async-scope.ts';
+export { ClosableIterator, type IteratorSource } from './calls/closable-iterator.ts';
+export {
+  checkOptions,
+  checkOptionsObject,
+  isOptionsObject,
+  type OptionNames,
+} from './calls/known-options.ts';
+export type { Ancestry, AncestryPort, ClusterOrigin, Epoch } from './checkpoints/ancestry.ts';
+export { type CheckpointOutcome, decodeOutcome, encodeOutcome } from './checkpoints/outcome.ts';
+export { checkStoreSupports, storeCheckpointVersion } from './checkpoints/store-abilities.ts';
+export { InFlightMap } from './client-sessions/in-flight-map.ts';
+export {
+  CLIENT_SESSION_BYTES,
+  type ClientSessionId,
+  type CommandId,
+  type SessionKey,
+  sessionIdOf,
+  sessionKeyAt,
+  sessionKeyOf,
+  toClientSessionId,
+  writeSessionKey,
+} from './client-sessions/session-key.ts';
+export {
+  MAX_REPLY_BYTES,
+  MAX_SESSION_REPLY_BYTES,
+  MAX_SESSIONS,
+  REPLY_OVERHEAD,
+  SESSION_IDLE_MS,
+  SESSION_STEP_MS,
+} from './client-sessions/session-limits.ts';
+export { ERROR_CATALOGUE, type ErrorDescription } from './errors/error-catalogue.ts';
+export { type InputIssue, joinIssues, splitIssues } from './errors/input-issues.ts';
+export { awaitNextPart, withUnknownOutcome } from './errors/unknown-outcome.ts';
+export { HandlerSlice } from './machines/handler-slice.ts';
+export { loneHost, prepareAlone } from './machines/lone-service.ts';
+export {
+  BEFORE_READ,
+  CHECK_HEAP,
+  type DefinedCall,
+  DIAGNOSTICS,
+  diagnosticsOf,
+  GIVEN_INPUT,
+  GuardedQuery,
+  givenInputOf,
+  INPUT_CHECK,
+  type InputCheck,
+  type InputVerdict,
+  inputCheckOf,
+  LOSSLESS,
+  type MachineDiagnostics,
+} from './machines/machine-hooks.ts';
+export {
+  decodeMachineVersion,
+  encodeMachineVersion,
+  type KnownVersions,
+  versionsOf,
+} from './machines/machine-version.ts';
+export {
+  type ActionHandle,
+  ANY_SERVICE,
+  type Asker,
+  type CallOrigin,
+  type CommandTurns,
+  checkMachineDescriptor,
+  type IndexHooks,
+  type IndexStatus,
+  isMarkedAsService,
+  type PagedReads,
+  type PinnedState,
+  type QueryHooks,
+  type ReadSetShare,
+  type RoundCall,
+  type RoundHooks,
+  SERVICE,
+  SERVICE_CONTRACT_VERSION,
+  type SelectedTasks,
+  type SenderHooks,
+  type ServiceHooks,
+  type ServiceHost,
+  ServiceReason,
+  type ServiceStats,
+  serviceOf,
+  type TaskFilter,
+  type TaskGroup,
+  type TaskHooks,
+  type TaskRunnerHost,
+  type TrackedQuery,
+  type Watchdog,
+} from './machines/service-hooks.ts';
+export { describeTerminations, wasTerminated } from './machines/terminations.ts';

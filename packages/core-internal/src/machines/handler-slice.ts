@@ -1,0 +1,128 @@
+import type { Clock, Logger } from '@smalti/core';
+import { runDetached } from '../calls/async-scope.ts';
+import type { PagedReads, Watchdog } from './service-hooks.ts';
+import { recordTermination } from './terminations.ts';
+
+export interface SlicePorts {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly logger: Pick<Logger, 'warn'>;
+  readonly watchdog: Watchdog | undefined;
+  /** With these controls, reads of the disk do not count against {@link SliceLimits.callMs}. */
+  readonly pagedReads: PagedReads | null;
+}
+
+/** All limits but `callMs` count from the start of the time slice. */
+export interface SliceLimits {
+  /** No further call starts after this time. */
+  readonly startWindowMs: number;
+  /** A call is out of time once it has run for this long. */
+  readonly callMs: number;
+  /** Any call is out of time after this time, even if the disk has used it. */
+  readonly budgetMs: number;
+  /** The watchdog terminates the work after this time. Null if the work must not be terminated. */
+  readonly hardLimitMs: number | null;
+}
+
+/** The loggers that have received the warning about the inspector. */
+const warnedLoggers = new WeakSet<object>();
+
+/**
+ * Enforces the time limits while a service's handlers run. Starting the watchdog, which terminates endless
+ * code, is expensive, so several calls run under it one after another: that is one *time slice*. This class
+ * measures the slice and the call that is running in it.
+ */
+export class HandlerSlice<Call> {
+  /**
+   * True if the current call has been found out of time. It stays true even if the handler catches the
+   * exception of its read.
+   */
+  hasOverrun = false;
+  current: { readonly call: Call; readonly index: number } | null = null;
+  readonly #ports: SlicePorts;
+  readonly #limits: SliceLimits;
+  readonly #describe: (call: Call) => string;
+  /** A breakpoint must not fail a call, so no time limit applies under a debugger. */
+  readonly #isUnlimited: boolean;
+  readonly #startedAt: number;
+  #callStartedAt = 0;
+  #readMsBeforeCall = 0;
+
+  /** @param describe returns the kind and the name of a call's handler, such as `the query list`. */
+  constructor(ports: SlicePorts, limits: SliceLimits, describe: (call: Call) => string) {
+    this.#ports = ports;
+    this.#limits = limits;
+    this.#describe = describe;
+    this.#isUnlimited = ports.watchdog?.isInspectorOpen?.() === true;
+    if (this.#isUnlimited) warnOfInspector(ports.logger);
+    this.#startedAt = ports.clock.now();
+  }
+
+  get elapsedMs(): number {
+    return this.#ports.clock.now() - this.#startedAt;
+  }
+
+  /** The time since the current call started. */
+  get callMs(): number {
+    return this.#ports.clock.now() - this.#callStartedAt;
+  }
+
+  /** True if the current call would be within its limit without its reads of the disk. */
+  get isDiskBound(): boolean {
+    return this.#diskMs > 0 && !this.#exceedsCallLimit(this.#ports.clock.now());
+  }
+
+  /** Runs the work in the async context of no request. Returns false if the watchdog has terminated it. */
+  watch(work: () => void, onPromise?: Parameters<Watchdog>[2]): boolean {
+    const { watchdog, pagedReads } = this.#ports;
+    const { hardLimitMs } = this.#limits;
+    let isFinished = true;
+    const watched = (): void => {
+      if (watchdog === undefined || hardLimitMs === null) work();
+      else isFinished = watchdog(this.#isUnlimited ? Number.POSITIVE_INFINITY : hardLimitMs, work, onPromise);
+    };
+    // Inside the watchdog, a termination would skip the cleanup of `speculate` and of the async scope.
+    runDetached(pagedReads === null ? watched : () => pagedReads.speculate(watched));
+    if (!isFinished && watchdog !== undefined && this.current !== null)
+      recordTermination(watchdog, this.#describe(this.current.call));
+    return isFinished;
+  }
+
+  /** Returns false if it is too late for another call. */
+  start(call: Call, index: number): boolean {
+    const { clock, pagedReads } = this.#ports;
+    const now = clock.now();
+    if (index > 0 && now - this.#startedAt > this.#limits.startWindowMs) return false;
+    this.hasOverrun = false;
+    this.#callStartedAt = now;
+    this.#readMsBeforeCall = pagedReads?.readMs ?? 0;
+    this.current = { call, index };
+    return true;
+  }
+
+  /** Updates and returns {@link hasOverrun}. */
+  checkOverrun(now = this.#ports.clock.now()): boolean {
+    if (this.#isUnlimited) return false;
+    this.hasOverrun ||= now - this.#startedAt > this.#limits.budgetMs || this.#exceedsCallLimit(now);
+    return this.hasOverrun;
+  }
+
+  get #diskMs(): number {
+    return (this.#ports.pagedReads?.readMs ?? 0) - this.#readMsBeforeCall;
+  }
+
+  #exceedsCallLimit(now: number): boolean {
+    return now - this.#callStartedAt - this.#diskMs > this.#limits.callMs;
+  }
+}
+
+function warnOfInspector(logger: SlicePorts['logger']): void {
+  if (warnedLoggers.has(logger)) return;
+  warnedLoggers.add(logger);
+  try {
+    logger.warn(
+      'handlers have no time limit while the inspector is open for a debugger, so an endless loop blocks this node: do not use --inspect or SMALTI_DEBUGGER in production',
+    );
+  } catch {
+    // The exception of a logger must not fail the calls.
+  }
+}

@@ -1,1 +1,0 @@
-export { ERROR_CATALOGUE, type ErrorDescription } from './error-catalogue.ts';
