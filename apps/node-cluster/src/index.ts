@@ -5,8 +5,6 @@ export {
   type KvHandle,
   KvMachine,
   type KvService,
-  type NodeEvents,
-  NodeRuntime,
   type NodeSettings,
   type ServerLimits,
 } from '@smalti/server';

@@ -7,14 +7,8 @@ export type {
   TransportHub,
 } from '@smalti/raft';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
-export type { MemberOptions, ServerOptions, TlsOptions } from './embedded/generated/options.ts';
-export { type Member, openMember } from './embedded/open-member.ts';
-export {
-  type JoinedGroup,
-  type LoggedServers,
-  type OpenServers,
-  openServers,
-} from './embedded/open-servers.ts';
+export type { MemberOptions, TlsOptions } from './embedded/generated/options.ts';
+export type { Member } from './embedded/open-member.ts';
 export type {
   GroupOf,
   HandWrittenMachine,
@@ -27,7 +21,6 @@ export { type MetricDescription, metricDescriptions } from './metrics/metric-ref
 export type { Plugins, SyncChoice, SyncFactory, SyncSettings, TransportContext } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';
-export { type NodeEvents, NodeRuntime } from './runtime/node-runtime.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export type { ServerLimits } from './settings/schema.ts';

@@ -40,7 +40,9 @@ export {
 export { CopyFailed } from './data-directory/store-copy.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
 export { memberSettings, parseKeys } from './embedded/member-options.ts';
-export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';
+export { openMember } from './embedded/open-member.ts';
+export { catchUpHint } from './gateway/catch-up-hint.ts';
+export { type Admitted, Gateway, type GatewayDeps, type Refusal } from './gateway/gateway.ts';
 export { guardedGroup, guardedHandle } from './gateway/guarded-group.ts';
 export { SendWindow } from './gateway/send-window.ts';
 export { TypedCalls } from './gateway/typed-calls.ts';
@@ -54,6 +56,7 @@ export {
 export { percentEncoded, queryJson, storedText } from './machine/queue-scan.ts';
 export { findBacklog } from './memory/backlog.ts';
 export { paceCollector } from './memory/collector-pace.ts';
+export { nodeTrouble } from './memory/kv-memory.ts';
 export { allMetrics, histogramBounds } from './metrics/all-metrics.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';
@@ -71,9 +74,9 @@ export {
   backupReport,
   backupTrouble,
 } from './peer-queries/backup-report.ts';
+export { askForWorkers, type ClusterWorkers } from './peer-queries/cluster-workers.ts';
 export { MEMBER_PROGRESS, membersWithProgress } from './peer-queries/member-progress.ts';
 export { notifyNamedMaster } from './peer-queries/named-master.ts';
-export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queries/worker-counts.ts';
 export type { Plugins } from './plugins/kinds.ts';
 export { PLUGIN_KINDS } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
@@ -88,20 +91,16 @@ export { createResultTrimmer } from './runtime/result-trimmer.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';
 export { refuseWeakKey } from './runtime/weak-key.ts';
-export { serveSchedules } from './schedules/schedule-service.ts';
 export { Access } from './servers/access.ts';
 export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './servers/protocols.ts';
 export { areSameSecret, digestOfSecret } from './servers/secrets.ts';
 export type { ArchiveStatus } from './service/archive-status.ts';
 export { CALL_ERROR_CODES } from './service/call-error-codes.ts';
-export { catchUpHint } from './service/catch-up-hint.ts';
 export { CommandTimes } from './service/command-times.ts';
 export { readIndexReports, toIndexReport } from './service/index-reports.ts';
 export type { KvCheckpoints, KvLease } from './service/kv-checkpoints.ts';
-export { nodeTrouble } from './service/kv-memory.ts';
 export {
   calendarTimeOf,
-  checkedMachineOf,
   type KvDemoMode,
   type KvGroup,
   type KvHandle,
@@ -116,6 +115,7 @@ export { whyNotServing } from './service/serving.ts';
 export { readTaskHold } from './service/task-hold.ts';
 export { readUnhandledTasks } from './service/unhandled-tasks.ts';
 export { VERSION } from './service/version.ts';
+export { WorkerCounts } from './service/worker-counts.ts';
 export { adminToken, parseTokenArgument } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';
 export * as checks from './settings/checks.ts';
@@ -169,7 +169,7 @@ export {
   type SubscriptionKind,
   type TopicDelivery,
 } from './topics/subscribers.ts';
-export { brokerOf, refuseName, TopicBroker } from './topics/topic-broker.ts';
+export { refuseName, TopicBroker } from './topics/topic-broker.ts';
 export { typedTopics } from './topics/typed-topics.ts';
 export { byName } from './view/natural-order.ts';
 export type {

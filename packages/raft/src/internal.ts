@@ -34,12 +34,7 @@ export {
   nameOfEntry,
   sameEntry,
 } from './formats/skip.ts';
-export {
-  ancestryOf,
-  drainActions,
-  readBriefStatus,
-  trafficOf,
-} from './group/group.ts';
+export { type GroupInternals, withInternals } from './group/group.ts';
 export { isCrowded, memoryShortageAdvice } from './members/crowding.ts';
 export { CheckpointViews, type StoredCheckpoint } from './paging/checkpoint-views.ts';
 export type { LaneTraffic } from './peers/peer-traffic.ts';

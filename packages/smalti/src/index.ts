@@ -71,7 +71,6 @@ export type {
 export { type IssuedGrants, type IssueTicketOptions, issueTicket, type NamePrefix } from '@smalti/node';
 export { connectService, connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
-export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti, sharedSmalti } from './open-smalti.ts';
 export type { ServiceMember } from './service-member.ts';
 export type { LeaveOptions, Smalti, SmaltiServers } from './smalti.ts';

@@ -3,6 +3,7 @@
  * change in any release.
  */
 
+export { createKeyspaceClient } from './keyspace-client.ts';
 export { CLUSTER_INTERNALS, type ClusterInternals } from './testing/cluster-internals.ts';
 export { TestClient } from './testing/test-client.ts';
 export { TestHosts } from './testing/test-hosts.ts';

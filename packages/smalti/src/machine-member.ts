@@ -8,7 +8,7 @@ import {
   type MachineQuery,
 } from '@smalti/machine';
 import type { GroupOf, Member } from '@smalti/node';
-import { gatewayOf, guardedGroup } from '@smalti/node/internal';
+import { guardedGroup } from '@smalti/node/internal';
 import { checkShapes } from './option-shapes.ts';
 import type { LeaveOptions, SmaltiServers } from './smalti.ts';
 
@@ -30,7 +30,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
 
   /** `openSmalti` creates it. */
   constructor(member: Member<StateMachine<Command, Query, Result>>) {
-    this.group = guardedGroup(member.group, gatewayOf<Command>(member));
+    this.group = guardedGroup(member.group, member.gateway);
     this.servers = { redis: null, http: member.node.http || null };
     this.failed = Promise.race([member.failed, member.removed]);
     this.#member = member;

@@ -10,7 +10,6 @@ import {
 } from '@smalti/machine';
 import type { CallerOptions, LiveQueriesOf, TaskControls } from '@smalti/machine/internal';
 import type { Member } from '@smalti/node';
-import { drainActions } from '@smalti/raft/internal';
 import { liveQuery } from './live-query.ts';
 import { COMMAND_OPTIONS, checkOptions, DefinedMember, QUERY_OPTIONS } from './machine-member.ts';
 
@@ -35,7 +34,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   override readonly queries: CallsOf<Queries, ReadOptions & CallerOptions>;
   /** Lists, retries, cancels and runs the scheduled tasks, and puts them on hold. */
   readonly scheduled: TaskControls;
-  readonly #unguardedGroup: object;
+  readonly #drainActions: (timeoutMs?: number) => unknown;
   readonly #service: ServiceDefinition<Commands, Queries>;
 
   /** `openSmalti` creates it. */
@@ -45,7 +44,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   ) {
     super(member, service);
     this.#service = service;
-    this.#unguardedGroup = member.group;
+    this.#drainActions = (timeoutMs) => member.group.drainActions(timeoutMs);
     this.scheduled = service.scheduled({
       execute: async (command) => ({ result: await this.execute(command) }),
       query: async (query) => ({ result: await this.query(query) }),
@@ -83,7 +82,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   override close(): Promise<void>;
   override async close(options?: Partial<Record<'timeoutMs', number | undefined>>): Promise<void> {
     // Unknown options pass, because a bound `close` may serve as a listener.
-    void drainActions(this.#unguardedGroup, options?.timeoutMs);
+    this.#drainActions(options?.timeoutMs);
     await super.close();
   }
 }

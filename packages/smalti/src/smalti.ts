@@ -2,8 +2,8 @@ import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import type { KvGroup, Member } from '@smalti/node';
-import { gatewayOf, guardedGroup } from '@smalti/node/internal';
-import { createKeyspaceClient } from './open-collections.ts';
+import { guardedGroup } from '@smalti/node/internal';
+import { createKeyspaceClient } from './keyspace-client.ts';
 import { checkShapes } from './option-shapes.ts';
 
 /**
@@ -51,10 +51,9 @@ export class Smalti extends Collections implements AsyncDisposable {
 
   /** Use `openSmalti` to create an instance. */
   constructor(member: Member, logger: Logger) {
-    const { clock, random } = member.ports;
-    super(createKeyspaceClient(member, { clock, random, logger }));
+    super(createKeyspaceClient(member, logger));
     const { resp, http } = member.node;
-    this.group = guardedGroup(member.group, gatewayOf(member));
+    this.group = guardedGroup(member.group, member.gateway);
     this.servers = { redis: resp || null, http: http || null };
     this.failed = Promise.race([member.failed, member.removed]);
     this.#member = member;

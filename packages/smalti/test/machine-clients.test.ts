@@ -7,8 +7,8 @@ import {
 import { anyInput } from '@smalti/config/any-input';
 import { silentLogger } from '@smalti/core';
 import type { InputSchema, MachineQuery } from '@smalti/machine';
-import { type MemberOptions, openMember } from '@smalti/node';
-import { Access } from '@smalti/node/internal';
+import type { MemberOptions } from '@smalti/node';
+import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -278,7 +278,7 @@ describe('a client with a ticket', LONG_TIMEOUT, () => {
     const counters = client.map<number>('evicted');
     await counters.increment('n', 1);
     const session = (await opened.mock.results[0]?.value) as ClientSessionId;
-    member.group.closeSession?.(session);
+    member.group.closeSession(session);
     await vi.waitFor(
       () =>
         expect(member.group.outcome({ session, sequence: 1 })).rejects.toMatchObject({

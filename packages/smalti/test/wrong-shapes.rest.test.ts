@@ -473,6 +473,7 @@ describe('the group of a member', () => {
       ready: [call],
       outcome: [id, call],
       openSession: [call as Untyped],
+      closeSession: [id.session],
       skip: [1, { signal, reason: 'test' }],
       events: [call],
       at: [1, noop, call],

@@ -21,12 +21,20 @@ type Names = Accepts<Today.KvCommand, Released.KvCommand> | Accepts<Today.KvQuer
 export const UNKNOWN_OPERATION: Names = 'no such operation';
 `;
 
+/** These examples use an export whose removal `deliberate-changes.json` lists. */
+const BROKEN_EXAMPLES = [
+  // `openMember`
+  'sources/guides/node-readme-1.ts',
+  // `openServers`
+  'sources/guides/server-readme-1.ts',
+];
+
 it("the plugins, examples, commands and queries of the last release compile against today's declarations", () => {
   using scratch = scratchFolder();
   const cwd = scratch.path;
   unpackSources(LAST_RELEASE, cwd);
   writeFileSync(join(cwd, 'operations.ts'), OPERATIONS);
-  const files = globSync(['sources/**/*.ts', 'operations.ts'], { cwd });
+  const files = globSync(['sources/**/*.ts', 'operations.ts'], { cwd, exclude: BROKEN_EXAMPLES });
   expect(files.length).toBeGreaterThan(100);
   // Users compile against the built declarations, not against the sources.
   const compilerOptions = { customConditions: [] };

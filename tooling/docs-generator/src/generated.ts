@@ -20,7 +20,6 @@ const REASON_HEADER = ['reason', 'what it means, and what to do'] as const;
 export const SECTION_GENERATORS: Readonly<Record<string, () => string>> = {
   'command-line': formatCliCommands,
   'member-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'MemberOptions'),
-  'server-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'ServerOptions'),
   'tls-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'TlsOptions'),
   'setting-names': settingNamesTable,
   timing: () => fieldsTable(`${RAFT_SRC}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),

@@ -22,7 +22,7 @@ it('every page starts with its main entries', () => {
 it.each([
   ['common.md', "`import { SmaltiError } from 'smalti'`"],
   ['group.md', "`import type { GroupHandle } from 'smalti/types'`"],
-  ['runtime.md', "`import { openMember } from '@smalti/node'` needs a [separate package]"],
+  ['runtime.md', "`import { adaptMeter } from '@smalti/node'` needs a [separate package]"],
 ])('%s shows %s', (file, text) => {
   expect(pages.get(`docs/api/${file}`)).toContain(text);
 });

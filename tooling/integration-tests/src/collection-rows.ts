@@ -7,7 +7,7 @@ import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts
 const FILL_TIMEOUT_MS = 600_000;
 
 /** Returns one collection of each kind, on this member. */
-export function openCollections(member: KvMember): FourCollections {
+export function fourCollectionsOf(member: KvMember): FourCollections {
   return new FourCollections(collectionsOf(member));
 }
 
@@ -21,7 +21,7 @@ export async function compactedCollections(
   const isKnown = (): boolean =>
     cluster.running.every(({ group }) => group.status().machineVersion.inForce >= 3);
   await cluster.until('all members support collections', isKnown);
-  await cluster.sim.complete(fill(openCollections(cluster.member('n1'))), FILL_TIMEOUT_MS);
+  await cluster.sim.complete(fill(fourCollectionsOf(cluster.member('n1'))), FILL_TIMEOUT_MS);
   await cluster.compactLogs();
   return cluster;
 }

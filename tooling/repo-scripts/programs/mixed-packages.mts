@@ -1,12 +1,10 @@
 // biome-ignore-all lint/correctness/noUndeclaredDependencies: the program runs in a project in which the packages are installed
 /** Combines the bundle with separate packages, which have their own copy of `core`. The program must compile, and print `works`. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { RejectCommand, SmaltiError, silentLogger } from '@smalti/core';
-import { KvMachine } from '@smalti/keyspace';
 import { logReplay } from '@smalti/log-replay';
 import * as separate from '@smalti/machine';
-import { nodePlatform } from '@smalti/platform-node';
-import { composeNode } from '@smalti/raft';
 import { openSqlite } from '@smalti/storage-sqlite';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
@@ -48,20 +46,15 @@ const replica = await bundle.openSmalti({ machine: notes, logger: silentLogger }
 assert.equal((await replica.commands.add('a')).toUpperCase(), 'A');
 await replica.close();
 
-// The collections of the bundle use a group of the separate packages.
-const platform = { ...nodePlatform(), logger: silentLogger };
-const plugins = { logStore: openWal, transport: wsTransport };
-const node = await composeNode({ id: 'n1', data: 'composed', listen: '127.0.0.1:0', platform, plugins });
-const machine = new KvMachine();
-const group = await node.join({
-  keys: ['k'.repeat(32)],
-  machine,
-  sync: [logReplay()],
-  peers: { n1: node.address },
-  bootstrap: true,
+// The collections of the bundle run on a store and a transport of the separate packages.
+const smalti = await bundle.openSmalti({
+  data: 'collections',
+  listen: '127.0.0.1:0',
+  key: randomBytes(32).toString('hex'),
+  plugins: { logStore: openWal, transport: wsTransport },
+  logger: silentLogger,
 });
-const collections = bundle.openCollections(group, machine, platform);
-await collections.lock('once').run(() => collections.map('m').set('a', 1));
-assert.equal(await collections.map('m').get('a'), 1);
-await node.close();
+await smalti.lock('once').run(() => smalti.map('m').set('a', 1));
+assert.equal(await smalti.map('m').get('a'), 1);
+await smalti.close();
 console.log('works');

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { KvCommand, KvPlainCommand } from '@smalti/keyspace';
-import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
+import { guardedHandle, type KvService } from '@smalti/node/internal';
 
 /** The interval between batches of writes, and the size of a batch. */
 const BATCH_INTERVAL_MS = 20;
@@ -39,7 +39,7 @@ export class DemoLoad {
   #send(): void {
     const { group } = this.#service;
     if (group === null) return;
-    const handle = guardedHandle(group, gatewayOf(this.#service));
+    const handle = guardedHandle(group, this.#service.gateway);
     for (let left = BATCH_SIZE; left > 0 && this.#inFlightCount < MAX_IN_FLIGHT; left--) {
       this.#inFlightCount++;
       handle.submit(createCommand(this.#prefix, this.#sentCount++), () => {

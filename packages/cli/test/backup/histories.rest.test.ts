@@ -13,10 +13,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { silentLogger } from '@smalti/core';
-import { openMember } from '@smalti/node';
-import { NO_KEY } from '@smalti/node/internal';
+import { NO_KEY, openMember } from '@smalti/node/internal';
 import { directoryArchive } from '@smalti/platform-node';
-import { ancestryOf } from '@smalti/raft/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { signal } from '../../src/backup/archive-source.ts';
 import { runVerify } from '../../src/backup/run-backup.ts';
@@ -113,7 +111,7 @@ describe('an archive with several histories', () => {
         'strong',
       );
       expect(result).toMatchObject({ values: [JSON.stringify(state)] });
-      expect(ancestryOf(restored.group).current()).toMatchObject({
+      expect(restored.group.ancestry.current()).toMatchObject({
         epochs: [],
         origin: { cluster: CLUSTER, index, history },
       });

@@ -42,7 +42,7 @@ import {
   NodeRuntime,
 } from '@smalti/node/internal';
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
-import { ancestryOf, encodeGenesis } from '@smalti/raft/internal';
+import { encodeGenesis } from '@smalti/raft/internal';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -235,7 +235,7 @@ describe('smalti recover', () => {
     try {
       expect(node.group?.status().cluster).toBe(facts.cluster);
       await node.group?.when.online();
-      expect(ancestryOf(node.group ?? {}).current()?.origin).toEqual({
+      expect(node.group?.ancestry.current()?.origin).toEqual({
         cluster: CLUSTER,
         index: 20,
         history: null,

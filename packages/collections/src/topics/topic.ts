@@ -161,7 +161,7 @@ export class Topic<T> {
   get #topicPort(): TopicPort {
     const { topics } = this.#client;
     if (topics !== undefined) return topics;
-    const text = `${this.#where}: this KeyspaceClient has no topics: use openSmalti, connectSmalti or openCollections`;
+    const text = `${this.#where}: this KeyspaceClient has no topics: use openSmalti or connectSmalti`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
   }
 }

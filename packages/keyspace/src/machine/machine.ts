@@ -88,8 +88,8 @@ type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
  * The state machine of the collections and the key-value server. Keys and values are binary-safe, and
  * commands have Redis semantics.
  *
- * Pass a new instance to `node.join`, and then the same instance to {@link openCollections} or
- * {@link openServers}. From then on, only the group may apply commands to it.
+ * `openSmalti` runs it by default. A composed node can pass a new instance to `node.join`, and then has its
+ * commands and queries, but no collections or servers. From then on, only the group may apply commands to it.
  */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({

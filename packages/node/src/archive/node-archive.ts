@@ -11,7 +11,6 @@ import {
 } from '@smalti/core';
 import type { AncestryPort } from '@smalti/core-internal';
 import type { Platform } from '@smalti/raft';
-import { ancestryOf } from '@smalti/raft/internal';
 import { refuseBuildOutput } from '../data-directory/build-output.ts';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
@@ -149,7 +148,7 @@ export class NodeArchive {
    * the archiver finish before it closes the group.
    */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
-    const ancestry = ancestryOf(group);
+    const { ancestry } = group;
     ancestry.requireDates();
     this.#ancestry = ancestry;
     this.#archiver = new Archiver({

@@ -1,4 +1,5 @@
 import type { GroupMeter, GroupStatusSource } from '@smalti/raft';
+import { withInternals } from '@smalti/raft/internal';
 import { allMetrics, histogramBounds } from '../metrics/all-metrics.ts';
 import { measure, NodeMetrics } from '../metrics/node-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
@@ -73,7 +74,7 @@ class NodeRecorder extends Recorder implements GroupMeter {
     const online = new OnlineTracker(group, () => {});
     const metrics = new NodeMetrics({
       node: { id: group.status().id, version: VERSION },
-      group,
+      group: withInternals(group),
       get online() {
         return online.online;
       },

@@ -6,7 +6,7 @@ import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings
 import type { MemberSettings } from '../settings/settings.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import type { MemberOptions, ServerOptions } from './generated/options.ts';
+import type { MemberOptions } from './generated/options.ts';
 
 /** The options that make sense only with a peer port. */
 const PEER_PORT_OPTIONS = [
@@ -31,7 +31,8 @@ export function memberSettings(
   owner: DefaultId = {},
 ): MemberSettings {
   const source = SettingsSource.fromOptions(options);
-  const common = { ...optionSettings(source, options), keyFile: 'the key option' };
+  checkAccess(source, options);
+  const common = { ...commonSettings(source), origin: source.origin, keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
   // An option that is present but undefined is usually an unset environment variable. It must not silently
   // disable the peer port or persistence.
@@ -93,11 +94,8 @@ function checkMemory(source: SettingsSource, hasData: boolean): void {
   throw source.error('data', undefined, rule);
 }
 
-/**
- * Returns the part of the settings that `openMember` and `openServers` share.
- * @throws SmaltiError `BAD_OPTION`.
- */
-export function optionSettings(source: SettingsSource, options: ServerOptions) {
+/** Refuses options that ask for a password or TLS, but would leave the client ports without it. */
+function checkAccess(source: SettingsSource, options: Partial<MemberOptions>): void {
   // A `password` taken from an unset environment variable must not silently disable authentication.
   if ('password' in options && (!options.password || options.password.length === 0)) {
     const rule = 'is empty or undefined: set a password, or omit the option to allow access without one';
@@ -107,7 +105,6 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
     throw source.error('password', undefined, 'cannot be given with passwordFile; give only one of them');
   }
   if (options.tls) source.require('tlsCertFile', 'TLS needs a certificate and its key');
-  return { ...commonSettings(source), origin: source.origin };
 }
 
 /**

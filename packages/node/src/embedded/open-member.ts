@@ -4,7 +4,7 @@ import { nodeClock, toLogger } from '@smalti/platform-node';
 import { defaultIdIn, storedId } from '../data-directory/owner.ts';
 import { StartWatch } from '../data-directory/start-watch.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
-import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
+import { type AnyGroup, isKeyspace, type NodeGroup } from '../machine/node-machine.ts';
 import { startWhenDirectoryIsFree } from '../runtime/directory-wait.ts';
 import type { NodeDeps } from '../runtime/node-deps.ts';
 import { NodeRuntime } from '../runtime/node-runtime.ts';
@@ -18,7 +18,7 @@ import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
 /** A node that has joined its group. */
 export type Member<Machine extends AnyStateMachine = KvMachine> = NodeRuntime<Machine> & {
   /** The group, which executes commands and queries. */
-  readonly group: GroupOf<Machine>;
+  readonly group: NodeGroup<Machine>;
   /** The calls on which the typed API is built. */
   readonly calls: CallsTo<Machine>;
 };

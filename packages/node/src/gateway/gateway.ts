@@ -1,4 +1,12 @@
-import { PluginMismatch, RejectCommand, type SmaltiError } from '@smalti/core';
+import {
+  type AnyStateMachine,
+  type Meter,
+  PluginMismatch,
+  type Random,
+  RejectCommand,
+  type SmaltiError,
+  type StateMachine,
+} from '@smalti/core';
 import { isActivated } from '@smalti/core/internal';
 import {
   type Demands,
@@ -14,12 +22,9 @@ import {
   withRandomJobIds,
   withUntrustedJobs,
 } from '@smalti/keyspace';
-import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
-import { readBriefStatus } from '@smalti/raft/internal';
-import { isKeyspace } from '../machine/node-machine.ts';
-import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
-import type { NodeService } from '../service/node-service.ts';
+import { type AnyGroup, isKeyspace } from '../machine/node-machine.ts';
+import { type KvMemory, memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../memory/kv-memory.ts';
 import { type CommandRules, resolveRules } from './command-rules.ts';
 import { type Caller, type Draw, Reserve } from './reserve.ts';
 
@@ -52,10 +57,18 @@ const UNLIMITED_BYTES = 2 ** 48;
 const LIMITS_MIN_VERSION = 4;
 
 /** The parts of a node that the gateway reads. */
-export type GatewayDeps = Pick<
-  NodeService,
-  'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs' | 'ports'
->;
+export interface GatewayDeps {
+  readonly group: AnyGroup | null;
+  readonly machine: AnyStateMachine;
+  readonly memory: KvMemory | null;
+  readonly metrics: { readonly meter: Meter };
+  readonly electionMinMs: number | undefined;
+  readonly ports: { readonly random: Random };
+}
+
+/** The gateway of a node that runs the given machine. */
+export type GatewayOf<Machine> =
+  Machine extends StateMachine<infer Command, infer _Query, infer _Result> ? Gateway<Command> : never;
 
 /**
  * How a command's memory is accounted for. `fixed`: it is known in advance. `allowance`: it is charged to an
@@ -98,8 +111,8 @@ const REFUSAL_CODES = {
  * the typed API, RESP or HTTP.
  */
 export class Gateway<Command = KvCommand> {
-  readonly rules: CommandRules<Command>;
   readonly #deps: GatewayDeps;
+  #rules: CommandRules<Command> | null = null;
   #machineVersion = 1;
   #reservedBytes = 0;
   readonly #reserve = new Reserve(() => this.#memory);
@@ -107,7 +120,12 @@ export class Gateway<Command = KvCommand> {
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
-    this.rules = resolveRules(deps.machine);
+  }
+
+  /** The rules are resolved at their first use, because a node may open its machine later. */
+  get rules(): CommandRules<Command> {
+    this.#rules ??= resolveRules(this.#deps.machine);
+    return this.#rules;
   }
 
   /**
@@ -202,7 +220,7 @@ export class Gateway<Command = KvCommand> {
     let sent = command as KvCommand;
     if (isLimited) sent = withUntrustedJobs(sent);
     if (this.#hasEarlyOrigin(sent as Command)) sent = withoutScheduleOrigin(sent);
-    if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports?.random ?? nodeRandom);
+    if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports.random);
     let verdict = this.admit(sent as Command, isLimited);
     if (verdict.refused === 'version') {
       sent = downgrade(sent, this.version);
@@ -225,7 +243,7 @@ export class Gateway<Command = KvCommand> {
     const { group, machine } = this.#deps;
     const sent = command as KvCommand;
     if (!isKeyspace(machine) || sent.op !== 'setschedules' || sent.origin === undefined) return false;
-    return group == null || !isActivated({ activation: readBriefStatus(group).activation.inForce });
+    return group == null || !isActivated({ activation: group.briefStatus().activation.inForce });
   }
 
   /**
@@ -363,7 +381,7 @@ export class Gateway<Command = KvCommand> {
 
   /** Records in the metrics that a caller received this refusal. */
   count({ refused }: Refusal): void {
-    this.#deps.metrics?.meter.count('group.errors', 1, { code: REFUSAL_CODES[refused] });
+    this.#deps.metrics.meter.count('group.errors', 1, { code: REFUSAL_CODES[refused] });
   }
 
   /** Counts and returns the error for a call that fails while {@link isActivating} is true. */
@@ -371,7 +389,7 @@ export class Gateway<Command = KvCommand> {
     code: 'OFFLINE' | 'TIMEOUT',
     { op, version }: { op: string; version: number },
   ): SmaltiError {
-    this.#deps.metrics?.meter.count('group.errors', 1, { code });
+    this.#deps.metrics.meter.count('group.errors', 1, { code });
     const advice =
       this.#deps.group?.status().members.length === 1
         ? 'try again'
@@ -418,10 +436,10 @@ export class Gateway<Command = KvCommand> {
   }
 
   /**
-   * A program that joined a group by itself has no `memory` monitor, but its group still receives the memory
-   * reports of other voters.
+   * A simulated node without a heap has no `memory`, but its group still receives the memory reports of other
+   * voters.
    */
-  get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest' | 'backlogAdvice'> | undefined {
+  get #memory(): Pick<KvMemory, 'full' | 'tightest' | 'backlogAdvice'> | undefined {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }
 
@@ -451,13 +469,4 @@ function withoutScheduleOrigin(command: KvCommand): KvCommand {
   if (command.op !== 'setschedules') return command;
   const { origin, ...unmarked } = command;
   return unmarked;
-}
-
-const gateways = new WeakMap<GatewayDeps, Gateway<unknown>>();
-
-/** Returns the one gateway of a node, which all its entry points share. */
-export function gatewayOf<Command = KvCommand>(service: GatewayDeps): Gateway<Command> {
-  const gateway = gateways.get(service) ?? new Gateway<unknown>(service);
-  gateways.set(service, gateway);
-  return gateway as Gateway<Command>;
 }

@@ -6,7 +6,7 @@ import {
   type KvTransaction,
   lighten,
 } from '@smalti/keyspace';
-import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
+import { type KvMemory, UNSHARED_FRACTION } from '../memory/kv-memory.ts';
 
 /**
  * While a voter is out of memory, operations that must keep working may still grow the state by this fraction
@@ -89,8 +89,8 @@ export class Reserve {
     const share = size * SHARE_BY_KIND[kind] * (isLimited ? TICKET_FRACTION : 1);
     const isTransaction = kind === 'completing' || kind === 'shrinking';
     const inFlight = this.#inFlightBytes.operation + (isTransaction ? this.#inFlightBytes.transaction : 0);
-    // A program that does not measure its growth could not bound transactions or ticket holders, so they get
-    // no share.
+    // A simulated node that does not measure its growth could not bound transactions or ticket holders, so
+    // they get no share.
     const grown = usedReserveBytes(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
     // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace
     // that of members bit by bit.

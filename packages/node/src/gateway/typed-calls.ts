@@ -2,8 +2,8 @@ import type { Clock, SmaltiError, StateMachine } from '@smalti/core';
 import { type KvCommand, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { processHeap } from '@smalti/platform-node/internal';
 import type { Answer, CallOptions, Consistency, Executed, Group, GroupHandle } from '@smalti/raft';
-import { catchUpHint } from '../service/catch-up-hint.ts';
 import { CallQueue } from './call-queue.ts';
+import { catchUpHint } from './catch-up-hint.ts';
 import type { Gateway } from './gateway.ts';
 
 /** Waiting calls may take this share of the heap limit. */

@@ -1,6 +1,7 @@
 import type { AnyStateMachine, StateMachine } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { Group } from '@smalti/raft';
+import type { GroupInternals } from '@smalti/raft/internal';
 
 /**
  * A state machine that a node runs in place of the keyspace. The node consults the optional properties below
@@ -91,8 +92,11 @@ export type GroupOf<Machine> =
     ? Group<Command, Query, Result>
     : never;
 
-/** A group that runs any machine. */
-export type AnyGroup = GroupOf<AnyStateMachine>;
+/** A node's own view of its group. */
+export type NodeGroup<Machine> = GroupOf<Machine> & GroupInternals;
+
+/** The group of a node that runs any machine. */
+export type AnyGroup = NodeGroup<AnyStateMachine>;
 
 export const KEYSPACE_SIGNATURE: KvMachine['signature'] = 'smalti/kv/2';
 

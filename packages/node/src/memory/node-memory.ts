@@ -1,12 +1,13 @@
+import type { AnyStateMachine } from '@smalti/core';
 import { backoffMs, type Clock, type Logger, type Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { Heap } from '@smalti/platform-node/internal';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import { isCrowded, memoryShortageAdvice } from '@smalti/raft/internal';
-import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
-import type { KvGroup } from '../service/node-service.ts';
+import type { GroupOf } from '../machine/node-machine.ts';
 import type { Backlog } from './backlog.ts';
 import { HeapMeter } from './heap-meter.ts';
+import { type KvMemory, UNSHARED_FRACTION } from './kv-memory.ts';
 import { ProcessMeter } from './process-meter.ts';
 
 /**
@@ -75,7 +76,7 @@ export class NodeMemory implements KvMemory {
   readonly #stopObserving: () => void;
   readonly #closeController = new AbortController();
   #limit: number | null;
-  #group: KvGroup | null = null;
+  #group: GroupOf<AnyStateMachine> | null = null;
   #onReport: (() => void) | undefined;
   #timer: Timer;
   #nextGcAt = 0;
@@ -113,7 +114,7 @@ export class NodeMemory implements KvMemory {
    * Starts reporting to the group. `onReport` is called after each report: periodically, and when the state
    * has grown.
    */
-  serve(group: KvGroup, onReport?: () => void): void {
+  serve(group: GroupOf<AnyStateMachine>, onReport?: () => void): void {
     this.#onReport = onReport;
     this.#group = group;
     this.#report();
@@ -229,7 +230,7 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Writes that enter at other nodes can fill this node's memory between two periodic checks. */
-  async #followState(group: KvGroup): Promise<void> {
+  async #followState(group: GroupOf<AnyStateMachine>): Promise<void> {
     for await (const _ of group.when.advances('applied', { signal: this.#closeController.signal }))
       this.#reportIfChanged();
   }

@@ -1,8 +1,7 @@
 import { SCRIPT_LIMITS } from '@smalti/keyspace';
-import { type LaneTraffic, trafficOf } from '@smalti/raft/internal';
+import type { LaneTraffic } from '@smalti/raft/internal';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { MAX_QUEUES_SCANNED } from '../machine/queue-scan.ts';
-import { backupTrouble } from '../peer-queries/backup-report.ts';
 import { CALL_ERROR_CODES } from '../service/call-error-codes.ts';
 import type { ServerCounts } from '../service/node-service.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
@@ -105,7 +104,7 @@ const QUEUE_OR_OTHER_LABEL = {
 /** Declares a counter with a sample for each other member and each lane. A removed member has none. */
 function trafficCounter(name: string, unit: Unit, help: string, field: keyof LaneTraffic): NumberMetric {
   const read = ({ service, status }: Sources): Reading => {
-    const traffic = service.group && trafficOf(service.group);
+    const traffic = service.group?.traffic;
     if (status === null || !traffic) return null;
     return (['control', 'bulk'] as const).flatMap((lane) =>
       perPeer(status, ({ id }) => traffic.read(id, lane)[field]).map(({ value, labels }) => ({
@@ -170,7 +169,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       ({ service, status }) =>
         status === null
           ? null
-          : oneIf(status.trouble !== null || isMemoryFull(service) || backupTrouble(service) !== null),
+          : oneIf(status.trouble !== null || isMemoryFull(service) || service.archive?.status.error != null),
     ),
     statusGauge(
       'term',

@@ -1,12 +1,14 @@
 import type { GroupStatus } from '@smalti/raft';
-import type { KvGroup, KvService } from '../service/node-service.ts';
+import type { AnyGroup } from '../machine/node-machine.ts';
+import type { KvService } from '../service/node-service.ts';
 import type { Recorder } from './recorder.ts';
 
 /** The measurable parts of a node. Parts that the node lacks are null or absent. */
 export interface MeasuredNode
-  extends Pick<KvService, 'online' | 'memory' | 'disk' | 'times' | 'traffic' | 'tls' | 'archive'> {
+  extends Partial<Pick<KvService, 'memory' | 'disk' | 'times' | 'traffic' | 'tls' | 'archive'>> {
+  readonly online: boolean;
   readonly node: Pick<KvService['node'], 'id' | 'version'>;
-  readonly group: Pick<KvGroup, 'status' | 'log'> | null;
+  readonly group: Pick<AnyGroup, 'status' | 'traffic'> | null;
   readonly machine?: { readonly size: number; readonly signature?: string };
 }
 

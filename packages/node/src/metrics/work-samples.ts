@@ -3,7 +3,7 @@ import type { KvMachine, LockView } from '@smalti/keyspace';
 import type { QueueView } from '@smalti/keyspace/wire';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { percentEncoded, queryJson, scanQueues, storedText } from '../machine/queue-scan.ts';
-import { askForWorkers, type ClusterWorkers, workerCountsOf } from '../peer-queries/worker-counts.ts';
+import { askForWorkers, type ClusterWorkers } from '../peer-queries/cluster-workers.ts';
 import { type KvService, timeOf } from '../service/node-service.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
@@ -61,8 +61,8 @@ function scanWork(service: KvService): QueuesAndLocks {
   const { machine } = service;
   const queues = scanQueues(machine);
   const stored = new Set(queues.map(({ name }) => name));
-  const idleQueues = workerCountsOf(machine)
-    .names.filter((name) => !stored.has(name))
+  const idleQueues = service.workerCounts.names
+    .filter((name) => !stored.has(name))
     .sort()
     .slice(0, Math.max(0, MAX_LABELLED_QUEUES - queues.length))
     .map((name) => queryJson<QueueView>(machine, { op: 'queuestats', name }));

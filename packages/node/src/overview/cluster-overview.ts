@@ -8,10 +8,10 @@ import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/bac
 import { encodeMemberProgress, MEMBER_PROGRESS } from '../peer-queries/member-progress.ts';
 import { NAMED_MASTER_MESSAGE } from '../peer-queries/named-master.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
-import { WORKERS_REQUEST, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
 import { readTaskHold } from '../service/task-hold.ts';
 import { readUnhandledTasks } from '../service/unhandled-tasks.ts';
+import { WORKERS_REQUEST } from '../service/worker-counts.ts';
 import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
 import { describeAdminOperation } from './event-descriptions.ts';
@@ -59,9 +59,9 @@ export class ClusterOverview implements KvOverview {
       if (text === PING || text === NAMED_MASTER_MESSAGE) return EMPTY_BYTES;
       if (text === MEMBER_PROGRESS) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
-      const { machine } = this.#service;
+      const { machine, workerCounts } = this.#service;
       if (text.startsWith(`${WORKERS_REQUEST} `) && isKeyspace(machine))
-        return Buffer.from(JSON.stringify(workerCountsOf(machine).answer(text)));
+        return Buffer.from(JSON.stringify(workerCounts.answer(text)));
       return text === REPORT ? Buffer.from(JSON.stringify(this.#getOwnReport())) : null;
     });
   }

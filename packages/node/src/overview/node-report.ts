@@ -1,6 +1,6 @@
 import { isKeyspace } from '../machine/node-machine.ts';
+import { nodeTrouble } from '../memory/kv-memory.ts';
 import { archiveReport, backupTrouble } from '../peer-queries/backup-report.ts';
-import { nodeTrouble } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
 import type { CheckpointReport, FollowerReport, NodeReport } from '../view/view.ts';
 import type { RecentEvents } from './recent-events.ts';
@@ -38,8 +38,8 @@ export function nodeReport(
     log,
     keys: isKeyspace(service.machine) ? service.machine.size : 0,
     memory: service.memory?.use ?? null,
-    disk: service.disk ?? null,
-    commands: service.times?.report() ?? null,
+    disk: service.disk,
+    commands: service.times.report(),
     roundTrips,
     followers: role === 'leader' ? status.members.filter((each) => each.id !== id).map(followerReport) : [],
     catchUp: catchUp === null || chosenStrategy === undefined ? catchUp : { ...catchUp, chosenStrategy },
@@ -47,7 +47,7 @@ export function nodeReport(
     checkpoints: status.checkpoints === null ? null : checkpointReport(status.checkpoints),
     archive: archiveReport(service),
     events: events.reports,
-    plugins: service.plugins?.status ?? [],
+    plugins: service.plugins.status,
   };
 }
 

@@ -22,7 +22,7 @@ export interface ArchiveOfNode {
 
 /** Returns this node's report on its archive, or null if it has none. */
 export function archiveReport({ archive }: Pick<NodeService, 'archive'>): ArchiveReport | null {
-  if (archive == null) return null;
+  if (archive === null) return null;
   const { location, ageMs, error, warnings = [] } = archive.status;
   const omitted = warnings.length - MAX_WARNINGS;
   const rest = omitted > 0 ? [`${omitted} more: see archive.warnings in the leader's /status`] : [];
@@ -84,7 +84,7 @@ export async function askForBackups(
   const { id: self, leader, members } = group.status();
   // Learners never lead, so they only matter as a sign that the cluster is meant to have an archive.
   const peers = members.filter(
-    ({ id, role }) => id !== self && (role !== 'learner' || service.archive == null),
+    ({ id, role }) => id !== self && (role !== 'learner' || service.archive === null),
   );
   const others = await Promise.all(
     peers.map(async ({ id, role }) => ({

@@ -1,4 +1,4 @@
-import { type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import type { LogStore, SnapshotStore } from '@smalti/core';
 import type { Heap } from '@smalti/platform-node/internal';
 import type { Platform } from '@smalti/raft';
 import type { Plugins } from '../plugins/kinds.ts';
@@ -9,8 +9,7 @@ export interface NodeDeps {
   /**
    * The plugins of a program that calls `runCommand`. They are the lowest layer of the setting `plugins`:
    * they are checked and used like those of a `--config` module, which overrides them separately for each
-   * kind. A kind that both leave out has its default. Other functions take plugins in their options, and
-   * refuse this field.
+   * kind. A kind that both leave out has its default.
    */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */
@@ -53,14 +52,3 @@ export const NODE_DEPS_FIELDS: Record<keyof NodeDeps, true> = {
   heap: true,
   memoryStores: true,
 };
-
-/**
- * A node takes its plugins only from its settings, where they have been checked.
- * @throws SmaltiError `BAD_OPTION`.
- */
-export function refusePluginsIn({ plugins }: NodeDeps): void {
-  if (plugins === undefined) return;
-  const text =
-    'deps.plugins would not be used: move the plugins to the field plugins of the options or settings';
-  throw new SmaltiError('BAD_OPTION', text, { details: { option: 'plugins' } });
-}

@@ -4,7 +4,6 @@ import {
   type Logger,
   type SmaltiError,
   type SnapshotStore,
-  silentLogger,
   silentMeter,
 } from '@smalti/core';
 import {
@@ -24,7 +23,7 @@ import type {
   LoadProgress,
   Platform,
 } from '@smalti/raft';
-import { type AnyCheckedMachine, closeRefused } from '@smalti/raft/internal';
+import { type AnyCheckedMachine, closeRefused, withInternals } from '@smalti/raft/internal';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
 import { AuditLog } from '../audit/audit-log.ts';
@@ -34,9 +33,9 @@ import { type RetryWhileFull, retryWhileFull } from '../data-directory/disk-full
 import { DivergedStates } from '../data-directory/diverged-states.ts';
 import type { FileWatch } from '../data-directory/file-watch.ts';
 import { StartWatch } from '../data-directory/start-watch.ts';
-import { gatewayOf } from '../gateway/gateway.ts';
+import { Gateway, type GatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
-import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
+import { type AnyGroup, isKeyspace, type NodeGroup } from '../machine/node-machine.ts';
 import { findBacklog } from '../memory/backlog.ts';
 import { MachineEstimate } from '../memory/machine-estimate.ts';
 import { NodeMemory } from '../memory/node-memory.ts';
@@ -47,22 +46,30 @@ import { serveSchedules } from '../schedules/schedule-service.ts';
 import { NodeServers } from '../servers/node-servers.ts';
 import { loadScriptEngine } from '../servers/protocols.ts';
 import { CommandTimes } from '../service/command-times.ts';
-import type { KvDemoMode, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
+import {
+  type KvDemoMode,
+  type KvService,
+  type KvTracer,
+  type KvTraffic,
+  type NodeService,
+  usesKeyspace,
+} from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
+import { WorkerCounts } from '../service/worker-counts.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings, MemberSettings } from '../settings/settings.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { openTelemetryApi } from '../telemetry/open-telemetry-api.ts';
 import { reportMetrics } from '../telemetry/report-metrics.ts';
-import { brokerOf } from '../topics/topic-broker.ts';
+import { TopicBroker } from '../topics/topic-broker.ts';
 import type { DiskUse } from '../view/view.ts';
 import { awaitAbortedStarts, recordAbortedStart } from './aborted-starts.ts';
 import { broadcastEvents } from './broadcast-events.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { MachineHost } from './machine-host.ts';
 import { NO_KEY } from './no-peer-port.ts';
-import { type NodeDeps, refusePluginsIn } from './node-deps.ts';
+import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import { blamePermissionModel, checkPermissions } from './permissions.ts';
@@ -117,12 +124,15 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
   readonly notifyKeyspaceEvents: string | undefined;
   readonly sentinelNames: readonly string[] | undefined;
   readonly clientQueryTimeoutMs: number | undefined;
-  group: GroupOf<Machine> | null = null;
+  group: NodeGroup<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
   memory: NodeMemory | null = null;
   /** The calls of the typed API; null until the log is open. */
   calls: CallsTo<Machine> | null = null;
+  readonly gateway = new Gateway(this) as GatewayOf<Machine>;
+  readonly broker: TopicBroker = new TopicBroker(this);
+  readonly workerCounts = new WorkerCounts();
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
   metrics: NodeMetrics = NO_METRICS as NodeMetrics;
@@ -149,7 +159,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
-  protected constructor(settings: MemberSettings, deps: NodeDeps, logger: Logger = silentLogger) {
+  private constructor(settings: MemberSettings, deps: NodeDeps, logger: Logger) {
     const { id, listen, resp, http, timing, plugins } = settings;
     this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.#machineHost = new MachineHost(settings, { clock: this.ports.clock, logger });
@@ -186,7 +196,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     return this.#servers?.exposed ?? null;
   }
 
-  get tls(): NonNullable<KvService['tls']> | null {
+  get tls(): KvService['tls'] {
     const tls = this.#servers?.tls ?? null;
     return tls === null ? null : { until: tls.certificate.until, optional: tls.optional };
   }
@@ -243,7 +253,6 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     signal?: AbortSignal,
     deps: Omit<NodeDeps, 'plugins'> = {},
   ): Promise<NodeRuntime<Machine>> {
-    refusePluginsIn(deps);
     const node = new NodeRuntime<Machine>(settings, deps, logger);
     // Simulated nodes share no directories or ports with other nodes of the process.
     const isReal = deps.ports === undefined;
@@ -419,7 +428,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
           machine: this.machine,
           loadEngine,
           now: () => platform.clock.now(),
-          receiversOf: ({ kind, channel }) => brokerOf(this).receiversOf(kind, channel),
+          receiversOf: ({ kind, channel }) => this.broker.receiversOf(kind, channel),
           timeLimitMs: settings.scriptTimeLimitMs,
           ranSlowly: () => platform.meter.count('scripts.slow'),
           stopped: (sha, { limit, message }) => {
@@ -452,7 +461,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
       });
     const group = await retryWhileFull(join, platform, signal);
     this.#fileWatch?.start();
-    this.#serveGroup(group, leases, platform, events);
+    this.#serveGroup(withInternals(group), leases, platform, events);
   }
 
   /** Opens the archive, if the node has one, and returns the sync strategies, which fetch from it. */
@@ -528,11 +537,11 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     events: NodeEvents<Machine>,
   ): void {
     const { clock } = platform;
-    this.group = group as GroupOf<Machine>;
-    const gateway = gatewayOf<unknown>(this);
+    this.group = group as NodeGroup<Machine>;
+    const { gateway } = this;
     serviceOf(this.machine)?.limitMemory((isLimited) => gateway.freeBytes(isLimited), READ_SET_BYTES);
     this.calls = new TypedCalls(group, gateway, clock) as CallsTo<Machine>;
-    const trimmer = this.memory && createResultTrimmer(this as NodeService, platform);
+    const trimmer = this.memory && usesKeyspace(this) ? createResultTrimmer(this, group, platform) : null;
     if (trimmer) this.#shutdown.closers.push(async () => trimmer.close());
     this.memory?.serve(group, () => trimmer?.check());
     this.overview.serve(group);
@@ -544,7 +553,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     this.checkpoints = leases === null ? null : servedCheckpoints(group, leases, platform);
     const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
     if (archiver) this.#shutdown.closers.push(() => archiver.finish());
-    const schedules = serveSchedules(this as NodeService, platform);
+    const schedules = usesKeyspace(this) ? serveSchedules(this, group, platform) : null;
     if (schedules) this.#shutdown.closers.push(async () => schedules.close());
     void broadcastEvents(group.events(), [
       this.overview,

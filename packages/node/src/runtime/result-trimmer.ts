@@ -1,11 +1,9 @@
-import type { Clock, Logger, Timer } from '@smalti/core';
+import type { Clock, Logger } from '@smalti/core';
 import type { KvCommand, KvMachine } from '@smalti/keyspace';
 import type { FreeMemory, Platform } from '@smalti/raft';
-import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
 import { guardedHandle } from '../gateway/guarded-group.ts';
-import { isKeyspace } from '../machine/node-machine.ts';
-import { UNSHARED_FRACTION } from '../service/kv-memory.ts';
-import type { KvGroup, KvHandle } from '../service/node-service.ts';
+import { UNSHARED_FRACTION } from '../memory/kv-memory.ts';
+import type { KvGroup, KvHandle, KvService } from '../service/node-service.ts';
 
 /** The machine version that introduced `dropresults`. */
 const DROP_RESULTS_MIN_VERSION = 7;
@@ -33,7 +31,6 @@ const COUNT_AS_FREED_MS = 5_000;
  */
 const PAUSE_PER_PAGE_MS = 50;
 const RETRY_MS = 1_000;
-const POLL_MS = 200;
 
 type BatchRun = ReturnType<KvMachine['unneededResults']>['runs'][number];
 
@@ -78,7 +75,6 @@ export class ResultTrimmer {
   #isBusy = false;
   #isClosed = false;
   #pausedUntil = Number.NEGATIVE_INFINITY;
-  #pollTimer: Timer | null = null;
   /** The size of the state that would have filled the tightest voter, as measured before a recent drop. */
   #capacity: { readonly bytes: number; readonly limit: number; readonly until: number } | null = null;
 
@@ -97,15 +93,8 @@ export class ResultTrimmer {
     clock.setTimer(0, () => void this.#run());
   }
 
-  /** Checks periodically until {@link close}, for a node that does not measure its own memory. */
-  poll(): void {
-    this.check();
-    this.#pollTimer = this.#deps.clock.setTimer(POLL_MS, () => this.poll());
-  }
-
   close(): void {
     this.#isClosed = true;
-    this.#pollTimer?.cancel();
   }
 
   async #run(): Promise<void> {
@@ -180,22 +169,16 @@ export class ResultTrimmer {
   }
 }
 
-/**
- * Returns a trimmer for a node whose group exists, or null for a custom machine. The caller must make it
- * check or poll, and close it.
- */
+/** Returns a trimmer for a node whose group exists. The caller must make it check, and close it. */
 export function createResultTrimmer(
-  node: GatewayDeps,
+  { machine, gateway }: Pick<KvService, 'machine' | 'gateway'>,
+  group: KvGroup,
   { clock, logger }: Pick<Platform, 'clock' | 'logger'>,
-): ResultTrimmer | null {
-  const { machine } = node;
-  const group = node.group as KvGroup | null;
-  if (!isKeyspace(machine) || group === null) return null;
-  const gateway = gatewayOf(node);
+): ResultTrimmer {
   let handle: KvHandle | undefined;
   return new ResultTrimmer({
     machine,
-    tightest: () => group.memory.tightest ?? null,
+    tightest: () => group.memory.tightest,
     isLeader: () => group.status().role === 'leader',
     version: () => gateway.version,
     time: () => group.time ?? machine.time,

@@ -1,7 +1,7 @@
 import { type Clock, invariant, SmaltiError } from '@smalti/core';
 import type { GroupStatus, Platform } from '@smalti/raft';
+import { catchUpHint } from '../gateway/catch-up-hint.ts';
 import type { AnyGroup } from '../machine/node-machine.ts';
-import { catchUpHint } from '../service/catch-up-hint.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
 import type { WatchedLeases } from './watched-leases.ts';
 

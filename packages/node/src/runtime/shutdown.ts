@@ -1,5 +1,4 @@
 import type { LeaveOptions } from '@smalti/raft';
-import { drainActions } from '@smalti/raft/internal';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import type { Readiness } from './readiness.ts';
 
@@ -66,7 +65,7 @@ export class Shutdown {
   async #close(): Promise<void> {
     const { calls, group } = this.#node;
     // Actions may call this member, so they end before it refuses calls.
-    const draining = group && drainActions(group);
+    const draining = group?.drainActions() ?? null;
     if (draining !== null) await draining;
     if (calls !== null) calls.isClosing = true;
     this.#readiness.releaseCallers();

@@ -12,10 +12,8 @@ import { type Clock, type Logger, type Random, SmaltiError, type Timer } from '@
 import { type KvCommand, type KvMachine, type KvResult, latin1Of } from '@smalti/keyspace';
 import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/wire';
 import type { GroupEvent, Platform } from '@smalti/raft';
-import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
 import { guardedHandle } from '../gateway/guarded-group.ts';
-import { isKeyspace } from '../machine/node-machine.ts';
-import type { KvGroup, KvHandle } from '../service/node-service.ts';
+import type { KvGroup, KvHandle, KvService } from '../service/node-service.ts';
 
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;
@@ -258,15 +256,13 @@ export class ScheduleService {
 
 /**
  * Starts the service for a node whose group exists. The caller must pass the group's events to it, and close
- * it. Returns null if the node runs a custom machine, or already has the service.
+ * it.
  */
 export function serveSchedules(
-  node: GatewayDeps,
+  { machine, gateway }: Pick<KvService, 'machine' | 'gateway'>,
+  group: KvGroup,
   { clock, random, logger }: Pick<Platform, 'clock' | 'random' | 'logger'>,
-): ScheduleService | null {
-  const { machine } = node;
-  const group = node.group as KvGroup | null;
-  if (!isKeyspace(machine) || group === null || machine.onSchedulesSet !== null) return null;
+): ScheduleService {
   let handle: KvHandle | undefined;
   return new ScheduleService({
     machine,
@@ -274,7 +270,7 @@ export function serveSchedules(
     time: () => group.time,
     async execute(command) {
       // With a handle of its own, the service does not wait behind a burst of the program's writes.
-      handle ??= guardedHandle(group.handle(), gatewayOf(node));
+      handle ??= guardedHandle(group.handle(), gateway);
       return (await handle.execute(command)).result;
     },
     clock,

@@ -1,12 +1,10 @@
 import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
-import { nodeClock } from '@smalti/platform-node';
 import { isLoopback } from '../network/address.ts';
 import { NodeTls } from '../network/node-tls.ts';
 import type { KvTraffic } from '../service/node-service.ts';
 import { type NodeService, usesKeyspace } from '../service/node-service.ts';
 import { parseCertificate } from '../settings/certificates.ts';
 import { checked } from '../settings/flag-values.ts';
-import { requireTicketClaims } from '../settings/node-settings.ts';
 import { decodePasswords } from '../settings/passwords.ts';
 import { type SettingKey, type SettingsOrigin, settingName } from '../settings/schema.ts';
 import { secretWarnings } from '../settings/secret-lines.ts';
@@ -120,9 +118,7 @@ export class NodeServers {
     for (const warning of settings.warnings ?? []) logger.warn(warning);
     const access = await createAccess(settings, this.#fileReloader, logger);
     if (settings.ticketJwksUrl !== undefined) {
-      // `NodeRuntime.start` also takes settings that a program has built itself, which no parser has checked.
-      requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
-      const clock = service.ports?.clock ?? nodeClock;
+      const { clock } = service.ports;
       this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });
     }
     this.tickets = await createTicketValidator(settings, this.#fileReloader, this.#keySet, logger);

@@ -2,35 +2,27 @@ import type { AnyStateMachine, Clock, Cursor, Meter, Random, Scheduler } from '@
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
 import type { AnyCheckedMachine } from '@smalti/raft/internal';
-import { CheckedMachine } from '@smalti/raft/internal';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
-import { type GroupOf, isKeyspace } from '../machine/node-machine.ts';
+import type { GatewayOf } from '../gateway/gateway.ts';
+import { isKeyspace, type NodeGroup } from '../machine/node-machine.ts';
+import type { KvMemory } from '../memory/kv-memory.ts';
 import type { PluginStatus } from '../plugins/node-plugins.ts';
+import type { TopicBroker } from '../topics/topic-broker.ts';
 import type { DemoFault, DemoView, DiskUse } from '../view/view.ts';
 import type { ArchiveStatus } from './archive-status.ts';
 import type { CommandTimes } from './command-times.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
-import type { KvMemory } from './kv-memory.ts';
+import type { WorkerCounts } from './worker-counts.ts';
 
 export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
 export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
 
 /** The interface between a node that runs the keyspace and its servers. */
-export interface KvService extends NodeService<KvMachine> {
-  readonly group: KvGroup | null;
-}
+export type KvService = NodeService<KvMachine>;
 
 /** Returns true if the node runs the keyspace, and false if it runs a custom machine. */
 export function usesKeyspace(service: NodeService): service is KvService {
   return isKeyspace(service.machine);
-}
-
-/**
- * Returns the node's state machine, wrapped so that a result of the wrong shape throws an error that names
- * the method.
- */
-export function checkedMachineOf({ checkedMachine, machine }: NodeService): AnyCheckedMachine {
-  return checkedMachine ?? CheckedMachine.of(machine);
 }
 
 /** The interface between a node and its servers, whichever state machine the node runs. */
@@ -46,13 +38,19 @@ export interface NodeService<Machine = AnyStateMachine> {
   /** The group's state machine. Reading it directly returns this node's local state, which may be stale. */
   readonly machine: Machine;
   /** Makes the calls of a custom machine, and checks their results. */
-  readonly checkedMachine?: AnyCheckedMachine;
+  readonly checkedMachine: AnyCheckedMachine;
   /** Null while the log is being opened, and again when the node stops. */
-  readonly group: GroupOf<Machine> | null;
-  /** The group's scheduler, which the servers share; absent if they use their own. */
-  readonly scheduler?: Scheduler;
-  /** The clock and the randomness that the node runs on; absent if they are those of Node.js. */
-  readonly ports?: { readonly clock: Clock; readonly random: Random };
+  readonly group: NodeGroup<Machine> | null;
+  /** Admits the commands of the typed API, of Redis clients and of HTTP requests. */
+  readonly gateway: GatewayOf<Machine>;
+  /** Implements pub/sub for the typed API and for all clients. */
+  readonly broker: TopicBroker;
+  /** The workers that observe queues through this node. */
+  readonly workerCounts: WorkerCounts;
+  /** The group's scheduler, which the servers share. */
+  readonly scheduler: Scheduler;
+  /** The clock and the randomness that the node runs on. */
+  readonly ports: { readonly clock: Clock; readonly random: Random };
   /** Resolves when the group exists, or at the latest after a client's usual timeout for finding a leader. */
   opened(): Promise<void>;
   /** Null while there is no group, and if the node keeps no checkpoints. */
@@ -63,68 +61,63 @@ export interface NodeService<Machine = AnyStateMachine> {
    */
   readonly online: boolean;
   /** How long the node has been online without a break, in milliseconds. */
-  readonly onlineMs?: number;
+  readonly onlineMs: number;
   /**
    * The reason why this node counts as ready while offline: it is waiting for peers that may be started only
    * once this node is ready. Otherwise null.
    */
   readonly awaitedPeers: string | null;
+  /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
+  readonly exposed: string | null;
+  /** Null until the log is open, and on a simulated node without a heap. */
+  readonly memory: KvMemory | null;
+  /** Null if the node has no directory, or has not measured it yet. */
+  readonly disk: DiskUse | null;
   /**
-   * A warning, with advice, if other machines can use a port without a password; otherwise null or absent.
-   */
-  readonly exposed?: string | null;
-  /**
-   * Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own
-   * memory.
-   */
-  readonly memory?: KvMemory | null;
-  /** Null or absent if the node has no directory, or has not measured it yet. */
-  readonly disk?: DiskUse | null;
-  /**
-   * Describes the files that the data directory has lost while the node was running. Null or absent if it has
+   * Describes the files that the data directory has lost while the node was running. Null if it has
    * lost none.
    */
-  readonly fileLoss?: string | null;
+  readonly fileLoss: string | null;
   /** Describes the load of the state while the node is connected, but has no group yet; otherwise null. */
-  readonly loading?: string | null;
+  readonly loading: string | null;
   /** True while the node's start is stalled, because its data directory does not respond. */
-  readonly waitsForDirectory?: boolean;
+  readonly waitsForDirectory: boolean;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
-  readonly electionMinMs?: number | undefined;
+  readonly electionMinMs: number | undefined;
   /** The keyspace notification flags, used unless the group has stored its own. Default: none. */
-  readonly notifyKeyspaceEvents?: string | undefined;
+  readonly notifyKeyspaceEvents: string | undefined;
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
-  readonly sentinelNames?: readonly string[] | undefined;
+  readonly sentinelNames: readonly string[] | undefined;
   /**
    * The time limit of a client's query of a custom machine, in milliseconds; 0 for none. The default depends
    * on the machine.
    */
-  readonly clientQueryTimeoutMs?: number | undefined;
+  readonly clientQueryTimeoutMs: number | undefined;
   /**
-   * The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no
+   * The certificate's expiry, and whether clients may connect without TLS; null if there is no
    * certificate.
    */
-  readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
-  /** The view of the whole cluster; null or absent if the node provides none. */
-  readonly overview?: KvOverview | null;
-  /** The latency of client commands; null or absent if it is not sampled. */
-  readonly times?: CommandTimes | null;
-  /** The node's metrics; null or absent if it collects none. */
-  readonly metrics?: KvMetrics | null;
-  /** The connection and request counts of the servers; null or absent if they are unknown. */
-  readonly traffic?: KvTraffic | null;
-  /** The audit log. Null until the Raft log is open; null or absent if the node keeps none. */
-  readonly audit?: KvAudit | null;
-  /** The checkpoint archive; null or absent if the node has none. */
-  readonly archive?: { readonly status: ArchiveStatus } | null;
+  readonly tls: { readonly until: Date; readonly optional: boolean } | null;
+  /** The view of the whole cluster. */
+  readonly overview: KvOverview;
+  /** The latency of client commands. */
+  readonly times: CommandTimes;
+  /** The node's metrics. */
+  readonly metrics: KvMetrics;
+  /** The connection and request counts of the servers; null until they are open. */
+  readonly traffic: KvTraffic | null;
+  /** The audit log. Null until the Raft log is open, and if the node has no directory. */
+  readonly audit: KvAudit | null;
+  /** The checkpoint archive; null if the node has none. */
+  readonly archive: { readonly status: ArchiveStatus } | null;
   /** Adds an admin operation to the audit log and to the dashboard's events. */
-  recordOrder?(order: AuditOrder): void;
-  /** The plugins in use; absent if the caller composed the node itself. */
-  readonly plugins?: { readonly status: readonly PluginStatus[] };
-  /** Null or absent if tracing is off. */
-  readonly tracer?: KvTracer | null;
-  /** Null or absent unless `smalti start` runs this node. */
-  readonly rehearsal?: KvDemoMode | null;
+  recordOrder(order: AuditOrder): void;
+  /** The plugins in use. */
+  readonly plugins: { readonly status: readonly PluginStatus[] };
+  /** Null if tracing is off. */
+  readonly tracer: KvTracer | null;
+  /** Null unless `smalti start` runs this node. */
+  readonly rehearsal: KvDemoMode | null;
 }
 
 /** The admin operations that this node received, and their requesters. */
@@ -149,7 +142,7 @@ export interface KvOverview {
    */
   look(): Promise<string> | null;
   /** True once a peer has named this node to a Sentinel client. */
-  readonly wasNamedMaster?: boolean;
+  readonly wasNamedMaster: boolean;
 }
 
 /** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */

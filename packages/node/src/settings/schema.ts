@@ -49,8 +49,6 @@ export interface Setting {
   readonly optionHelp?: string;
   /** The option is required. */
   readonly required?: true;
-  /** `openServers` takes the option too. */
-  readonly server?: true;
   /** Messages never show the value. */
   readonly secret?: true;
 }
@@ -333,7 +331,6 @@ export const SETTINGS = {
   resp: {
     flag: 'resp',
     option: 'redis',
-    server: true,
     type: addressType(checks.redisAddress),
     default: null,
     help: 'Serve Redis clients at this address.',
@@ -341,7 +338,6 @@ export const SETTINGS = {
   http: {
     flag: 'http',
     option: 'http',
-    server: true,
     type: addressType(checks.httpAddress),
     default: null,
     help: 'Serve the HTTP API and the dashboard at this address.',
@@ -349,7 +345,6 @@ export const SETTINGS = {
   password: {
     variable: 'SMALTI_PASSWORD',
     option: 'password',
-    server: true,
     secret: true,
     type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
     help: 'The password for Redis and HTTP clients, or a list of accepted passwords. A node without a password refuses to open these ports on an address other than a loopback address.',
@@ -357,7 +352,6 @@ export const SETTINGS = {
   passwordFile: {
     flag: 'password-file',
     option: 'passwordFile',
-    server: true,
     type: fileType,
     default: null,
     help: 'A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes.',
@@ -365,7 +359,6 @@ export const SETTINGS = {
   protectedMode: {
     flag: 'protected-mode',
     option: 'protectedMode',
-    server: true,
     type: booleanType,
     default: false,
     help: 'If the node has no password, serve only clients on the same host.',
@@ -373,7 +366,6 @@ export const SETTINGS = {
   allowAnonymous: {
     flag: 'allow-anonymous',
     option: 'allowAnonymous',
-    server: true,
     type: booleanType,
     default: false,
     help: 'Start without a password although other machines can reach the Redis or HTTP port. Anyone who can reach it may then read and change all data.',
@@ -381,7 +373,6 @@ export const SETTINGS = {
   allowedHosts: {
     flag: 'allowed-hosts',
     option: 'allowedHosts',
-    server: true,
     type: {
       ...valueType(checks.hostNames, 'names', 'string | readonly string[]'),
       combine: checks.joinLists,
@@ -392,7 +383,6 @@ export const SETTINGS = {
   allowedOrigins: {
     flag: 'allowed-origins',
     option: 'allowedOrigins',
-    server: true,
     type: valueType(checks.origins, 'origins', 'string | readonly string[]'),
     default: [],
     help: 'Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients, open client sessions and call a service. Separate several origins with commas.',
@@ -400,7 +390,6 @@ export const SETTINGS = {
   ticketKey: {
     variable: 'SMALTI_TICKET_KEY',
     option: 'ticketKey',
-    server: true,
     secret: true,
     type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
     help: 'Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted.',
@@ -408,35 +397,30 @@ export const SETTINGS = {
   ticketKeyFile: {
     flag: 'ticket-key-file',
     option: 'ticketKeyFile',
-    server: true,
     type: fileType,
     help: 'A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes.',
   },
   ticketJwksUrl: {
     flag: 'ticket-jwks-url',
     option: 'ticketJwksUrl',
-    server: true,
     type: valueType(checks.keySetUrl, 'url'),
     help: 'Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. You must also set the ticket issuer, and the ticket audience or the ticket client id.',
   },
   ticketIssuer: {
     flag: 'ticket-issuer',
     option: 'ticketIssuer',
-    server: true,
     type: valueType(checks.text, 'name'),
     help: 'Accept only tickets whose iss claim is exactly this text. If a JWKS URL is set, this rule applies only to tickets that are signed with a key from that URL.',
   },
   ticketAudience: {
     flag: 'ticket-audience',
     option: 'ticketAudience',
-    server: true,
     type: valueType(checks.text, 'name'),
     help: 'Accept only tickets for this audience. Set it if several clusters share a ticket key.',
   },
   ticketClientId: {
     flag: 'ticket-client-id',
     option: 'ticketClientId',
-    server: true,
     type: valueType(checks.text, 'id'),
     help: "Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. In such a token, the client_id claim must be this text, and the token_use claim must be the word access.",
   },
@@ -456,7 +440,6 @@ export const SETTINGS = {
   adminToken: {
     variable: 'SMALTI_TOKEN',
     option: 'adminToken',
-    server: true,
     secret: true,
     type: { check: checks.text, ts: 'string | undefined' },
     help: 'The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one.',
@@ -471,7 +454,6 @@ export const SETTINGS = {
     flag: 'tls-cert-file',
     option: 'tls.certFile',
     required: true,
-    server: true,
     type: fileType,
     default: null,
     help: 'The file with the certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes.',
@@ -480,7 +462,6 @@ export const SETTINGS = {
     flag: 'tls-key-file',
     option: 'tls.keyFile',
     required: true,
-    server: true,
     type: fileType,
     default: null,
     help: 'The file with the private key of the certificate, without a passphrase.',
@@ -488,7 +469,6 @@ export const SETTINGS = {
   tlsOptional: {
     flag: 'tls-optional',
     option: 'tls.optional',
-    server: true,
     type: booleanType,
     default: false,
     help: 'Also accept clients without TLS.',

@@ -71,10 +71,8 @@ export class SettingsSource implements SettingsOrigin {
    * @param accepts selects the settings that the caller takes as options.
    * @throws SmaltiError `BAD_OPTION` for any other option.
    */
-  static fromOptions(options: object, accepts: (setting: Setting) => boolean = () => true): SettingsSource {
-    const paths = SETTING_ROWS.flatMap(([, row]) =>
-      row.option && accepts(row) ? [row.option.split('.')] : [],
-    );
+  static fromOptions(options: object): SettingsSource {
+    const paths = SETTING_ROWS.flatMap(([, row]) => (row.option ? [row.option.split('.')] : []));
     checkOptions('', options, nameSet(paths.map(([name]) => name)));
     for (const [parent = '', field] of paths) {
       const nested: unknown = Reflect.get(options, parent);

@@ -1,11 +1,9 @@
 import { SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { LOGGED_MESSAGES_SINCE, type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
-import { nodeRandom } from '@smalti/platform-node';
 import type { GroupTopics, TopicMessageId, TopicPeer } from '@smalti/raft';
-import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
+import type { Gateway, GatewayDeps } from '../gateway/gateway.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
-import type { NodeService } from '../service/node-service.ts';
 import type { GlobBudget } from './glob.ts';
 import { MessageFences } from './message-fences.ts';
 import { RemoteWaiters } from './remote-waiters.ts';
@@ -58,7 +56,11 @@ const KEYSPACE_PREFIX = '__key';
 const ORIGIN_BYTES = 6;
 
 /** The parts of a node that the broker reads. */
-export type BrokerDeps = GatewayDeps & Partial<Pick<NodeService, 'online' | 'notifyKeyspaceEvents'>>;
+export interface BrokerDeps extends Pick<GatewayDeps, 'group' | 'machine' | 'ports'> {
+  readonly gateway: Pick<Gateway, 'version' | 'isActivating' | 'activationError'>;
+  readonly online: boolean;
+  readonly notifyKeyspaceEvents: string | undefined;
+}
 
 /** Receives the events of {@link TopicBroker.follow}. */
 export interface ChannelListener {
@@ -118,7 +120,7 @@ export class TopicBroker {
    * be added before then.
    */
   get isReady(): boolean {
-    return this.#isReady || (this.#deps.online === true && this.#tryStart());
+    return this.#isReady || (this.#deps.online && this.#tryStart());
   }
 
   /**
@@ -128,7 +130,7 @@ export class TopicBroker {
   async ready(): Promise<void> {
     if (/* mark: broker-is-ready */ this.isReady) return;
     await /* mark: broker-read-barrier */ this.#deps.group?.query(READ_BARRIER, 'strong');
-    const gateway = gatewayOf(this.#deps);
+    const { gateway } = this.#deps;
     await this.#waitWhile(() => gateway.isActivating, DEFAULT_CALL_TIMEOUT_MS);
     if (gateway.isActivating)
       throw gateway.activationError('TIMEOUT', { op: 'pub/sub', version: TOPICS_MIN_VERSION });
@@ -140,7 +142,7 @@ export class TopicBroker {
 
   /** True once the messages of scripts and transactions go through the log. */
   get logsMessages(): boolean {
-    return gatewayOf(this.#deps).version >= LOGGED_MESSAGES_SINCE;
+    return this.#deps.gateway.version >= LOGGED_MESSAGES_SINCE;
   }
 
   /** True if a write can cause a keyspace notification for a subscriber on another member. */
@@ -277,7 +279,7 @@ export class TopicBroker {
    * be immediately.
    */
   whenReceived(done: () => void): void {
-    if (this.#topics?.whenReceived === undefined) done();
+    if (this.#topics === undefined) done();
     else this.#topics.whenReceived(MAX_PUBLISH_DELAY_MS, done);
   }
 
@@ -333,7 +335,7 @@ export class TopicBroker {
 
   /** Each broker draws its own origin, because its numbers begin at 1 again. */
   #nextId(): TopicMessageId {
-    const random = this.#deps.ports?.random ?? nodeRandom;
+    const { random } = this.#deps.ports;
     const origin =
       this.#lastId?.origin ?? 1 + Buffer.from(random.bytes(ORIGIN_BYTES)).readUIntBE(0, ORIGIN_BYTES);
     this.#lastId = { origin, number: (this.#lastId?.number ?? 0) + 1 };
@@ -373,7 +375,7 @@ export class TopicBroker {
   /** Starts to receive messages if the group's version allows it. The node must have caught up. */
   #tryStart(): boolean {
     if (this.#isReady) return true;
-    if (gatewayOf(this.#deps).version < TOPICS_MIN_VERSION) return false;
+    if (this.#deps.gateway.version < TOPICS_MIN_VERSION) return false;
     this.#isReady = true;
     this.#topics = this.#deps.group?.topics;
     this.#topics?.listen({
@@ -468,13 +470,4 @@ function countReceiversAt(peer: TopicPeer, kind: ChannelKind, channel: string, b
     if (matchesChannel(pattern, channel, budget)) count += subscribers;
   }
   return count;
-}
-
-const brokers = new WeakMap<BrokerDeps['machine'], TopicBroker>();
-
-/** Returns the one broker of a node, which all its entry points share. */
-export function brokerOf(deps: BrokerDeps): TopicBroker {
-  const broker = brokers.get(deps.machine) ?? new TopicBroker(deps);
-  brokers.set(deps.machine, broker);
-  return broker;
 }

@@ -1,4 +1,5 @@
 /* Ends each kind of call at each step of its wait in the gateway, alone and beside other calls. */
+
 import {
   abortAtEachStep,
   type Limits,
@@ -13,8 +14,9 @@ import { type KvCommand, KvMachine, type KvQuery } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Gateway, type GatewayDeps } from '../../src/gateway/gateway.ts';
+import { Gateway } from '../../src/gateway/gateway.ts';
 import { TypedCalls } from '../../src/gateway/typed-calls.ts';
+import { gatewayDeps } from './gateway-deps.ts';
 
 const MIB = 1024 * 1024;
 const VICTIM_AT_MS = 10;
@@ -60,11 +62,13 @@ class Harness {
       }),
       when: { reaches: () => new Promise(() => {}) },
     };
-    this.gateway = new Gateway({
-      machine: this.machine,
-      memory: this.memory,
-      group,
-    } as unknown as GatewayDeps);
+    this.gateway = new Gateway(
+      gatewayDeps({
+        machine: this.machine,
+        memory: this.memory,
+        group,
+      }),
+    );
     this.leaks.countReservations(this.gateway);
     this.calls = new TypedCalls(group as never, this.gateway, this.#clock, MAX_WAITING_BYTES);
   }

@@ -12,9 +12,8 @@ import {
   operations,
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
-import { gatewayOf } from '../../src/gateway/gateway.ts';
+import { openMember } from '../../src/embedded/open-member.ts';
 import { guardedGroup } from '../../src/gateway/guarded-group.ts';
-import { openMember } from '../../src/index.ts';
 import { BIG_KEY, expensiveArguments, memberName, times } from './expensive-arguments.ts';
 
 export type DataType = keyof typeof FILLERS;
@@ -104,7 +103,7 @@ const member = await openMember({
   logger: silentLogger,
 });
 const { machine } = member;
-const group = guardedGroup(member.group, gatewayOf(member));
+const group = guardedGroup(member.group, member.gateway);
 let slowest = { op: '', ms: 0 };
 let refused = 0;
 let filledCount = 0;

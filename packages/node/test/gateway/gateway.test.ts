@@ -2,9 +2,10 @@ import { textCodec } from '@smalti/core';
 import { type KvCommand, KvMachine } from '@smalti/keyspace';
 import type { Group } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
-import { type Admitted, Gateway, type GatewayDeps, type Refusal } from '../../src/gateway/gateway.ts';
+import { type Admitted, Gateway, type Refusal } from '../../src/gateway/gateway.ts';
 import { guardedGroup } from '../../src/gateway/guarded-group.ts';
 import { SendWindow } from '../../src/gateway/send-window.ts';
+import { gatewayDeps } from './gateway-deps.ts';
 
 const MIB = 1024 * 1024;
 const LIMIT = 64 * MIB;
@@ -27,13 +28,12 @@ function gatewayWith(
     full: [],
     tightest: freeBytes === null ? null : { voter: 'n2', bytes: freeBytes, limit: LIMIT },
   };
-  const group = {
-    status: () => ({
-      machineVersion: { inForce: more.version ?? machine.version },
-      activation: { inForce: more.activation ?? 6 },
-    }),
-  };
-  return new Gateway({ machine, memory, group, ...more } as unknown as GatewayDeps);
+  const status = () => ({
+    machineVersion: { inForce: more.version ?? machine.version },
+    activation: { inForce: more.activation ?? 6 },
+  });
+  const group = { status, briefStatus: status };
+  return new Gateway(gatewayDeps({ machine, memory, group, ...more }));
 }
 
 function limitsOf(verdict: Admitted | Refusal): { allowance: number; spare: number } {

@@ -1,6 +1,7 @@
 import { completedJobs, jobsKey, type KvCommand, KvMachine, type KvStep, streamId } from '@smalti/keyspace';
 import { describe, expect, it, vi } from 'vitest';
-import { Gateway, type GatewayDeps } from '../../src/gateway/gateway.ts';
+import { Gateway } from '../../src/gateway/gateway.ts';
+import { gatewayDeps } from './gateway-deps.ts';
 
 const MIB = 1024 * 1024;
 const RESERVE = 4 * MIB;
@@ -26,7 +27,7 @@ function fullAfter(...commands: KvCommand[]) {
     },
   };
   const group = { status: () => ({ machineVersion: { inForce: machine.version } }) };
-  const gateway = new Gateway({ machine, memory, group } as unknown as GatewayDeps);
+  const gateway = new Gateway(gatewayDeps({ machine, memory, group }));
   /** Returns the command's result; null if the command was refused. */
   const send = (command: KvCommand, isLimited = false) => {
     const verdict = gateway.admitOrDowngrade(command, isLimited);

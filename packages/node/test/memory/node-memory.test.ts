@@ -1,9 +1,9 @@
 import { type Logger, silentLogger, toIndex } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { memoryTrouble, nodeTrouble } from '../../src/memory/kv-memory.ts';
 import type { NodeMemoryDeps } from '../../src/memory/node-memory.ts';
 import { NodeMemory } from '../../src/memory/node-memory.ts';
-import { memoryTrouble, nodeTrouble } from '../../src/service/kv-memory.ts';
 import type { KvGroup } from '../../src/service/node-service.ts';
 
 const LIMIT = 1_000;

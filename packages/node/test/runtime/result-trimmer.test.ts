@@ -47,7 +47,11 @@ function leaderWith(freeBytes: number, ...kinds: (keyof typeof KINDS)[]) {
     clock,
     logger: silentLogger,
   });
-  trimmer.poll();
+  const poll = () => {
+    trimmer.check();
+    clock.setTimer(200, poll);
+  };
+  poll();
   return { node, machine, trimmer, advance: (ms = 2_000) => sim.complete(sleep(ms)) };
 }
 

@@ -26,12 +26,8 @@ import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/open-telemetry.ts';
 
 /** The options that make a process a member of a group. */
-export interface MemberOptions extends ServerOptions {
-${properties(({ server }) => !server)}}
-
-/** The Redis and HTTP servers that a program opens in its own process. Both are off by default. */
-export interface ServerOptions {
-${properties((setting) => setting.server && !isOfTls(setting))}  /** Enables TLS for clients. The peer port then uses the same certificate, and accepts only TLS. */
+export interface MemberOptions {
+${properties((setting) => !isOfTls(setting))}  /** Enables TLS for clients. The peer port then uses the same certificate, and accepts only TLS. */
   readonly tls?: TlsOptions;
 }
 

@@ -561,14 +561,12 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   readonly memory: GroupMemory;
   /** Exchanges application-defined requests between members, outside the log. */
   readonly questions: GroupQuestions;
-  /** Carries published messages between members, outside the log. Every group that `join` returns has it. */
-  readonly topics?: GroupTopics;
+  /** Carries published messages between members, outside the log. */
+  readonly topics: GroupTopics;
   /** Lists this node's checkpoints and takes new ones. */
   readonly checkpoints: Checkpoints;
-  /**
-   * Reads this node's committed entries, for example to archive them. Every group that `join` returns has it.
-   */
-  readonly log?: CommittedLog;
+  /** Reads this node's committed entries, for example to archive them. */
+  readonly log: CommittedLog;
   /**
    * Returns a new handle, for example for one client of your server. Its commands take effect in call order,
    * and it can use only its own share of the group's capacity: {@link Limits.maxHandlePending} and
@@ -597,7 +595,7 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    * the session, and only if all its commands were sent through that node and have settled. Otherwise delayed
    * messages could reopen the session and apply a command twice.
    */
-  closeSession?(session: ClientSessionId): void;
+  closeSession(session: ClientSessionId): void;
   /**
    * Makes all replicas permanently skip the command at `index`, after the state machine of every replica has
    * failed on it. The state does not change, and the command's client gets `COMMAND_SKIPPED`. Call this on

@@ -57,7 +57,7 @@ export interface GroupMemory {
    * The voter with the least free memory, or null if no voter has reported. The property returns the same
    * object until one of its figures changes.
    */
-  readonly tightest?: FreeMemory | null;
+  readonly tightest: FreeMemory | null;
 }
 
 /** How far a voter is from its memory limit. */

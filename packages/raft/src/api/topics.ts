@@ -78,7 +78,7 @@ export interface GroupTopics {
    * True while this node's send queue to any member is congested, even if `whenUncongested` no longer waits
    * for that queue.
    */
-  readonly hasBacklog?: boolean;
+  readonly hasBacklog: boolean;
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;
   /**
@@ -86,5 +86,5 @@ export interface GroupTopics {
    * which may be at once. If a member does not acknowledge them within `timeoutMs`, later calls ignore that
    * member until it has caught up with those messages.
    */
-  whenReceived?(timeoutMs: number, done: () => void): void;
+  whenReceived(timeoutMs: number, done: () => void): void;
 }

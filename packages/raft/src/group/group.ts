@@ -5,13 +5,11 @@ import {
   type Entry,
   type ErrorCode,
   type GroupId,
-  invariant,
   isSnapshotStateMachine,
   type SmaltiError,
   type StateMachine,
   toIndex,
 } from '@smalti/core';
-import { sharedState } from '@smalti/core/internal';
 import {
   type AncestryPort,
   type ClientSessionId,
@@ -25,7 +23,7 @@ import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { resolveActionDrainMs } from '../api/defaults.ts';
 import { callError, errorWithCause, indexPassedError } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
-import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
+import type { CommandOutcome, Group, GroupHandle, GroupStatusSource, SessionOptions } from '../api/group.ts';
 import type { Members } from '../api/members.ts';
 import type { GroupMemory } from '../api/memory.ts';
 import type { CallOptions } from '../api/options.ts';
@@ -47,31 +45,6 @@ import { type BriefStatus, collectBriefStatus, collectStatus } from './status.ts
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
 
-interface GroupProbes {
-  briefStatus(): BriefStatus;
-  readonly actionDrain: GroupRuntime['actionDrain'];
-}
-
-/** `openCollections` of the bundle may receive a group from another copy of this package. */
-const probesByGroup = sharedState('groupProbes', new WeakMap<object, GroupProbes>());
-
-/**
- * Returns a few fields of `group.status()`, without building the others. A wrapper around a group is asked
- * for its whole status.
- */
-export function readBriefStatus(group: { status(): GroupStatus }): BriefStatus {
-  return probesByGroup.get(group)?.briefStatus() ?? group.status();
-}
-
-/**
- * Begins the stop of a service, as `ActionDrain.stop` describes. `group.close()` does so too, but a node must
- * serve its actions' calls until they have ended.
- */
-export function drainActions(group: object, timeoutMs?: number): Promise<void> | null {
-  const ms = timeoutMs === undefined ? undefined : resolveActionDrainMs('timeoutMs', timeoutMs);
-  return probesByGroup.get(group)?.actionDrain?.stop(ms) ?? null;
-}
-
 interface GroupAncestry extends AncestryPort {
   /**
    * Makes this node log calendar time whenever it leads, even before the switch and for a state machine
@@ -80,35 +53,35 @@ interface GroupAncestry extends AncestryPort {
   requireDates(): void;
 }
 
-/** The key is the group's log, which a wrapper around the group passes on. */
-const ancestryByLog = sharedState('groupAncestries', new WeakMap<CommittedLog, GroupAncestry>());
-
-/** Returns the port through which an archive reads and extends the ancestry of a group's log. */
-export function ancestryOf({ log }: { readonly log?: CommittedLog | undefined }): GroupAncestry {
-  const port = log === undefined ? undefined : ancestryByLog.get(log);
-  invariant(port !== undefined, 'the group has the log that its node created');
-  return port;
+/** Every group that `join` returns has these further members. They are only for Smalti's own packages. */
+export interface GroupInternals {
+  /** An archive reads and extends the ancestry of the group's log through this port. */
+  readonly ancestry: GroupAncestry;
+  /** The counts of the group's messages. */
+  readonly traffic: Pick<PeerTraffic, 'read'>;
+  /** Returns a few fields of `status()`, without building the others. */
+  briefStatus(): BriefStatus;
+  /**
+   * Begins the stop of a service, as `ActionDrain.stop` describes. `close()` does so too, but a node must
+   * serve its actions' calls until they have ended.
+   */
+  drainActions(timeoutMs?: number): Promise<void> | null;
 }
 
-const trafficByLog = sharedState('groupTraffic', new WeakMap<CommittedLog, Pick<PeerTraffic, 'read'>>());
-
-/** Returns the counts of a group's messages, or undefined for a group of an earlier release. */
-export function trafficOf({
-  log,
-}: {
-  readonly log?: CommittedLog | undefined;
-}): Pick<PeerTraffic, 'read'> | undefined {
-  return log && trafficByLog.get(log);
+/** Returns a group of `join` with the type that shows its internal members. */
+export function withInternals<Joined extends GroupStatusSource>(group: Joined): Joined & GroupInternals {
+  return group as Joined & GroupInternals;
 }
 
 /** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
   extends Handle<Command, Query, Result>
-  implements Group<Command, Query, Result>
+  implements Group<Command, Query, Result>, GroupInternals
 {
   readonly when: When;
   readonly checkpoints: Checkpoints;
   readonly log: CommittedLog;
+  readonly ancestry: GroupAncestry;
   readonly #runtime: GroupRuntime;
   readonly #clock: Clock;
   readonly #onClosing: (closing: Promise<void>) => void;
@@ -117,10 +90,6 @@ export class GroupFacade<Command, Query, Result>
   constructor(runtime: GroupRuntime, clock: Clock, onClosed: (closing: Promise<void>) => void) {
     super(runtime);
     this.#runtime = runtime;
-    probesByGroup.set(this, {
-      actionDrain: runtime.actionDrain,
-      briefStatus: () => collectBriefStatus(runtime),
-    });
     this.#clock = clock;
     this.#onClosing = onClosed;
     this.checkpoints = {
@@ -128,14 +97,13 @@ export class GroupFacade<Command, Query, Result>
       take: (signal) => this.#takeCheckpoint(signal),
     };
     this.log = createCommittedLog(runtime);
-    trafficByLog.set(this.log, runtime.wire.traffic);
-    ancestryByLog.set(this.log, {
+    this.ancestry = {
       ...createAncestryPort(() => runtime.replica?.ancestry),
       requireDates: () => {
         runtime.needsDates = true;
         runtime.wake();
       },
-    });
+    };
     this.when = new GroupWhen(runtime.events, runtime, clock);
   }
 
@@ -169,6 +137,19 @@ export class GroupFacade<Command, Query, Result>
 
   status(): GroupStatus {
     return collectStatus(this.#runtime);
+  }
+
+  briefStatus(): BriefStatus {
+    return collectBriefStatus(this.#runtime);
+  }
+
+  get traffic(): Pick<PeerTraffic, 'read'> {
+    return this.#runtime.wire.traffic;
+  }
+
+  drainActions(timeoutMs?: number): Promise<void> | null {
+    const ms = timeoutMs === undefined ? undefined : resolveActionDrainMs('timeoutMs', timeoutMs);
+    return this.#runtime.actionDrain?.stop(ms) ?? null;
   }
 
   get time(): number | null {

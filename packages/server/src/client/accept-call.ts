@@ -1,5 +1,4 @@
 import type { CallOrigin, DefinedCall } from '@smalti/core-internal';
-import { checkedMachineOf } from '@smalti/node/internal';
 import { decodeCommand, decodeQuery } from './call-codec.ts';
 import type { ClientContext } from './client-context.ts';
 import type { ClientRights } from './client-rights.ts';
@@ -30,7 +29,7 @@ export function acceptCommand(
   // The handle would report a refusal by `outgoing` only after the client's next write had overtaken this
   // one.
   const command = serviceHooks === null ? checked : serviceHooks.outgoing(checked);
-  const { length } = command === sent ? bytes : checkedMachineOf(service).commands.encode(command);
+  const { length } = command === sent ? bytes : service.checkedMachine.commands.encode(command);
   return { command, bytes: length };
 }
 

@@ -11,7 +11,7 @@ import {
   kvResults,
   MAX_ANSWER_BYTES,
 } from '@smalti/keyspace';
-import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { isOverLimit } from './query-limiter.ts';
 
 /**
@@ -55,7 +55,7 @@ export function toCallError(error: unknown): SmaltiError {
 /** @throws SmaltiError `ENCODING`, like the other decoders in this file. */
 export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown {
   return decodeOrThrow('command', () => {
-    if (!usesKeyspace(service)) return checkedMachineOf(service).commands.decode(new Uint8Array(bytes));
+    if (!usesKeyspace(service)) return service.checkedMachine.commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
     return normalize(kvCommands, command);
@@ -66,7 +66,7 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
   return decodeOrThrow('query', () =>
     usesKeyspace(service)
       ? normalize(kvQueries, decodePlain(bytes) as KvQuery)
-      : checkedMachineOf(service).queries.decode(new Uint8Array(bytes)),
+      : service.checkedMachine.queries.decode(new Uint8Array(bytes)),
   );
 }
 

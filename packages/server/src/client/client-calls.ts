@@ -2,9 +2,8 @@ import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/intern
 import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
 import type { ClientSessionId, CommandId } from '@smalti/core-internal';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
-import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
+import { type Gateway, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, Executed, GroupHandle } from '@smalti/raft';
-import { readBriefStatus } from '@smalti/raft/internal';
 import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
 import { deriveSessionId, SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -106,7 +105,7 @@ export class ClientCalls {
     this.#outbox = outbox;
     this.#rights = rights;
     this.#views = views;
-    this.#gateway = gatewayOf<unknown>(context.service);
+    this.#gateway = context.service.gateway;
     this.#handle = context.group.handle();
     this.#window = new SendWindow(this.#gateway, this.#handle, context.clock);
     this.#tenant = rights.tenant;
@@ -166,7 +165,7 @@ export class ClientCalls {
     if (session === null || writes + fills + this.#orderedCalls.size > 0) return;
     this.#ownSession = null;
     this.#session = null;
-    this.#context.group.closeSession?.(session);
+    this.#context.group.closeSession(session);
     this.#tenant.takeSession(-1);
   }
 
@@ -362,7 +361,7 @@ export class ClientCalls {
     else {
       const reply = queries.reserve();
       // A rejection has no position, but the page should show its cause too.
-      const { index } = 'at' in end ? end.at : readBriefStatus(this.#context.group).applied;
+      const { index } = 'at' in end ? end.at : this.#context.group.briefStatus().applied;
       /* mark: holds-reply */ stores.holdReply(index, () => reply(send));
     }
   }
@@ -528,7 +527,7 @@ export class ClientCalls {
       const { service } = this.#context;
       bytes = usesKeyspace(service)
         ? encodeKvResult(result as KvResult)
-        : checkedMachineOf(service).results.encode(result);
+        : service.checkedMachine.results.encode(result);
     } catch (error) {
       const text = `the machine's codec rejected the result: ${toCallError(error).message}`;
       this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));

@@ -17,7 +17,6 @@ import { ANY_SERVICE } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
 import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
-import { readBriefStatus } from '@smalti/raft/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -262,7 +261,7 @@ export class ClientConnection implements Outbox {
   }
 
   get #appliedIndex(): number {
-    return readBriefStatus(this.#context.group).applied.index;
+    return this.#context.group.briefStatus().applied.index;
   }
 
   #release(): void {
@@ -455,7 +454,7 @@ export class ClientConnection implements Outbox {
     const reason = this.#calls.isFilling ? null : this.#endReason;
     if (reason !== null) replies.push({ closing: toWireFailure(reason) });
     if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
-    const status = readBriefStatus(group);
+    const status = group.briefStatus();
     const frame = {
       replies,
       caughtUp,

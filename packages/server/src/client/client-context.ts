@@ -1,15 +1,9 @@
 import type { OutgoingReply } from '@smalti/client/internal';
 import { type Clock, type Random, SmaltiError } from '@smalti/core';
 import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core-internal';
-import {
-  type Access,
-  checkedMachineOf,
-  gatewayOf,
-  type NodeService,
-  TypedCalls,
-  usesKeyspace,
-} from '@smalti/node/internal';
+import { type Access, type NodeService, TypedCalls, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
+import type { GroupInternals } from '@smalti/raft/internal';
 import type { Shares } from '../shares/shares.ts';
 import { InputChecker } from './input-checker.ts';
 import { QueryLimiter, type QueryLimiterDeps } from './query-limiter.ts';
@@ -20,7 +14,7 @@ export const BARRIER_QUERY = new GuardedQuery(() => null);
 /** The parts of a node that all its client connections share. */
 export interface ClientContext {
   readonly service: NodeService;
-  readonly group: Group<unknown, unknown, unknown>;
+  readonly group: Group<unknown, unknown, unknown> & GroupInternals;
   /** Sends the lease renewals of all clients but those with a limited ticket. */
   readonly renewals: TypedCalls<unknown, unknown, unknown>;
   /** Sends the lease renewals of those, so that no other renewal waits behind them. */
@@ -49,8 +43,8 @@ export function createClientContext(
   > &
     QueryLimiterDeps,
 ): ClientContext {
-  const newQueue = () => new TypedCalls(deps.group, gatewayOf<unknown>(deps.service), deps.clock);
-  const serviceHooks = serviceOf(checkedMachineOf(deps.service).inner) ?? null;
+  const newQueue = () => new TypedCalls(deps.group, deps.service.gateway, deps.clock);
+  const serviceHooks = serviceOf(deps.service.checkedMachine.inner) ?? null;
   const openConnections = new Set<Outbox>();
   // The stream throws when the group fails, which the endpoint learns from `renewals.ended`.
   if (serviceHooks !== null) announceTerms(deps.group, openConnections).catch(() => {});

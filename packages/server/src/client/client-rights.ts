@@ -2,8 +2,7 @@ import type { Hello } from '@smalti/client/internal';
 import { type Outcome, SmaltiError, type Timer } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, inputCheckOf } from '@smalti/core-internal';
 import type { KvCommand, KvQuery } from '@smalti/keyspace';
-import { checkedMachineOf, Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
-import { readBriefStatus } from '@smalti/raft/internal';
+import { Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
 import { HANDSHAKE_MS } from '../shares/costs.ts';
 import { dedupKeysOf, withScopedDedupKeys } from '../shares/scoped-dedup-keys.ts';
 import { Tenant } from '../shares/tenant.ts';
@@ -100,7 +99,7 @@ export class ClientRights {
   /** True if the client has a ticket, but this node has not applied the activation that scopes its keys. */
   get keepsPlainKeys(): boolean {
     const { service, group } = this.#context;
-    return this.#ticket !== null && usesKeyspace(service) && readBriefStatus(group).activation.inForce === 0;
+    return this.#ticket !== null && usesKeyspace(service) && group.briefStatus().activation.inForce === 0;
   }
 
   /**
@@ -118,7 +117,7 @@ export class ClientRights {
 
   /** Returns null for a hand-written machine, in whose calls a field `name` may mean anything. */
   #nameOf(kind: 'commands' | 'queries', call: unknown): string | null {
-    const codec = checkedMachineOf(this.#context.service).inner[kind];
+    const codec = this.#context.service.checkedMachine.inner[kind];
     return inputCheckOf(codec) === undefined ? null : (call as DefinedCall).name;
   }
 

@@ -1,7 +1,7 @@
 import { MAX_SUBSCRIPTIONS, type Publish, tooManySubscriptions } from '@smalti/client/internal';
 import type { SmaltiError } from '@smalti/core';
 import { Fifo, latin1Of } from '@smalti/keyspace/wire';
-import { brokerOf, type TopicBroker } from '@smalti/node/internal';
+import type { TopicBroker } from '@smalti/node/internal';
 import type { TopicMessageId } from '@smalti/raft';
 import { transferMs } from '../shares/costs.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
@@ -52,7 +52,7 @@ export class ClientTopics {
 
   constructor({ service, clock }: ClientContext, outbox: Outbox, rights: ClientRights) {
     this.#clock = clock;
-    this.#broker = brokerOf(service);
+    this.#broker = service.broker;
     this.#outbox = outbox;
     this.#rights = rights;
   }

@@ -29,8 +29,7 @@ import {
   textOf,
 } from '@smalti/keyspace';
 import type { JobPage } from '@smalti/keyspace/wire';
-import { gatewayOf, usesKeyspace, workerCountsOf } from '@smalti/node/internal';
-import { readBriefStatus } from '@smalti/raft/internal';
+import { usesKeyspace } from '@smalti/node/internal';
 import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
@@ -162,7 +161,7 @@ export class ClientViews {
    * @throws SmaltiError `DENIED`
    */
   checkWork(query: unknown): void {
-    if (this.#rights.hasTicket && gatewayOf<unknown>(this.#context.service).exceedsWork(query))
+    if (this.#rights.hasTicket && this.#context.service.gateway.exceedsWork(query))
       throw new SmaltiError('DENIED', 'a ticket does not allow a read this large: read fewer values at once');
   }
 
@@ -170,7 +169,7 @@ export class ClientViews {
   answerQuery(id: number, query: KvQuery, { conditions, paged }: Read): void {
     this.#runOrFail(id, () => {
       const machine = this.#machine;
-      const { index, term } = readBriefStatus(this.#context.group).applied;
+      const { index, term } = this.#context.group.briefStatus().applied;
       const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
       const pages = new PagedResult(paged ? this.#read(query) : this.#query(query), index);
       const { part, bytes } = pages.next();
@@ -245,7 +244,7 @@ export class ClientViews {
       if (query.op === 'jobs') {
         // A ticket that only allows putting jobs may observe the queue too, but cannot run a worker.
         const mayWork = this.#rights.allows({ ...query, dead: 1 });
-        unfollows.push(workerCountsOf(machine).add(query.name, mayWork ? workersIn(query) : 0));
+        unfollows.push(this.#context.service.workerCounts.add(query.name, mayWork ? workersIn(query) : 0));
       }
       this.#addSubscription(id, bytes.length, {
         reads: [query],
@@ -336,8 +335,8 @@ export class ClientViews {
         ...this.#liveDeps,
         clock,
         rights: this.#rights,
-        isShortOfMemory: () => gatewayOf<unknown>(service).isShortOfMemory,
-        onHoldTimeout: () => service.metrics?.meter.count('service.store.timeouts'),
+        isShortOfMemory: () => service.gateway.isShortOfMemory,
+        onHoldTimeout: () => service.metrics.meter.count('service.store.timeouts'),
       });
     return this.stores;
   }
@@ -371,7 +370,7 @@ export class ClientViews {
   }
 
   #appliedIndex(): number {
-    return readBriefStatus(this.#context.group).applied.index;
+    return this.#context.group.briefStatus().applied.index;
   }
 
   #openFeed(id: number, follow: Follow): Subscription {
@@ -459,7 +458,7 @@ export class ClientViews {
     if (pages.source === null || !usesKeyspace(service)) return true;
     // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is
     // short.
-    if ((tenant.uses('snapshots') && gatewayOf(service).isShortOfMemory) || !tenant.claim('snapshots')) {
+    if ((tenant.uses('snapshots') && service.gateway.isShortOfMemory) || !tenant.claim('snapshots')) {
       pages.close();
       return false;
     }

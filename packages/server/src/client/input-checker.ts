@@ -1,6 +1,6 @@
 import { type Logger, SmaltiError } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core-internal';
-import { checkedMachineOf, type NodeService } from '@smalti/node/internal';
+import type { NodeService } from '@smalti/node/internal';
 
 /** Checks the calls of clients with the schemas of this node's defined machine. */
 export class InputChecker {
@@ -26,7 +26,7 @@ export class InputChecker {
     { caller }: CallOrigin,
     given: Uint8Array | null,
   ): unknown {
-    const { inner } = checkedMachineOf(this.#service);
+    const { inner } = this.#service.checkedMachine;
     const check = inputCheckOf(kind === 'command' ? inner.commands : inner.queries);
     if (check === undefined) return decoded;
     const call = decoded as DefinedCall;

@@ -8,9 +8,9 @@ import {
   inputCheckOf,
   type Watchdog,
 } from '@smalti/core-internal';
-import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
-import { type AnyCheckedMachine, readBriefStatus } from '@smalti/raft/internal';
+import type { AnyCheckedMachine, GroupInternals } from '@smalti/raft/internal';
 
 /**
  * Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they
@@ -52,7 +52,7 @@ interface Attempt {
 type RunQuery = (query: unknown) => unknown;
 
 export interface QueryLimiterDeps {
-  readonly group: Pick<Group<unknown, unknown, unknown>, 'query' | 'status'>;
+  readonly group: Pick<Group<unknown, unknown, unknown> & GroupInternals, 'query' | 'briefStatus'>;
   readonly service: NodeService;
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
@@ -95,7 +95,7 @@ export class QueryLimiter {
   private constructor(deps: QueryLimiterDeps) {
     const givenMs = deps.service.clientQueryTimeoutMs;
     this.#deps = deps;
-    this.#machine = checkedMachineOf(deps.service);
+    this.#machine = deps.service.checkedMachine;
     const { inner } = this.#machine;
     this.#isDefinedMachine = inputCheckOf(inner.queries) !== undefined;
     this.#limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
@@ -143,7 +143,7 @@ export class QueryLimiter {
    */
   #runRound(queries: readonly DueQuery[], ask: RunQuery): void {
     const { clock, group, logger, watchdog } = this.#deps;
-    const at = readBriefStatus(group).applied;
+    const at = group.briefStatus().applied;
     const attempts: Attempt[] = [];
     const slice = new HandlerSlice<DueQuery>(
       { clock, logger, watchdog, pagedReads: null },

@@ -12,7 +12,6 @@ import {
 } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
 import { valueCodec } from '@smalti/machine/internal';
-import { readBriefStatus } from '@smalti/raft/internal';
 import { hideException } from '../shares/holder-privacy.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import { overloaded } from './client-rights.ts';
@@ -143,7 +142,7 @@ export class StoreSteps {
   }
 
   get #appliedIndex(): number {
-    return readBriefStatus(this.#deps.group).applied.index;
+    return this.#deps.group.briefStatus().applied.index;
   }
 
   open(id: number, query: DefinedCall): LiveSubscription {

@@ -40,7 +40,7 @@ export function dashboardRoutes(service: NodeService, token: string | null): Hon
   app.use('/page/*', sameOriginOnly);
 
   app.get('/page/cluster', async (context) => {
-    const view = service.overview?.look() ?? null;
+    const view = service.overview.look();
     if (view === null) throw notReady();
     return sendJson(context, await view);
   });
@@ -123,7 +123,7 @@ function sendJson(context: Context<HttpEnv>, text: string): Response {
 
 function requireDemoMode(context: Context<HttpEnv>, service: NodeService, token: string | null): KvDemoMode {
   checkToken(context, token);
-  const { rehearsal: demo = null } = service;
+  const { rehearsal: demo } = service;
   if (demo !== null && demo.view !== null) return demo;
   const why = 'the dashboard can inject faults only into nodes that smalti start runs';
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');

@@ -51,7 +51,7 @@ export function staleStateNotices({ node, online, group }: NodeService): string[
 /** Runs a call of the group in a span, if the node has a tracer. */
 export function withTracing<Answer extends { readonly at: Cursor }>(
   context: Context<HttpEnv>,
-  { tracer = null }: NodeService,
+  { tracer }: NodeService,
   operation: string,
   work: () => Promise<Answer>,
 ): Promise<Answer> {

@@ -5,7 +5,7 @@
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
 import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core-internal';
 import { inputCodec, parseExactJson } from '@smalti/machine/internal';
-import { gatewayOf, type NodeService } from '@smalti/node/internal';
+import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import type { Tenant } from '../shares/tenant.ts';
@@ -73,7 +73,7 @@ async function runCommand(
   { context, tenant, call, options }: AcceptedCall,
 ): Promise<Answer> {
   const group = await awaitGroup(service);
-  const gateway = gatewayOf<unknown>(service);
+  const { gateway } = service;
   if (tenant?.isLimited) tenant.charge(gateway.estimateMs(call));
   const verdict = gateway.admit(call, tenant?.isLimited);
   if (verdict.refused !== null) throw gateway.errorOf(verdict);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type AnyStateMachine, isSnapshotStateMachine, SmaltiError, type Snapshot } from '@smalti/core';
-import { type AnyGroup, checkedMachineOf, isKeyspace, type NodeService } from '@smalti/node/internal';
+import { type AnyGroup, isKeyspace, type NodeService } from '@smalti/node/internal';
 import { clearTimeout, nextTurn, performance, setTimeout } from '@smalti/platform-node/internal';
 
 /** A digest of the whole state after the entry at that index was applied. */
@@ -168,7 +168,7 @@ export class Digests {
 /** Takes a snapshot of a node's state machine in O(1). */
 function takeSnapshot(service: NodeService): { digest(): Promise<string>; release(): void } {
   if (isKeyspace(service.machine)) return service.machine.capture();
-  const machine: AnyStateMachine = checkedMachineOf(service);
+  const machine: AnyStateMachine = service.checkedMachine;
   if (!isSnapshotStateMachine(machine)) {
     const text = `the state machine ${machine.descriptor.name} has no snapshots, so its state has no digest`;
     throw new SmaltiError('BAD_OPTION', text);

@@ -1,5 +1,5 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
-import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
+import { guardedHandle, type KvService } from '@smalti/node/internal';
 import { nextTurn } from '@smalti/platform-node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
@@ -106,7 +106,7 @@ async function write(
 ): Promise<KvResult> {
   const [preconditions, number] = [parsePreconditions(context), parseSequence(context, service)];
   const isNumbered = number.as !== undefined;
-  const gateway = gatewayOf(service);
+  const { gateway } = service;
   const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gateway);
   const execute = async (sent: KvCommand): Promise<KvResult> => {
     const { result, at } = await withTracing(context, service, command.op, () =>

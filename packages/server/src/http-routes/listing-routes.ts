@@ -1,5 +1,5 @@
 import { JOB_STATES } from '@smalti/keyspace/wire';
-import { askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
+import { askForWorkers, calendarTimeOf, type KvService } from '@smalti/node/internal';
 import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
@@ -50,7 +50,7 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
   ): void => {
     app.get(path, sameOriginOnly, acceptsOnly({ parameters: [...parameters, 'after'] }), async (context) => {
       await checkWeakRead(context, service);
-      const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
+      const [node, time, { version }] = [service.node.id, calendarTimeOf(service), service.gateway];
       const notices = staleStateNotices(service);
       const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
       if (limitation !== undefined)

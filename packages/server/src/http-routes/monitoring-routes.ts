@@ -23,9 +23,7 @@ export function monitoringRoutes(
 
   // The metrics are served even while the node is opening its log.
   app.get('/metrics', async (context) => {
-    const { metrics = null } = service;
-    if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'this node does not collect metrics');
-    const text = await metrics.text();
+    const text = await service.metrics.text();
     context.header('cache-control', 'no-store');
     context.header('content-type', PROMETHEUS_MIME_TYPE);
     return context.body(text);
@@ -33,7 +31,7 @@ export function monitoringRoutes(
 
   app.get('/audit', (context) => {
     checkToken(context, token);
-    const { audit = null, node } = service;
+    const { audit, node } = service;
     if (audit === null) throw new HttpError(503, 'NOT_READY', 'this node is starting, or has no audit log');
     context.header('cache-control', 'no-store');
     return context.json({ id: node.id, entries: audit.entries });

@@ -1,5 +1,4 @@
 import {
-  type AnyGroup,
   askForBackups,
   type BackupReport,
   backupTrouble,
@@ -14,7 +13,6 @@ import {
 } from '@smalti/node/internal';
 import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
-import { ancestryOf } from '@smalti/raft/internal';
 import { type Context, Hono } from 'hono';
 import { HttpError, notReady, onlyGetError } from '../http-requests/http-error.ts';
 import { parseTimeout, wholeNumber } from '../http-requests/parameters.ts';
@@ -112,12 +110,12 @@ interface NodeFacts {
    * The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system,
    * measured every ten seconds; null without a directory.
    */
-  readonly disk: NonNullable<NodeService['disk']> | null;
+  readonly disk: NodeService['disk'];
   /**
    * The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without
    * TLS.
    */
-  readonly tls: NonNullable<NodeService['tls']> | null;
+  readonly tls: NodeService['tls'];
   /** The [state of this node's archive](#the-archive-of-one-node). It is null if the node has no archive. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
   /**
@@ -170,29 +168,20 @@ function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & R
     listen: node.listen,
     resp: node.resp,
     online: service.online,
-    exposed: service.exposed ?? null,
+    exposed: service.exposed,
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
-    disk: service.disk ?? null,
+    disk: service.disk,
     trouble:
       service.fileLoss ?? nodeTrouble({ ...status, checkpoints }, service.memory) ?? backupTrouble(service),
-    tls: service.tls ?? null,
+    tls: service.tls,
     archive: service.archive?.status ?? null,
-    plugins: service.plugins?.status ?? [],
+    plugins: service.plugins.status,
     taskHold: readTaskHold(service),
     unhandledTasks: readUnhandledTasks(service),
     indexes: readIndexReports(service, false),
-    calendarLeadMs: readCalendarOffset(group),
+    calendarLeadMs: group.ancestry.current()?.leadMs ?? null,
     digest,
   };
-}
-
-function readCalendarOffset(group: AnyGroup): number | null {
-  try {
-    return ancestryOf(group).current()?.leadMs ?? null;
-  } catch {
-    // A group that a program passes to `openServers` may have no ancestry.
-    return null;
-  }
 }
 
 /** Converts the checkpoint status and its leases for `/status`. Log positions become indices. */

@@ -90,9 +90,9 @@ export function createApp(
   app.route('/', monitoringRoutes(service, adminToken, processClock));
   app.route('/', adminRoutes(service, adminToken, { logger, maxBodyBytes: maxValueBytes }));
   app.route('/', dashboardRoutes(service, adminToken));
-  for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
+  for (const code of RESPONSE_ERROR_CODES) service.metrics.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
-    service.metrics?.meter.count('http.errors', 1, { code: error.code });
+    service.metrics.meter.count('http.errors', 1, { code: error.code });
     return sendError(context, error);
   };
   app.notFound((context) => refuse(context, noSuchPath()));

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { gatewayOf, type NodeService, type Ticket, usesKeyspace } from '@smalti/node/internal';
+import { type NodeService, type Ticket, usesKeyspace } from '@smalti/node/internal';
 import type { Context, MiddlewareHandler } from 'hono';
 import { awaitShare, overloadedError } from '../http-requests/await-share.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
@@ -18,7 +18,7 @@ export function enforceShare(
   maxValueBytes: number,
 ): MiddlewareHandler<HttpEnv> {
   const tenants = new WeakMap<Socket, Tenant>();
-  const gateway = gatewayOf(service);
+  const { gateway } = service;
 
   /** A proxy sends the requests of many subjects over one connection, which then counts for the latest. */
   const tenantOf = (context: Context<HttpEnv>, ticket: Ticket): Tenant => {

@@ -5,9 +5,7 @@ import { SLOW_SCRIPTS_SINCE } from '@smalti/keyspace';
 import {
   Access,
   boundAddress,
-  brokerOf,
   type Gateway,
-  gatewayOf,
   type KvService,
   listenOn,
   type NodeTls,
@@ -100,8 +98,8 @@ export class RespServer implements ServerState {
     this.access = access;
     this.httpWarning = new HttpWarning(logger);
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
-    this.gateway = gatewayOf(service);
-    this.broker = brokerOf(service);
+    this.gateway = service.gateway;
+    this.broker = service.broker;
     this.sentinel = new Sentinel(
       service,
       (channel, message) => this.broker.publishLocally(channel, message),

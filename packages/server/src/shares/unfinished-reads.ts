@@ -1,5 +1,5 @@
 import type { KvMachine, KvStream } from '@smalti/keyspace';
-import { type GatewayDeps, gatewayOf } from '@smalti/node/internal';
+import type { KvService } from '@smalti/node/internal';
 import { queueMicrotask } from '@smalti/platform-node/internal';
 import { largestOf } from './shares.ts';
 
@@ -132,10 +132,10 @@ function sum<Item>(items: Iterable<Item>, amountOf: (item: Item) => number): num
 const registries = new WeakMap<KvMachine, UnfinishedReads>();
 
 /** Returns the one registry of a node, which its Redis and client connections share. */
-export function unfinishedReadsOf(service: GatewayDeps & { readonly machine: KvMachine }): UnfinishedReads {
+export function unfinishedReadsOf(service: KvService): UnfinishedReads {
   const { machine } = service;
   const reads =
-    registries.get(machine) ?? new UnfinishedReads(machine, () => gatewayOf(service).maxRetainedBytes);
+    registries.get(machine) ?? new UnfinishedReads(machine, () => service.gateway.maxRetainedBytes);
   registries.set(machine, reads);
   return reads;
 }

@@ -44,7 +44,10 @@ function createNode(machine: object) {
   const watchdog = vi.fn(vmWatchdog);
   const limiter = QueryLimiter.create({
     service: { machine, checkedMachine } as never,
-    group: { query: async (query: GuardedQuery) => query.run(ask), status: () => ({ applied: AT }) } as never,
+    group: {
+      query: async (query: GuardedQuery) => query.run(ask),
+      briefStatus: () => ({ applied: AT }),
+    } as never,
     clock: { now: () => now },
     logger,
     watchdog,

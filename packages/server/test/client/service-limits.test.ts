@@ -3,7 +3,7 @@ import { silentLogger } from '@smalti/core';
 import { ANY_SERVICE, type ServiceHooks } from '@smalti/core-internal';
 import { defineService } from '@smalti/machine';
 import { encodeCall } from '@smalti/machine/internal';
-import { openMember } from '@smalti/node';
+import { openMember } from '@smalti/node/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createClientContext } from '../../src/client/client-context.ts';
 import { outcomeOf, PASSWORD, RawClient, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';

@@ -5,7 +5,6 @@ import { getRequestListener } from '@hono/node-server';
 import { encodePlain } from '@smalti/client/internal';
 import { silentLogger, type TicketGrants } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
-import { brokerOf, gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createApp } from '../../src/http/app.ts';
 import { HANDSHAKE_MS, HTTP_REQUEST_MS, UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
@@ -160,7 +159,7 @@ describe('snapshots', () => {
   });
 
   it('are limited to one while memory is short', async () => {
-    vi.spyOn(gatewayOf(member), 'isShortOfMemory', 'get').mockReturnValue(true);
+    vi.spyOn(member.gateway, 'isShortOfMemory', 'get').mockReturnValue(true);
     const { connect } = sharedEndpoint();
     const [page, backend] = [await connect('ada'), await connect()];
     const outcomes = [];
@@ -210,7 +209,7 @@ describe('calls', () => {
 
   it('that publish wait for a member that falls behind, and fail after a second', async () => {
     const { connect, endpoint, advance } = sharedEndpoint();
-    vi.spyOn(brokerOf(member), 'hasBacklog', 'get').mockReturnValue(true);
+    vi.spyOn(member.broker, 'hasBacklog', 'get').mockReturnValue(true);
     const now = vi.spyOn(endpoint.clock, 'now').mockReturnValue(0);
     const publish = { publish: { topic: Buffer.from('news'), payload: Buffer.from('m') } };
     const page = await connect('ada');

@@ -4,8 +4,7 @@ import { cursor, SmaltiError, silentLogger } from '@smalti/core';
 import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core-internal';
 import { defineService, mapOf } from '@smalti/machine';
 import { encodeCall, valueCodec } from '@smalti/machine/internal';
-import { openMember } from '@smalti/node';
-import { gatewayOf } from '@smalti/node/internal';
+import { openMember } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createClientContext } from '../../src/client/client-context.ts';
 import { Tenant } from '../../src/shares/tenant.ts';
@@ -345,7 +344,7 @@ describe('a step', () => {
 
   it('ends its connection after 30 s if memory is short, although it starts runs', async () => {
     const page = await slowPage();
-    vi.spyOn(gatewayOf<unknown>(page.context.service), 'isShortOfMemory', 'get').mockReturnValue(true);
+    vi.spyOn(page.context.service.gateway, 'isShortOfMemory', 'get').mockReturnValue(true);
     page.advance(10_000);
     expect(await page.settle()).toEqual([['closing OVERLOADED']]);
     expect(page.closingMessages).toEqual([expect.stringContaining('short of memory')]);
@@ -376,7 +375,7 @@ describe('a step', () => {
     const tenant = add.mock.contexts.at(-1) as Tenant;
     const others = cause === 'memory is short' ? 1 : (tenant.budgets('snapshots')[0]?.limit as number);
     if (cause === 'memory is short')
-      vi.spyOn(gatewayOf<unknown>(page.context.service), 'isShortOfMemory', 'get').mockReturnValue(true);
+      vi.spyOn(page.context.service.gateway, 'isShortOfMemory', 'get').mockReturnValue(true);
     tenant.add('snapshots', others);
     page.pause();
     await page.setElsewhere({ a: 1 });

@@ -7,8 +7,7 @@ import {
   type Reply,
 } from '@smalti/client/internal';
 import { SmaltiError, silentLogger, type TicketClaims, type TicketGrants } from '@smalti/core';
-import { openMember } from '@smalti/node';
-import { Access } from '@smalti/node/internal';
+import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { beforeAll, onTestFinished } from 'vitest';
 import { ClientConnection, type ClientContext, Shares } from '../../src/internal.ts';

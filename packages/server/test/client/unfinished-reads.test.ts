@@ -1,6 +1,5 @@
 import { encodePlain } from '@smalti/client/internal';
 import { type KvCommand, KvMachine, type KvStream } from '@smalti/keyspace';
-import { gatewayOf } from '@smalti/node/internal';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { UnfinishedReads } from '../../src/shares/unfinished-reads.ts';
 import { follow, member, outcomeOf, RawClient, ticketFor, useMember } from './test-endpoint.ts';
@@ -84,7 +83,7 @@ describe.each([
   ['the password', undefined],
 ])('a client with %s', (_, ticket) => {
   it('gets OVERLOADED for the rest of its oldest loops, and finishes the newest', async () => {
-    vi.spyOn(gatewayOf(member), 'maxRetainedBytes', 'get').mockReturnValue(LIMIT);
+    vi.spyOn(member.gateway, 'maxRetainedBytes', 'get').mockReturnValue(LIMIT);
     const client = await RawClient.connect(ticket);
     const ids = [];
     await member.group.execute(rewrite('map'));
@@ -98,7 +97,7 @@ describe.each([
   });
 
   it('loses its connection if it does not read the content of a watch', async () => {
-    vi.spyOn(gatewayOf(member), 'maxRetainedBytes', 'get').mockReturnValue(LIMIT / 10);
+    vi.spyOn(member.gateway, 'maxRetainedBytes', 'get').mockReturnValue(LIMIT / 10);
     const client = await RawClient.connect(ticket);
     await member.group.execute(rewrite('watched'));
     const id = client.send(follow('watched'));

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { SmaltiError } from '@smalti/core';
-import { Access, ClusterOverview, workerCountsOf } from '@smalti/node/internal';
+import { Access, ClusterOverview } from '@smalti/node/internal';
 import type {
   BatchListing,
   JobListing,
@@ -228,9 +228,9 @@ describe('the listings', () => {
     work.group.questions.ask = async (id, question) =>
       id === 'n2' ? peer.group.answerer(question, id) : null;
     for (const name of ['mails', 'unserved', longName]) work.put(name, ['x']);
-    workerCountsOf(work.group.machine).add('mails', 1);
-    workerCountsOf(peer.group.machine).add('mails', 2);
-    const stop = workerCountsOf(peer.group.machine).add(longName, 4);
+    work.service.workerCounts.add('mails', 1);
+    peer.service.workerCounts.add('mails', 2);
+    const stop = peer.service.workerCounts.add(longName, 4);
     const seen = async () => {
       const { queues, notices } = await get<QueueListing>(work, '/queues');
       return [...queues.map(({ workers }) => workers), queues[0]?.mayHaveMoreWorkers, ...notices];

@@ -41,8 +41,3 @@ it('/metrics is read-only', async () => {
   const answer = await fetch(`${url}/metrics`, { method: 'POST' });
   expect([answer.status, answer.headers.get('allow')]).toEqual([405, 'GET, HEAD']);
 });
-
-it('/metrics does not exist if metrics are off', async () => {
-  service.metrics = null;
-  expect((await fetch(`${url}/metrics`)).status).toBe(404);
-});

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
-import { memberSettings } from '@smalti/node/internal';
+import type { Member, MemberOptions } from '@smalti/node';
+import { memberSettings, NodeRuntime } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { type Member, type MemberOptions, NodeRuntime, openMember } from '../../src/index.ts';
+import { openServingMember } from '../support/serving-member.ts';
 
 // Shortens the time that a lone node listens for peers before it bootstraps.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -51,7 +52,12 @@ async function startWithKeys(at: NodeLocation, ...lines: string[]): Promise<Memb
 
 async function open(at: NodeLocation, key: string, more: Partial<MemberOptions> = {}) {
   const warnings: string[] = [];
-  const member = await openMember({ ...at, key, logger: { warn: (line) => warnings.push(line) }, ...more });
+  const member = await openServingMember({
+    ...at,
+    key,
+    logger: { warn: (line) => warnings.push(line) },
+    ...more,
+  });
   running.push(member);
   return {
     member,

@@ -1,4 +1,4 @@
-import { findBacklog, NodeMetrics, workerCountsOf } from '@smalti/node/internal';
+import { findBacklog, NodeMetrics } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
 import { toStored, WorkFixture } from '../support/work-fixture.ts';
 
@@ -41,11 +41,11 @@ describe('the metrics', () => {
   it('report a queue at 0 while a worker waits for its first job, and no counts while the node replays its log', async () => {
     const work = new WorkFixture();
     const dead = async () => (await series(work)).filter((line) => line.includes('outcome="dead"'));
-    const unfollow = workerCountsOf(work.group.machine).add('payouts', 1);
+    const unfollow = work.service.workerCounts.add('payouts', 1);
     expect(await dead()).toEqual(['queue_outcomes_total{queue="payouts",outcome="dead"} 0']);
     unfollow();
     expect(await dead()).toEqual([]);
-    workerCountsOf(work.group.machine).add('payouts', 1);
+    work.service.workerCounts.add('payouts', 1);
     work.putDead('payouts', 'x', 'refused');
     expect(await dead()).toEqual(['queue_outcomes_total{queue="payouts",outcome="dead"} 1']);
     work.service.online = false;
@@ -55,7 +55,7 @@ describe('the metrics', () => {
   it('report the workers, but no 0 while a member does not report', async () => {
     const work = new WorkFixture();
     for (const name of ['mails', 'unserved']) work.put(name, ['x']);
-    workerCountsOf(work.group.machine).add('mails', 2);
+    work.service.workerCounts.add('mails', 2);
     const workers = async () => (await series(work)).filter((line) => line.startsWith('queue_workers'));
     expect(await workers()).toEqual(['queue_workers{queue="mails"} 2', 'queue_workers{queue="unserved"} 0']);
     work.group.extraStatus.members = [{ id: 'n2' }];
@@ -65,7 +65,7 @@ describe('the metrics', () => {
   it('label 100 queues, sum the next 900, and examine no more', async () => {
     const work = new WorkFixture();
     for (let at = 0; at < 1_200; at++) work.put(`q${at}`, ['x']);
-    workerCountsOf(work.group.machine).add('idle', 1);
+    work.service.workerCounts.add('idle', 1);
     const lines = await series(work);
     expect(new Set(lines.join().match(/queue="[^"]*"/g)).size).toBe(101);
     expect(lines).toContain('queue_jobs{queue="(other)",state="waiting"} 900');

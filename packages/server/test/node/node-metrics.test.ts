@@ -7,7 +7,6 @@ import {
   measure,
   NodeMetrics,
   Recorder,
-  workerCountsOf,
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createApp } from '../../src/http/app.ts';
@@ -94,7 +93,7 @@ describe('the metrics of a node', () => {
       traffic: { redis: counts, http: counts },
     });
     createApp(service, silentLogger, { maxValueBytes: 1, adminToken: null });
-    workerCountsOf(group.machine).add('payouts', 1);
+    service.workerCounts.add('payouts', 1);
     const calls = [{ kind: 'command', name: 'hold', outcomes: { ok: 0 } }];
     const stats = () => ({ calls, maps: [], indexes: [], scheduled: [], unhandledTasks: [], liveQueries: 0 });
     Object.assign(group.machine, { [SERVICE]: { stats } });

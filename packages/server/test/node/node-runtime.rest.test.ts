@@ -6,10 +6,11 @@ import { crc32 } from 'node:zlib';
 import { freePort } from '@smalti/config/free-port';
 import { type CheckpointArchive, type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import type { NodeSettings } from '@smalti/node/internal';
+import { NodeRuntime } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { NodeRuntime } from '../../src/index.ts';
+import { SERVING_DEPS } from '../support/serving-member.ts';
 
 // Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -66,7 +67,14 @@ async function start(
   key: Uint8Array = KEY,
   logger: Logger = silentLogger,
 ): Promise<NodeRuntime> {
-  const node = await NodeRuntime.start(await createSettings(changes), [key], logger, { online: () => {} });
+  const node = await NodeRuntime.start(
+    await createSettings(changes),
+    [key],
+    logger,
+    { online: () => {} },
+    undefined,
+    SERVING_DEPS,
+  );
   running.push(node);
   return node;
 }

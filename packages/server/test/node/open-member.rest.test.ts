@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
-import { memberSettings } from '@smalti/node/internal';
+import type { Member, MemberOptions } from '@smalti/node';
+import { memberSettings, NodeRuntime } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { type Member, type MemberOptions, NodeRuntime, openMember } from '../../src/index.ts';
+import { openServingMember } from '../support/serving-member.ts';
 
 // Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
@@ -31,7 +32,13 @@ afterEach(async () => {
 async function open(options: Partial<MemberOptions> = {}): Promise<Member> {
   const listen = `127.0.0.1:${await freePort()}`;
   const data = join(dir, 'data');
-  const member = await openMember({ data, listen, key: 'k'.repeat(32), logger: silentLogger, ...options });
+  const member = await openServingMember({
+    data,
+    listen,
+    key: 'k'.repeat(32),
+    logger: silentLogger,
+    ...options,
+  });
   running.push(member);
   return member;
 }

@@ -1,8 +1,8 @@
 import { silentLogger } from '@smalti/core';
-import { type Member, openMember } from '@smalti/node';
+import type { Member } from '@smalti/node';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { SERVER_NODE_DEPS } from '../../src/served-node.ts';
+import { openServingMember } from '../support/serving-member.ts';
 
 const HOUR_MS = 3_600_000;
 const { now } = Date;
@@ -12,10 +12,12 @@ let redis: Redis;
 
 beforeAll(async () => {
   vi.spyOn(Date, 'now').mockImplementation(() => now() - behindMs);
-  member = await openMember(
-    { inMemory: true, redis: '127.0.0.1:0', logger: silentLogger, timing: { electionMinMs: 8_000 } },
-    SERVER_NODE_DEPS,
-  );
+  member = await openServingMember({
+    inMemory: true,
+    redis: '127.0.0.1:0',
+    logger: silentLogger,
+    timing: { electionMinMs: 8_000 },
+  });
   redis = new Redis(member.node.resp);
   await vi.waitFor(() => redis.eval('return 1', 0), 20_000);
 }, 30_000);

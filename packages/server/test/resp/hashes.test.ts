@@ -1,5 +1,4 @@
 import { silentLogger } from '@smalti/core';
-import { gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -72,7 +71,7 @@ it('a node that is replaying its log asks for a retry, and does not claim that t
   group.machineVersion = { inForce: 1, newest: 3 };
   client.socket.destroy();
   await server.close(10);
-  server = new RespServer({ ...fakeService(group), online: false }, silentLogger);
+  server = new RespServer(Object.assign(fakeService(group), { online: false }), silentLogger);
   client = new RawClient(await server.listen('127.0.0.1:0'));
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING [^\r]+\r\n$/);
   expect(group.applied).toBe(0);
@@ -81,6 +80,6 @@ it('a node that is replaying its log asks for a retry, and does not claim that t
 it('a new cluster without an old member asks for a retry however long the activation takes', async () => {
   group.machineVersion = { inForce: 1, newest: 3 };
   Object.assign(service, { onlineMs: 60_000 });
-  vi.spyOn(gatewayOf(service), 'isActivating', 'get').mockReturnValue(true);
+  vi.spyOn(service.gateway, 'isActivating', 'get').mockReturnValue(true);
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
 });

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { silentLogger } from '@smalti/core';
+import type { Member } from '@smalti/node';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type Member, openMember } from '../../src/index.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
+import { openServingMember } from '../support/serving-member.ts';
 
 type Page = [cursor: string, items: string[]];
 
@@ -28,7 +29,12 @@ beforeAll(async () => {
   const options = { data: dir, listen, key: 'k'.repeat(32), redis: '127.0.0.1:0', logger: silentLogger };
   [redis, member] = await Promise.all([
     startRedis(),
-    openMember({ ...options, plugins, sentinelNames: 'cache, jobs', timing: { electionMinMs: 8_000 } }),
+    openServingMember({
+      ...options,
+      plugins,
+      sentinelNames: 'cache, jobs',
+      timing: { electionMinMs: 8_000 },
+    }),
   ]);
   port = Number(member.node.resp.split(':')[1]);
   client = new Redis({ host: '127.0.0.1', port, protocol: 2 });

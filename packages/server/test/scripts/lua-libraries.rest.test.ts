@@ -6,13 +6,14 @@ import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { often } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
+import type { Member } from '@smalti/node';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type Member, openMember } from '../../src/index.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
 import { readReplies } from '../support/replies.ts';
+import { openServingMember } from '../support/serving-member.ts';
 import { APPROXIMATE, FUNCTIONS, OPERATORS, WHOLE_SCRIPTS } from './lua-calls.ts';
 import type { Code } from './lua-values.ts';
 
@@ -69,7 +70,7 @@ beforeAll(async () => {
   // Scripts get 2 s, so that none of them times out on a busy host.
   [redis, member] = await Promise.all([
     startRedis(),
-    openMember({ ...options, plugins, timing: { electionMinMs: 8_000 } }),
+    openServingMember({ ...options, plugins, timing: { electionMinMs: 8_000 } }),
   ]);
   port = Number(member.node.resp.split(':')[1]);
   await vi.waitFor(async () => expect(await evaluate(port, ['return 1'])).toEqual([':1']), 20_000);

@@ -5,12 +5,13 @@ import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
+import type { Member } from '@smalti/node';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type Member, openMember } from '../../src/index.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
 import { readReplies } from '../support/replies.ts';
+import { openServingMember } from '../support/serving-member.ts';
 import { SCRIPT_CALLS, sha1Hex } from './script-calls.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'smalti-scripts-'));
@@ -35,7 +36,7 @@ beforeAll(async () => {
   // Scripts get 2 s, and slow ones the most that is allowed, so that none of them times out on a busy host.
   [redis, member] = await Promise.all([
     startRedis(),
-    openMember({ ...options, plugins, scriptTimeLimitMs: 4_000, timing: { electionMinMs: 8_000 } }),
+    openServingMember({ ...options, plugins, scriptTimeLimitMs: 4_000, timing: { electionMinMs: 8_000 } }),
   ]);
   port = Number(member.node.resp.split(':')[1]);
   await vi.waitFor(async () => expect(await send([['EVAL', 'return 1', '0']])).toEqual([':1']), 20_000);

@@ -1,7 +1,26 @@
-import { type Cursor, cursor, type GroupId, SmaltiError, toGroupId } from '@smalti/core';
+import {
+  type CommittedLog,
+  type Cursor,
+  cursor,
+  type GroupId,
+  SmaltiError,
+  silentMeter,
+  toGroupId,
+  toIndex,
+} from '@smalti/core';
 import { type ClientSessionId, toClientSessionId } from '@smalti/core-internal';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
-import type { ArchiveStatus, KvGroup, KvHandle, KvService } from '@smalti/node/internal';
+import {
+  type ArchiveStatus,
+  CommandTimes,
+  Gateway,
+  type KvGroup,
+  type KvHandle,
+  type KvService,
+  TopicBroker,
+  WorkerCounts,
+} from '@smalti/node/internal';
+import { NodeScheduler, nodeClock, nodeRandom } from '@smalti/platform-node';
 import type {
   Answer,
   Answerer,
@@ -19,15 +38,18 @@ import type {
   GroupMemory,
   GroupQuestions,
   GroupStatus,
+  GroupTopics,
   MemberChange,
   Members,
   SkipOptions,
   SkippedCommand,
   When,
 } from '@smalti/raft';
+import type { GroupInternals } from '@smalti/raft/internal';
+import { CheckedMachine } from '@smalti/raft/internal';
 
 /** A one-node group without a log, for server tests in which the log does not matter. */
-export class FakeGroup implements KvGroup {
+export class FakeGroup implements KvGroup, GroupInternals {
   readonly id: GroupId = toGroupId('0'.repeat(64));
   readonly machine = new KvMachine();
   applied = 0;
@@ -50,7 +72,25 @@ export class FakeGroup implements KvGroup {
 
   leader = 'n1';
 
-  readonly memory: GroupMemory = { full: [], report: () => {} };
+  readonly memory: GroupMemory = { full: [], tightest: null, report: () => {} };
+  readonly log: CommittedLog = { base: toIndex(0), commit: toIndex(0), read: async () => [] };
+  readonly ancestry = { current: () => null } as GroupInternals['ancestry'];
+  readonly traffic = {
+    read: () => ({ sentMessages: 0, sentBytes: 0, receivedMessages: 0, receivedBytes: 0 }),
+  };
+
+  /** The group has no other members, so its messages never wait. */
+  readonly topics: GroupTopics = {
+    maxMessageBytes: Number.POSITIVE_INFINITY,
+    hasBacklog: false,
+    listen() {},
+    announce() {},
+    peers: () => [],
+    whenAnnounced: (_, done) => done(null),
+    whenUncongested: (_, done) => done(),
+    whenFlushed: (_, done) => done(),
+    whenReceived: (_, done) => done(),
+  };
 
   /** The answers of other nodes' applications, by node and question. The questions asked are recorded too. */
   readonly answers = new Map<string, string>();
@@ -213,6 +253,16 @@ export class FakeGroup implements KvGroup {
       : Promise.reject(error);
   }
 
+  closeSession(): void {}
+
+  drainActions(): null {
+    return null;
+  }
+
+  briefStatus(): GroupStatus {
+    return this.status();
+  }
+
   feed(): Promise<Fed> {
     throw new Error('not here');
   }
@@ -291,7 +341,7 @@ export class FakeGroup implements KvGroup {
 
 /** A service on a fake group. */
 export function fakeService(group: FakeGroup): { -readonly [Name in keyof KvService]: KvService[Name] } {
-  return {
+  const service: Omit<KvService, 'gateway' | 'broker'> = {
     node: {
       id: 'n1',
       version: '0.0.0',
@@ -304,8 +354,37 @@ export function fakeService(group: FakeGroup): { -readonly [Name in keyof KvServ
     opened: () => Promise.resolve(),
     checkpoints: null,
     online: true,
+    onlineMs: 3_600_000,
     awaitedPeers: null,
+    checkedMachine: CheckedMachine.of(group.machine),
+    workerCounts: new WorkerCounts(),
+    scheduler: new NodeScheduler(),
+    ports: { clock: nodeClock, random: nodeRandom },
+    exposed: null,
+    memory: null,
+    disk: null,
+    fileLoss: null,
+    loading: null,
+    waitsForDirectory: false,
+    electionMinMs: undefined,
+    notifyKeyspaceEvents: undefined,
+    sentinelNames: undefined,
+    clientQueryTimeoutMs: undefined,
+    tls: null,
+    overview: { look: () => null, wasNamedMaster: false },
+    times: new CommandTimes(),
+    metrics: { meter: silentMeter, text: async () => '' },
+    traffic: null,
+    audit: null,
+    archive: null,
+    recordOrder() {},
+    plugins: { status: [] },
+    tracer: null,
+    rehearsal: null,
   };
+  // The gateway and the broker read this very object, so they see the fields that a test replaces.
+  const gated = Object.assign(service, { gateway: new Gateway(service) });
+  return Object.assign(gated, { broker: new TopicBroker(gated) });
 }
 
 export const DISK_STALL = { work: 'store', waitsFor: 'its disk', ms: 6_000 } as const;

@@ -1,11 +1,12 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
 import type { Watchdog } from '@smalti/core-internal';
-import { type Member, type MemberOptions, type MemberSettings, NodeRuntime } from '@smalti/node';
+import type { Member, MemberOptions, MemberSettings } from '@smalti/node';
 import {
   type Access,
   isKeyspace,
   memberSettings,
   type NodeDeps,
+  NodeRuntime,
   type Protocols,
   parseKeys,
 } from '@smalti/node/internal';

@@ -2,7 +2,7 @@ import { type ClientSocket, Connection, SmaltiClient, type SocketEvents } from '
 import { Leaks } from '@smalti/config/leaks';
 import { type Clock, SmaltiError, silentLogger, type TicketGrants } from '@smalti/core';
 import type { Member } from '@smalti/node';
-import { Access, brokerOf, gatewayOf, workerCountsOf } from '@smalti/node/internal';
+import { Access } from '@smalti/node/internal';
 import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';
 import { expect, onTestFinished } from 'vitest';
 import type { Smalti } from '../../src/index.ts';
@@ -129,7 +129,7 @@ export class Rig {
     for (const { shares, service } of this.#endpoints.values()) {
       for (const [resource, amount] of Object.entries(shares.pool.used))
         if (amount !== 0) used[resource] = (used[resource] ?? 0) + amount;
-      names.push(...brokerOf(service).names('channel'), ...workerCountsOf((service as Member).machine).names);
+      names.push(...service.broker.names('channel'), ...service.workerCounts.names);
     }
     const { machine, group } = (this.#endpoints.get(this.ids[2]) as ClientContext).service as Member;
     const { leaseEnds, hasLockWaiters } = machine.agenda(group.time ?? 0);
@@ -186,7 +186,7 @@ export class Rig {
     const leaks = this.#leaks;
     const { machine, group } = member;
     leaks.countFollowers(machine);
-    leaks.countReservations(gatewayOf(member));
+    leaks.countReservations(member.gateway);
     const [read, handle, reaches] = [
       machine.read.bind(machine),
       group.handle.bind(group),

@@ -31,15 +31,14 @@ export const isForApplications = (entryPoint: string): boolean =>
 export const SELECTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
   '@smalti/cli': ['runCommand'],
   '@smalti/keyspace': ['KvMachine'],
-  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember'],
-  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember', 'openServers', 'protocols'],
+  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine'],
+  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'protocols'],
   '@smalti/server/command': ['runCommand'],
 };
 
 /** Only these members of these classes get entries. The others serve the runtime and the protocol servers. */
 export const SELECTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   KvMachine: ['constructor', 'apply', 'query', 'size', 'memory', 'time'],
-  NodeRuntime: ['machine', 'failed', 'removed', 'close', 'leave'],
 };
 
 /** Public signatures name these types, but a program only passes their values on. They get no entries. */
@@ -62,6 +61,7 @@ export const OPAQUE_TYPES: ReadonlySet<string> = new Set([
   'Heap',
   'IdlePacer',
   'LinkSession',
+  'Member',
   'OpenSession',
   'Protocols',
   'RefusalReporter',
@@ -131,7 +131,7 @@ export const RUNTIME: Subject = {
   file: 'runtime.md',
   title: 'Building blocks of members and machines',
   guides: { '@smalti/node': '../packages/node/README.md', '@smalti/server': '../packages/server/README.md' },
-  main: ['openMember', 'openServers', 'runCommand'],
+  main: ['runCommand'],
   sources: [],
 };
 

@@ -1,9 +1,10 @@
 import { type ClientSocket, Connection, remoteBackend, type SocketEvents } from '@smalti/client/internal';
 import type { KeyspaceClient, KvCommand, KvMachine, KvQuery } from '@smalti/collections';
 import type { RemoteBackend } from '@smalti/collections/backend';
-import { SmaltiError } from '@smalti/core';
+import { SmaltiError, silentMeter } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
-import { Access, type NodeService } from '@smalti/node/internal';
+import { Access, Gateway, type NodeService, TopicBroker, WorkerCounts } from '@smalti/node/internal';
+import { CheckedMachine } from '@smalti/raft/internal';
 import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
 
@@ -47,7 +48,24 @@ export function connectClient(member: HarnessMember): RemoteBackend {
       return { cancel() {} };
     },
   };
-  const service: Partial<NodeService> = { group, machine, online: true, ports: { clock, random } };
+  const node = {
+    group,
+    machine,
+    online: true,
+    ports: { clock, random },
+    memory: null,
+    metrics: { meter: silentMeter, text: async () => '' },
+    electionMinMs: undefined,
+    notifyKeyspaceEvents: undefined,
+  };
+  const gateway = new Gateway(node);
+  const service: Partial<NodeService> = {
+    ...node,
+    checkedMachine: CheckedMachine.of(machine),
+    gateway,
+    broker: new TopicBroker({ ...node, gateway }),
+    workerCounts: new WorkerCounts(),
+  };
   const endpoint: ClientContext = {
     service: service as NodeService,
     group,
@@ -120,17 +138,20 @@ function adaptToGroup({ client, machine, version }: HarnessMember): ClientContex
     ask: (query: KvQuery, done: Callback) => pass(client.query(query, 'strong'), done),
     close() {},
   };
+  const status = () => ({
+    cluster: client.cluster?.() ?? '0'.repeat(32),
+    applied: applied(),
+    machineVersion: { inForce: version?.() ?? client.machineVersion?.() ?? machine.version },
+    activation: { inForce: NEWEST_ACTIVATION },
+  });
   const group = {
     handle: () => handle,
     openSession: async ({ id }: { readonly id: string }) => id,
     outcome: async () => ({ applied: false }),
     query: client.query,
-    status: () => ({
-      cluster: client.cluster?.() ?? '0'.repeat(32),
-      applied: applied(),
-      machineVersion: { inForce: version?.() ?? client.machineVersion?.() ?? machine.version },
-      activation: { inForce: NEWEST_ACTIVATION },
-    }),
+    closeSession() {},
+    status,
+    briefStatus: status,
     when: { reaches: (_: 'applied', index: number, options: object) => client.reaches(index, options) },
     get time() {
       return client.time();

@@ -5,7 +5,6 @@
 import type { Collections } from '@smalti/collections';
 import type { SmaltiError } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult, type ScriptEngine } from '@smalti/keyspace';
-import { brokerOf } from '@smalti/node/internal';
 import { decodeMessage } from '@smalti/wire';
 import { check } from '../scripted-cluster.ts';
 import { WholeCluster } from '../whole-cluster.ts';
@@ -35,7 +34,7 @@ const scriptCommand = (id: string, ending = 'returns') =>
 /** Runs a script as the Redis server does. */
 async function runScript(cluster: Cluster, caller: string, id: string, ending?: string): Promise<void> {
   const { result } = await cluster.member(caller).group.execute(scriptCommand(id, ending));
-  if (result.kind === 'values') brokerOf(cluster.member(caller).node).publishForScript(result.values);
+  if (result.kind === 'values') cluster.member(caller).node.broker.publishForScript(result.values);
 }
 
 const apiOf = (cluster: Cluster, id: string) => cluster.member(id).api as Collections;
@@ -228,7 +227,7 @@ async function checkStalledMember(cluster: Cluster): Promise<void> {
     /waiting for n\d, n\d to acknowledge/.test(outcome),
     `an unacknowledged subscription ended with ${outcome}`,
   );
-  check(brokerOf(cluster.member('n1').node).localNames('channel') === 0, 'a failed subscription was kept');
+  check(cluster.member('n1').node.broker.localNames('channel') === 0, 'a failed subscription was kept');
 }
 
 async function checkNotifications(cluster: Cluster): Promise<void> {
@@ -238,7 +237,7 @@ async function checkNotifications(cluster: Cluster): Promise<void> {
     const received: string[] = [];
     await new Promise<void>((subscribed, failed) => {
       const message = (key: string): void => void received.push(key);
-      brokerOf(cluster.member(id).node).follow('__keyevent@0__:incrby', {
+      cluster.member(id).node.broker.follow('__keyevent@0__:incrby', {
         subscribed,
         failed,
         message,
@@ -332,7 +331,7 @@ async function checkMixedPaths(cluster: Cluster): Promise<void> {
   const { id: leader } = await cluster.untilLeader();
   const [follower = '', other = ''] = cluster.ids.filter((id) => id !== leader);
   const received = await listen(cluster, follower, 'scripts');
-  const broker = brokerOf(cluster.member(leader).node);
+  const broker = cluster.member(leader).node.broker;
   const delayMs = delayLanes(cluster);
   const expected: string[] = [];
   for (const lane of ['control', 'bulk'] as const) {

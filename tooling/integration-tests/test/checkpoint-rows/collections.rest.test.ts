@@ -1,6 +1,6 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { compactedCollections, openCollections } from '../../src/collection-rows.ts';
+import { compactedCollections, fourCollectionsOf } from '../../src/collection-rows.ts';
 import {
   expectedTexts,
   type FourCollections,
@@ -45,7 +45,7 @@ async function expectItems(
     await cluster.untilEqual(reader, limitMs);
     expectInstalled(cluster, reader);
     // Virtual time passes while items are read one by one.
-    const texts = await cluster.sim.complete(openCollections(reader).texts(), 3_600_000);
+    const texts = await cluster.sim.complete(fourCollectionsOf(reader).texts(), 3_600_000);
     // Compare without a diff, which would be unreadable for long strings.
     expect(texts.every((text, i) => text === expectedTexts(items)[i])).toBe(true);
   }
@@ -53,7 +53,7 @@ async function expectItems(
 }
 
 function writer(cluster: KvCluster): FourCollections {
-  return openCollections(cluster.member('n1'));
+  return fourCollectionsOf(cluster.member('n1'));
 }
 
 describe('a late reader gets complete maps, sets, vecs and queues', () => {
@@ -210,7 +210,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
       await queue.extend(makeItems(100));
       await queue.deleteRange(20, 49);
     });
-    const { queue } = openCollections(await cluster.addReader('r1'));
+    const { queue } = fourCollectionsOf(await cluster.addReader('r1'));
     expect(await cluster.sim.complete(queue.size())).toBe(70);
     await cluster.sim.complete(writer(cluster).queue.clear());
     await cluster.sim.complete(writer(cluster).queue.extend(makeItems(999, 1)));
@@ -226,7 +226,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     );
     const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
-    const [written, seen] = [writer(cluster), openCollections(reader)];
+    const [written, seen] = [writer(cluster), fourCollectionsOf(reader)];
     const sizes = new Set<number>();
     let isOpen = true;
     const write = async (): Promise<void> => {

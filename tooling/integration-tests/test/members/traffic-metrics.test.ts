@@ -1,6 +1,6 @@
 import { silentLogger, toPeerId } from '@smalti/core';
 import { NodeMetrics } from '@smalti/node/internal';
-import { trafficOf } from '@smalti/raft/internal';
+import { withInternals } from '@smalti/raft/internal';
 import type { Smalti } from 'smalti';
 import { testCluster } from 'smalti/testing';
 import { expect, it } from 'vitest';
@@ -9,7 +9,11 @@ const VALUE_BYTES = 10_000;
 
 /** Returns the samples of a metric, by member and lane. */
 function read({ group }: Smalti, name: string): Record<string, number> {
-  const metrics = new NodeMetrics({ node: { id: group.status().id, version: '' }, group, online: true });
+  const metrics = new NodeMetrics({
+    node: { id: group.status().id, version: '' },
+    group: withInternals(group),
+    online: true,
+  });
   const { samples = [] } = metrics.read().find(({ metric }) => metric.name === `smalti.member.${name}`) ?? {};
   return Object.fromEntries(samples.map(({ labels, value }) => [`${labels?.member} ${labels?.lane}`, value]));
 }
@@ -58,5 +62,5 @@ it('keeps the counts of a member that is down, and forgets a removed member', as
   await cluster.run(node.group.members.remove(third));
   await cluster.advance(5_000);
   expect(Object.keys(read(node, 'messages.sent'))).toEqual([`${follower} control`, `${follower} bulk`]);
-  expect(trafficOf(node.group)?.read(toPeerId(third), 'control').sentMessages).toBe(0);
+  expect(withInternals(node.group).traffic?.read(toPeerId(third), 'control').sentMessages).toBe(0);
 });

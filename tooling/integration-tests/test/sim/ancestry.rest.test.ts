@@ -1,5 +1,5 @@
 import type { Ancestry } from '@smalti/core-internal';
-import { ancestryOf } from '@smalti/raft/internal';
+import { withInternals } from '@smalti/raft/internal';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
@@ -29,14 +29,16 @@ const MACHINES = [
 
 async function switchedCluster(options: TallyOptions): Promise<TallyCluster> {
   const cluster = await tallyCluster(options).ready();
-  await cluster.sim.complete(ancestryOf((await cluster.untilLeader()).group).switchLayout(signal));
+  await cluster.sim.complete(
+    withInternals((await cluster.untilLeader()).group).ancestry.switchLayout(signal),
+  );
   return cluster;
 }
 
 async function agreedAncestry(cluster: TallyCluster): Promise<Ancestry> {
   await cluster.untilLeader();
   await cluster.converge();
-  const [first, ...others] = cluster.running.map(({ group }) => ancestryOf(group).current());
+  const [first, ...others] = cluster.running.map(({ group }) => withInternals(group).ancestry.current());
   for (const other of others) expect(other).toEqual(first);
   return first as Ancestry;
 }
@@ -206,7 +208,7 @@ it.each([true, false])(
     const options = { checkpoints: { keepBytes: 0 }, sync: () => [snapshotSync()] };
     const cluster = await (isSwitched ? switchedCluster(options) : tallyCluster(options).ready());
     const [[lagging], { group }] = [await cluster.followers(), await cluster.untilLeader()];
-    ancestryOf(group).requireDates();
+    withInternals(group).ancestry.requireDates();
     cluster.kill(lagging.id);
     await stepClocks(cluster, -60 * MINUTE_MS);
     const before = await agreedAncestry(cluster);
@@ -232,8 +234,8 @@ it('a replica whose machine has failed keeps its ancestry, so that the applied e
   machine.counts = null as never;
   await expect(cluster.sim.complete(group.execute('word'))).rejects.toThrow();
   await cluster.sim.runFor(10_000);
-  expect(ancestryOf(group).current()).toEqual(before);
-  await expect(ancestryOf(group).appendEntry(signal)).rejects.toThrow('has stopped applying');
+  expect(withInternals(group).ancestry.current()).toEqual(before);
+  await expect(withInternals(group).ancestry.appendEntry(signal)).rejects.toThrow('has stopped applying');
 });
 
 it('a group logs no calendar offset until it needs dates, and dates nothing before that offset is applied', async () => {
@@ -241,7 +243,7 @@ it('a group logs no calendar offset until it needs dates, and dates nothing befo
   const before = await agreedAncestry(cluster);
   await stepClocks(cluster, -MINUTE_MS);
   expect(await agreedAncestry(cluster)).toEqual(before);
-  const port = ancestryOf(cluster.member('n1').group);
+  const port = withInternals(cluster.member('n1').group).ancestry;
   port.requireDates();
   expect(port.current()).toBeNull();
   await cluster.sim.runFor(1_000);
@@ -252,8 +254,8 @@ describe('the switch', () => {
   it('does not wait for an absent member, needs a new checkpoint, and is logged once', async () => {
     const cluster = await tallyCluster().ready();
     const [[{ id }, other], { group }] = [await cluster.followers(), await cluster.untilLeader()];
-    const [port, { sim }] = [ancestryOf(group), cluster];
-    await expect(ancestryOf(other.group).switchLayout(signal)).rejects.toThrow('does not lead');
+    const [port, { sim }] = [withInternals(group).ancestry, cluster];
+    await expect(withInternals(other.group).ancestry.switchLayout(signal)).rejects.toThrow('does not lead');
     cluster.kill(id);
     await sim.complete(group.checkpoints.take());
     const { index } = await agreedAncestry(cluster);

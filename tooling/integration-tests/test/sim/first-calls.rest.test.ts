@@ -1,8 +1,8 @@
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/collections';
 import { defineMachine, mapOf } from '@smalti/machine';
-import { gatewayOf } from '@smalti/node/internal';
 import type { Smalti } from 'smalti';
 import { describe, expect, it } from 'vitest';
+import { createGateway } from '../../src/collections-of.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import { WholeCluster } from '../../src/whole-cluster.ts';
 
@@ -90,7 +90,7 @@ describe("a new group of a program's own machine", () => {
     await cluster.untilLeader();
     for (const { sim } of cluster.running) sim.disk.latency = () => 500;
     await cluster.sim.runFor(200);
-    const states = () => cluster.running.map((member) => gatewayOf(member).isActivating);
+    const states = () => cluster.running.map((member) => createGateway(member).isActivating);
     expect(states()).toEqual([true, true, true]);
     await cluster.converge();
     expect(states()).toEqual([false, false, false]);
@@ -100,6 +100,6 @@ describe("a new group of a program's own machine", () => {
     const cluster = await start(['n1', 'n2']);
     await cluster.untilLeader();
     await cluster.converge();
-    expect(gatewayOf(cluster.member('n1'))).toMatchObject({ version: 1, isActivating: false });
+    expect(createGateway(cluster.member('n1'))).toMatchObject({ version: 1, isActivating: false });
   });
 });

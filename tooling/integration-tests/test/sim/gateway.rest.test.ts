@@ -1,9 +1,8 @@
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/collections';
-import { preloadCron } from '@smalti/collections/cron';
-import type { SmaltiError } from '@smalti/core';
-import { gatewayOf, guardedGroup, TypedCalls } from '@smalti/node/internal';
+import { type SmaltiError, silentLogger } from '@smalti/core';
+import { createResultTrimmer, guardedGroup, TypedCalls } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
-import { collectionsOf } from '../../src/collections-of.ts';
+import { collectionsOf, createGateway } from '../../src/collections-of.ts';
 import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 
 const MIB = 1024 * 1024;
@@ -43,7 +42,7 @@ async function start({ join = SMALL_WINDOW, version = 4, maxWaitingBytes = 64 * 
   const leader = await cluster.untilLeader();
   const member = cluster.others(leader)[0] ?? leader;
   await cluster.until('the version', () => member.group.status().machineVersion.inForce === version);
-  const gateway = gatewayOf(member);
+  const gateway = createGateway(member);
   const calls = new TypedCalls(member.group, gateway, member.sim.ports.clock, maxWaitingBytes);
   const ends = (all: Promise<unknown>[]) => cluster.sim.complete(Promise.all(all.map(capture)), 120_000);
   return { cluster, sim: cluster.sim, leader, member, gateway, calls, ends };
@@ -227,16 +226,6 @@ describe('when another voter is out of memory', () => {
   });
 });
 
-it('stored schedules fire in a group that the program has joined itself', async () => {
-  const { sim, leader, member } = await start({ version: 5 });
-  preloadCron();
-  collectionsOf(leader);
-  const digests = collectionsOf(member).queue('digests');
-  await sim.complete(digests.schedules.set('ada', '* * * * * *', 'value'));
-  await sim.runFor(3_500);
-  expect(await sim.complete(digests.size())).toBeGreaterThanOrEqual(3);
-});
-
 it('the leader drops unneeded results of batches on all replicas when a follower is short of memory', async () => {
   const { cluster, sim, leader, member } = await start({ version: 7 });
   const smalti = collectionsOf(leader);
@@ -249,6 +238,9 @@ it('the leader drops unneeded results of batches on all replicas when a follower
   };
   const batches = [await sim.complete(produce(['done'])), await sim.complete(produce(['done', 'waiting']))];
   member.group.memory.report({ used: 60 * MIB, limit: 64 * MIB });
+  await sim.runFor(50);
+  const node = { machine: leader.machine, gateway: createGateway(leader) };
+  createResultTrimmer(node, leader.group, { clock: leader.sim.ports.clock, logger: silentLogger }).check();
   await cluster.until('the drop', () =>
     [leader, ...cluster.others(leader)].every(
       ({ machine }) => machine.unneededResults(null).runs.length === 0,

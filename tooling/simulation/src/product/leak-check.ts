@@ -1,7 +1,7 @@
 /** Brings a cluster to rest at the end of its run, and checks that its work has left nothing behind. */
 import { expiryOf, type KvItem, waitersKey } from '@smalti/keyspace';
 import type { Member } from '@smalti/node';
-import { type Admitted, brokerOf, gatewayOf, workerCountsOf } from '@smalti/node/internal';
+import type { Admitted } from '@smalti/node/internal';
 import type { TestNode } from 'smalti/internal';
 import type { App } from './app.ts';
 import type { Cluster } from './cluster.ts';
@@ -29,7 +29,7 @@ const reservations = new WeakMap<Member, Set<Admitted>>();
  * release.
  */
 export function trackReservations(world: World, member: Member): void {
-  const [gateway, open] = [gatewayOf(member), new Set<Admitted>()];
+  const [gateway, open] = [member.gateway, new Set<Admitted>()];
   const [admit, release] = [gateway.admit.bind(gateway), gateway.release.bind(gateway)];
   // A node with a slow load can admit a command before its start resolves, and so before this call.
   const released = new WeakSet<Admitted>();
@@ -74,21 +74,21 @@ function listLeases({ leader, groupTime, deployment }: Cluster): string[] {
 function listHeldResources({ id, process, endpoint, host, config }: TestNode): string[] {
   const member = process?.member as Member;
   const machine = member.machine as ObservedMachine;
-  const [topics, now] = [brokerOf(member).localNames('channel'), host.ports.clock.now()];
+  const [topics, now] = [member.broker.localNames('channel'), host.ports.clock.now()];
   const shares = Object.entries(endpoint?.shares?.pool.used ?? {});
   const leases = member.checkpoints?.leases ?? [];
   // The state of a paged node is a view, which leases one checkpoint without expiry.
   const viewLease = config.options.paging ? leases.find(({ leftMs }) => leftMs > FOREVER_MS) : undefined;
   return [
     ...[...(reservations.get(member) ?? [])].map(({ command }) => `the memory reservation of ${command.op}`),
-    ...Object.entries(gatewayOf(member).reserved).flatMap(([name, count]) =>
+    ...Object.entries(member.gateway.reserved).flatMap(([name, count]) =>
       count === 0 ? [] : [`a reservation of ${count} ${name} in the gateway`],
     ),
     ...leases
       .filter((lease) => lease !== viewLease)
       .map(({ leftMs }) => `${CHECKPOINT_LEASE} until ${Math.round(now + leftMs)}`),
     ...[...machine.followers].map(({ key }) => `a subscription to ${JSON.stringify(key)}`),
-    ...workerCountsOf(machine).names.map((name) => `a worker of ${name}`),
+    ...member.workerCounts.names.map((name) => `a worker of ${name}`),
     ...(topics > 0 ? [TOPIC_SUBSCRIPTION] : []),
     // The clients stay connected at rest.
     ...shares.flatMap(([name, used]) =>

@@ -7,7 +7,7 @@ import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/open-telemetry.ts';
 
 /** The options that make a process a member of a group. */
-export interface MemberOptions extends ServerOptions {
+export interface MemberOptions {
   /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default. With `join` or `discover`, a process reuses the name that is stored in its data directory, so its address may change. */
   readonly id?: string;
   /** The data directory. It is created if it is missing, and no other process may use it. A process without it keeps everything in memory, and then needs `inMemory` to open a port or an archive. */
@@ -40,10 +40,40 @@ export interface MemberOptions extends ServerOptions {
   readonly group?: string;
   /** One of normal, reluctant (leads only if no other node can) and observer (serves reads and writes, but never votes). Default: normal. */
   readonly preference?: Preference;
+  /** Serve Redis clients at this address. */
+  readonly redis?: string;
+  /** Serve the HTTP API and the dashboard at this address. */
+  readonly http?: string;
+  /** The password for Redis and HTTP clients, or a list of accepted passwords. A node without a password refuses to open these ports on an address other than a loopback address. */
+  readonly password?: string | readonly string[] | undefined;
+  /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
+  readonly passwordFile?: string;
+  /** If the node has no password, serve only clients on the same host. */
+  readonly protectedMode?: boolean;
+  /** Start without a password although other machines can reach the Redis or HTTP port. Anyone who can reach it may then read and change all data. */
+  readonly allowAnonymous?: boolean;
+  /** If the node has no password, also serve HTTP requests and clients that address it by these host names, such as smalti.internal. IP addresses and localhost are always served. Separate several names with commas. */
+  readonly allowedHosts?: string | readonly string[];
+  /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients, open client sessions and call a service. Separate several origins with commas. */
+  readonly allowedOrigins?: string | readonly string[];
+  /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
+  readonly ticketKey?: string | readonly string[] | undefined;
+  /** A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes. */
+  readonly ticketKeyFile?: string;
+  /** Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. You must also set the ticket issuer, and the ticket audience or the ticket client id. */
+  readonly ticketJwksUrl?: string;
+  /** Accept only tickets whose iss claim is exactly this text. If a JWKS URL is set, this rule applies only to tickets that are signed with a key from that URL. */
+  readonly ticketIssuer?: string;
+  /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
+  readonly ticketAudience?: string;
+  /** Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. In such a token, the client_id claim must be this text, and the token_use claim must be the word access. */
+  readonly ticketClientId?: string;
   /** Add a process to the group only if its ticket has a join grant for its node id. The leader checks the ticket, and any voter may become the leader, so set this on all nodes. */
   readonly requireJoinTicket?: boolean;
   /** The ticket with which this node asks to join a group that requires one. Once the node is a member, it no longer needs the ticket. */
   readonly joinTicket?: string | undefined;
+  /** The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one. */
+  readonly adminToken?: string | undefined;
   /** The memory limit of this process, in bytes. At the limit, writes that need more memory are refused. Default: derived from the limits of the heap and the container, which also cap a value that you set. */
   readonly maxMemoryBytes?: number;
   /** The keyspace notifications that this node's subscribers receive, given as Redis's flags, such as KEA. CONFIG SET overrides this setting on all nodes. Default: none. */
@@ -94,40 +124,6 @@ export interface MemberOptions extends ServerOptions {
   readonly tracer?: OpenTelemetryTracer;
   /** Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay in use until `open` settles. A new start in this process waits up to 5 seconds for their release. */
   readonly signal?: AbortSignal;
-}
-
-/** The Redis and HTTP servers that a program opens in its own process. Both are off by default. */
-export interface ServerOptions {
-  /** Serve Redis clients at this address. */
-  readonly redis?: string;
-  /** Serve the HTTP API and the dashboard at this address. */
-  readonly http?: string;
-  /** The password for Redis and HTTP clients, or a list of accepted passwords. A node without a password refuses to open these ports on an address other than a loopback address. */
-  readonly password?: string | readonly string[] | undefined;
-  /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
-  readonly passwordFile?: string;
-  /** If the node has no password, serve only clients on the same host. */
-  readonly protectedMode?: boolean;
-  /** Start without a password although other machines can reach the Redis or HTTP port. Anyone who can reach it may then read and change all data. */
-  readonly allowAnonymous?: boolean;
-  /** If the node has no password, also serve HTTP requests and clients that address it by these host names, such as smalti.internal. IP addresses and localhost are always served. Separate several names with commas. */
-  readonly allowedHosts?: string | readonly string[];
-  /** Let web pages from these origins, such as https://app.example.com or capacitor://localhost, connect as clients, open client sessions and call a service. Separate several origins with commas. */
-  readonly allowedOrigins?: string | readonly string[];
-  /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
-  readonly ticketKey?: string | readonly string[] | undefined;
-  /** A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes. */
-  readonly ticketKeyFile?: string;
-  /** Accept tickets that are signed with a key of the JWK set at this https URL, which an identity provider publishes. You must also set the ticket issuer, and the ticket audience or the ticket client id. */
-  readonly ticketJwksUrl?: string;
-  /** Accept only tickets whose iss claim is exactly this text. If a JWKS URL is set, this rule applies only to tickets that are signed with a key from that URL. */
-  readonly ticketIssuer?: string;
-  /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
-  readonly ticketAudience?: string;
-  /** Also accept the ticket issuer's tokens that have no audience, as with Amazon Cognito. In such a token, the client_id claim must be this text, and the token_use claim must be the word access. */
-  readonly ticketClientId?: string;
-  /** The token for admin requests over HTTP, such as membership changes and backups: 16 or more characters without spaces. A node without a token refuses the requests that need one. */
-  readonly adminToken?: string | undefined;
   /** Enables TLS for clients. The peer port then uses the same certificate, and accepts only TLS. */
   readonly tls?: TlsOptions;
 }

@@ -1,8 +1,6 @@
-import { randomBytes } from 'node:crypto';
 import { type KvCommand, type KvResult, latin1Of, needsVersion } from '@smalti/keyspace';
 import { formatJobId, RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import {
-  gatewayOf,
   guardedHandle,
   type KvService,
   type NodeService,
@@ -188,7 +186,7 @@ export async function runAudited(
 ): Promise<Response> {
   const timeoutMs = parseTimeout(context);
   const record = (outcome: string): void =>
-    service.recordOrder?.({
+    service.recordOrder({
       order: change.order ?? 'jobs',
       detail: change.detail(),
       by: describeCaller(context),
@@ -296,10 +294,7 @@ function planScheduleRun(context: Context<HttpEnv>, service: KvService, schedule
   return {
     detail: () => `run ${description}`,
     async run() {
-      const random = latin1Of(
-        service.ports?.random.bytes(RANDOM_ID_BYTES) ?? randomBytes(RANDOM_ID_BYTES),
-        0,
-      );
+      const random = latin1Of(service.ports.random.bytes(RANDOM_ID_BYTES), 0);
       const result = await execute(context, service, { op: 'runschedule', name, id, random });
       if (result.kind !== 'value' || result.value === null) throw absence();
       return { changed: 1, done: true, id: formatJobId(result.value) };
@@ -371,7 +366,7 @@ export function stopCondition(context: Context<HttpEnv>): () => boolean {
 }
 
 function checkVersion(service: KvService, command: KvCommand): void {
-  const gateway = gatewayOf(service);
+  const { gateway } = service;
   const needed = needsVersion(command);
   if (needed > gateway.version) {
     const text = `this change needs machine version ${needed}, but the group runs at version ${gateway.version}: upgrade all members first`;
@@ -381,7 +376,7 @@ function checkVersion(service: KvService, command: KvCommand): void {
 
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
   checkVersion(service, command);
-  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gatewayOf(service));
+  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), service.gateway);
   const { result } = await handle.execute(command, { timeoutMs: parseTimeout(context) });
   if (result.kind === 'error') throw new HttpError(409, 'REJECTED', result.message, 'not-applied');
   return result;

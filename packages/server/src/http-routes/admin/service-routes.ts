@@ -130,7 +130,7 @@ function callRoute(kind: 'command' | 'query', plural: 'commands' | 'queries', an
         outcome = failure.outcome === 'unknown' ? `${failure.code} (it may have been applied)` : failure.code;
         throw error instanceof SmaltiError ? withReason(error) : error;
       } finally {
-        service.recordOrder?.({ ...order, outcome });
+        service.recordOrder({ ...order, outcome });
       }
     },
   };

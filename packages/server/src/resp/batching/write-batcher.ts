@@ -1,6 +1,6 @@
 import { type Clock, type Scheduler, SmaltiError, type Timer } from '@smalti/core';
 import type { KvHandle, KvService } from '@smalti/node/internal';
-import { NodeScheduler, nodeClock } from '@smalti/platform-node';
+import { nodeClock } from '@smalti/platform-node';
 import type { RespLimits } from '../protocol/limits.ts';
 import { Batch } from './batch.ts';
 
@@ -82,7 +82,7 @@ export class WriteBatcher {
   ) {
     this.#clock = clock;
     this.#service = service;
-    this.#scheduler = service.scheduler ?? new NodeScheduler();
+    this.#scheduler = service.scheduler;
     this.#limits = limits;
   }
 

@@ -50,7 +50,7 @@ export class TopologySource {
 
   /** Asks the peers for their reports. */
   async refresh(): Promise<void> {
-    const text = await this.#service.overview?.look();
+    const text = await this.#service.overview.look();
     if (text == null) return;
     const { members } = JSON.parse(text) as ClusterView;
     this.#reports = new Map(members.map(({ id, report }) => [id, report ?? this.#reports.get(id)]));

@@ -1,5 +1,4 @@
 import { type KvService, notifyNamedMaster, SETTINGS, splitAddress } from '@smalti/node/internal';
-import { processClock } from '../../shares/process-clock.ts';
 import type { ClientLink } from './client-link.ts';
 import { Evacuation, type EvacuationDeps } from './sentinel-evacuation.ts';
 import { type SentinelNode, type Topology, TopologySource } from './sentinel-topology.ts';
@@ -60,8 +59,8 @@ export class Sentinel {
     this.#evacuation = new Evacuation({
       service,
       source: this.#topologySource,
-      clock: service.ports?.clock ?? processClock,
-      wasNamed: () => this.#hasNamedSelf || service.overview?.wasNamedMaster === true,
+      clock: service.ports.clock,
+      wasNamed: () => this.#hasNamedSelf || service.overview.wasNamedMaster,
       evacuate,
     });
   }

@@ -36,7 +36,7 @@ export function refuseVersion(
   if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
   // A new cluster is online at version 1 until every member has reported its newest version.
   const { machineVersion, gateway } = connection.server;
-  const { onlineMs = VERSION_ACTIVATION_MS } = connection.service;
+  const { onlineMs } = connection.service;
   if (gateway.isActivating || (machineVersion === 1 && onlineMs < VERSION_ACTIVATION_MS))
     return failure(
       `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment, or see machineVersion in /status`,
