@@ -91,3 +91,6 @@ export {
   type Watchdog,
 } from './machines/service-hooks.ts';
 export { describeTerminations, wasTerminated } from './machines/terminations.ts';
+export { editDistance } from './text/edit-distance.ts';
+export { formatBytes } from './text/format-bytes.ts';
+export { parseIsoTime } from './text/iso-time.ts';

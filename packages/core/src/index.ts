@@ -31,6 +31,7 @@ export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts
 export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
 export { bytesCodec, type Codec, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';
 export { compareBytes } from './codec/compare-bytes.ts';
+export { crc32 } from './codec/crc32.ts';
 export { allocateWithHeadroom } from './codec/headroom.ts';
 export { fromHex, toHex } from './codec/hex.ts';
 export { ownBytes } from './codec/own-bytes.ts';

@@ -90,6 +90,7 @@ export {
 } from './building-blocks/validation/stored-shapes.ts';
 export { forwardingTo, lendTo } from './codec/buffer-pool.ts';
 export { decodeTrusted } from './codec/codec.ts';
+export { crc32OfLatin1 } from './codec/crc32.ts';
 export { hasHeadroom, prependHeader } from './codec/headroom.ts';
 export { ownPieces } from './codec/own-bytes.ts';
 export { checkDescriptor } from './contracts/descriptor.ts';

@@ -1,7 +1,6 @@
 import { createHash, createHmac, hash as hashAtOnce, timingSafeEqual } from 'node:crypto';
-import { crc32 } from 'node:zlib';
-import { declareBorrower, type Hasher } from '@smalti/core';
-import { shortCrc32 } from './short-crc32.ts';
+import { crc32 as nativeCrc32 } from 'node:zlib';
+import { crc32, declareBorrower, type Hasher } from '@smalti/core';
 
 /**
  * Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint
@@ -12,7 +11,7 @@ const MAX_JS_CRC_BYTES = 48;
 /** The Node.js hasher, which uses OpenSSL for hashes and zlib for CRC-32. */
 export const nodeHasher: Hasher = Object.freeze({
   crc32: declareBorrower((bytes: Uint8Array, seed = 0) =>
-    bytes.length > MAX_JS_CRC_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
+    bytes.length > MAX_JS_CRC_BYTES ? nativeCrc32(bytes, seed) : crc32(bytes, seed),
   ),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;

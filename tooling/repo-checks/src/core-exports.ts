@@ -15,7 +15,7 @@ const PUBLIC_NAMES = new Set(
   ByteRange ByteReader bytesCodec ByteWriter CannotSync
   CheckpointArchive CheckpointView ChunkArchive ChunkName ChunkRead Clock ClusterId Codec CommittedLog compareBytes
   CompressionCodec Compressor CompressorCallback Configuration ConfigurationExtension Connect ContractName CONTRACTS
-  cursor Cursor declareBorrower DecodeError
+  crc32 cursor Cursor declareBorrower DecodeError
   DEFAULT_BOND_LIMITS Discovery Disk DiskCallback DiskError DiskErrorCode DiskFile DiskLock
   Entry EntryKind ErrorCode ErrorFacts fromHex GroupId GroupLog HardState Hasher Incarnation Index invariant
   InvariantError isBorrower isSnapshotStateMachine ItemChange ItemCursor joinFrames jsonCodec KeyPosition Lane

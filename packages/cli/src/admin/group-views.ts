@@ -1,7 +1,8 @@
+import { formatBytes } from '@smalti/core-internal';
 import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
-import { cell, NONE, printable, showBytes, table, timeCell } from '../terminal/format.ts';
+import { cell, NONE, printable, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { showIndexes } from './index-views.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
@@ -116,7 +117,7 @@ function formatState({ online, trouble, checkpoints }: Body): string {
 function showResources(statuses: readonly Body[]): string {
   if (statuses.length === 0) return '';
   const size = (use: unknown, field: string): string =>
-    use == null ? NONE : showBytes(Number((use as Body)[field]));
+    use == null ? NONE : formatBytes(Number((use as Body)[field]));
   const rows = statuses.map(({ id, memory, disk }) => [
     cell(id),
     size(memory, 'used'),

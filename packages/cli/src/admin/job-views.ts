@@ -1,3 +1,4 @@
+import { formatBytes } from '@smalti/core-internal';
 import { DEFAULT_QUEUE_LIMITS, type QueueLimitsView } from '@smalti/keyspace/wire';
 import type {
   BatchListing,
@@ -20,7 +21,6 @@ import {
   printable,
   printableKey,
   printableLines,
-  showBytes,
   showDuration,
   table,
   timeCell,
@@ -135,7 +135,7 @@ function showQueues({ queues, time }: QueueListing): string {
     formatAge(queue.oldestWaitingAt, time),
     queue.perSecond?.completed.toFixed(1) ?? NONE,
     queue.perSecond?.failed.toFixed(1) ?? NONE,
-    showBytes(queue.bytes),
+    formatBytes(queue.bytes),
     formatWorkers(queue),
   ]);
   return formatTable('queues', head, rows);
@@ -150,7 +150,7 @@ function showBatches({ batches }: BatchListing): string {
     batch.isCancelled ? 'cancelled' : hasEnded ? 'ended' : 'open',
     `${completed}/${completed + unfinished + failed}`,
     ...[unfinished, failed, batch.held].map(String),
-    showBytes(batch.bytes),
+    formatBytes(batch.bytes),
   ]);
   return formatTable('batches', head, rows);
 }
@@ -374,7 +374,7 @@ function formatAge(start: number | null, time: number): string {
 function formatExcerpt(excerpt: Excerpt | null): string {
   if (excerpt === null) return NONE;
   const { text, encoding, truncated, bytes } = excerpt;
-  return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${showBytes(bytes)})` : ''}`;
+  return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${formatBytes(bytes)})` : ''}`;
 }
 
 export function truncateCell(text: string): string {

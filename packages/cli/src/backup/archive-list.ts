@@ -1,6 +1,7 @@
 import type { ArchivedCheckpoint, ArchivedHistory } from '@smalti/backup';
+import { formatBytes } from '@smalti/core-internal';
 import { describeOrigin, KEYSPACE_SIGNATURE } from '@smalti/node/internal';
-import { cell, jsonText, showBytes, table } from '../terminal/format.ts';
+import { cell, jsonText, table } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { type ArchiveSource, formatTime, showPoint, signal, withLateOld } from './archive-source.ts';
@@ -55,7 +56,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
     generation,
     formatTime({ time: calendarTime }),
     String(index),
-    bytes === null ? 'unreadable' : showBytes(bytes),
+    bytes === null ? 'unreadable' : formatBytes(bytes),
     history,
   ]);
   const rangeRows = listed.flatMap(({ history, ranges }) =>
@@ -65,7 +66,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
       formatTime(from),
       formatTime(to),
       `${from.index}-${to.index}`,
-      showBytes(logBytes),
+      formatBytes(logBytes),
     ]),
   );
   const lossRows = listed.flatMap(({ history, flushes, drops }) =>
@@ -135,6 +136,6 @@ function showFlush(flush: Flush) {
 }
 
 function showSizeDrop({ before, after }: SizeDrop) {
-  const loss = `from ${showBytes(before.bytes)} to ${showBytes(after.bytes)}`;
+  const loss = `from ${formatBytes(before.bytes)} to ${formatBytes(after.bytes)}`;
   return { to: before.index, cells: [loss, `between ${showPoint(before)} and ${showPoint(after)}`] };
 }

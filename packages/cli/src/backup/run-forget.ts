@@ -1,8 +1,9 @@
 import { type ForgetPlan, planForget } from '@smalti/backup/internal';
 import { toClusterId } from '@smalti/core';
+import { formatBytes } from '@smalti/core-internal';
 import { UsageError } from '@smalti/node/internal';
 import type { ForgetSettings } from '../settings/backup-settings.ts';
-import { jsonText, showBytes } from '../terminal/format.ts';
+import { jsonText } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { openArchiveClient, showRange, signal } from './archive-source.ts';
 
@@ -47,7 +48,7 @@ export async function runForget(settings: ForgetSettings, output: Output): Promi
 function showPlan({ keys, bytes, sharedBytes, ranges }: ForgetPlan): string {
   return [
     ...ranges.map((range) => `  covers     ${showRange(range)}`),
-    `  to delete  ${keys.length} ${keys.length === 1 ? 'object' : 'objects'}, ${showBytes(bytes)}`,
-    `  to keep    ${showBytes(sharedBytes)} that other histories need`,
+    `  to delete  ${keys.length} ${keys.length === 1 ? 'object' : 'objects'}, ${formatBytes(bytes)}`,
+    `  to keep    ${formatBytes(sharedBytes)} that other histories need`,
   ].join('\n');
 }

@@ -1,9 +1,10 @@
+import { formatBytes } from '@smalti/core-internal';
 import { findNodes } from '../requests/find-nodes.ts';
 import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import { type RedisAccess, redisFailure } from '../requests/redis-socket.ts';
 import type { BenchSettings } from '../settings/bench-settings.ts';
-import { showBytes, table } from '../terminal/format.ts';
+import { table } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
@@ -99,7 +100,7 @@ function describeBenchmark(
       : ` The ${others} existing keys are not changed, but their clients will see higher latency.`;
   return (
     `running at full load for ${seconds} s.${there} The benchmark overwrites ${count} keys under ${prefix}, ` +
-    `${showBytes(bytes)} in total, and deletes them at the end or on Ctrl-C\n`
+    `${formatBytes(bytes)} in total, and deletes them at the end or on Ctrl-C\n`
   );
 }
 

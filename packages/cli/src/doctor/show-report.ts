@@ -1,6 +1,7 @@
+import { formatBytes } from '@smalti/core-internal';
 import { KvMachine } from '@smalti/keyspace';
 import { showSummary } from '../backup-file/summary.ts';
-import { printable, showBytes } from '../terminal/format.ts';
+import { printable } from '../terminal/format.ts';
 import type { Report } from './examine.ts';
 import type { NodeReport } from './examine-node.ts';
 import { type Finding, isReadFailure } from './finding.ts';
@@ -96,12 +97,12 @@ function showGroup(
 
 function showCheckpoint({ index, agreed, parts, missing, bytes }: CheckpointReport): string {
   const state = missing > 0 ? `${missing} of ${parts} chunks missing` : `${parts} chunks`;
-  return `at ${index}, ${state}, ${showBytes(bytes)}${agreed ? '' : ', not agreed on'}`;
+  return `at ${index}, ${state}, ${formatBytes(bytes)}${agreed ? '' : ', not agreed on'}`;
 }
 
 function showSpace({ log, checkpoints, other }: NodeReport['space']): string {
-  const rest = other === 0 ? '' : `, other files ${showBytes(other)}`;
-  return `log ${showBytes(log)}, checkpoints ${showBytes(checkpoints)}${rest}`;
+  const rest = other === 0 ? '' : `, other files ${formatBytes(other)}`;
+  return `log ${formatBytes(log)}, checkpoints ${formatBytes(checkpoints)}${rest}`;
 }
 
 function formatFacts(facts: readonly (readonly [string, string])[]): string {

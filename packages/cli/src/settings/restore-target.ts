@@ -1,4 +1,5 @@
 import type { RestoreTarget } from '@smalti/backup';
+import { parseIsoTime } from '@smalti/core-internal';
 import { UsageError } from '@smalti/node/internal';
 
 const TIME_PATTERN = /^(\d{4}-\d\d-\d\d)(?:T|\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(.*)$/i;
@@ -34,18 +35,15 @@ export function parseRestoreTarget(given: string): RestoreTarget {
   const unixTime = /^\d{10}$/.test(text) ? null : parseUnixTime(text);
   if (unixTime !== null) return { time: unixTime };
   if (/^[1-9]\d{0,14}$/.test(text)) return { index: Number(text) };
-  const [, date, hour = '', minute, second = '00', fraction = '', zone = ''] = TIME_PATTERN.exec(text) ?? [];
+  const [, date, hour = '', minute, second = '00', fraction = '0', zone = ''] = TIME_PATTERN.exec(text) ?? [];
   if (date === undefined)
     throw new UsageError(
       '--to',
       given,
       `is neither a log index nor a date with a time, ${TIME_EXAMPLES} with the quotes`,
     );
-  const local = `${date}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
-  const time = Date.parse(local);
-  // `Date.parse` turns 30 February into a day in March.
-  if (Number.isNaN(time) || new Date(time).toISOString() !== local)
-    throw new UsageError('--to', given, 'is not a date and time that exists');
+  const time = parseIsoTime(`${date}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction}Z`);
+  if (time === null) throw new UsageError('--to', given, 'is not a date and time that exists');
   const [isZone, sign, hours = '0', minutes = '0'] = ZONE_PATTERN.exec(zone) ?? [];
   if (isZone === undefined || Number(hours) > MAX_OFFSET_HOURS)
     throw new UsageError('--to', given, `needs a time zone as Z or as an offset, ${TIME_EXAMPLES}`);

@@ -1,4 +1,5 @@
-import { showBytes, showDuration } from './format.ts';
+import { formatBytes } from '@smalti/core-internal';
+import { showDuration } from './format.ts';
 
 /** The progress of a long-running task. */
 export interface Stage {
@@ -18,7 +19,7 @@ const MAX_BAR_WIDTH = 40;
  * @param perSecond the current rate, or 0 if it is unknown.
  */
 export function barLine({ what, unit, done, all }: Stage, perSecond: number, width: number): string {
-  const show = (amount: number): string => (unit === 'bytes' ? showBytes(amount) : `${Math.round(amount)}`);
+  const show = (amount: number): string => (unit === 'bytes' ? formatBytes(amount) : `${Math.round(amount)}`);
   if (all === 0 && done === 0) return firstThatFits([what], width);
   const rate = perSecond > 0 ? `${show(perSecond)}/s` : '';
   if (all <= done)

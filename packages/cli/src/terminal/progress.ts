@@ -1,6 +1,6 @@
+import { formatBytes } from '@smalti/core-internal';
 import { Bar } from './bar.ts';
 import type { Stage } from './bar-line.ts';
-import { showBytes } from './format.ts';
 import type { Output } from './output.ts';
 
 /**
@@ -44,6 +44,6 @@ function progressLines(what: string, print: (text: string) => void, now: () => n
     if (at - last < LINE_INTERVAL_MS || (all > 0 && done >= all)) return;
     last = at;
     if (all > 0) print(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
-    else print(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);
+    else print(done > 0 ? `${stage}: ${unit === 'bytes' ? formatBytes(done) : done}\n` : `${stage}\n`);
   };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { barLine } from '../../src/terminal/bar-line.ts';
-import { showBytes, showDuration } from '../../src/terminal/format.ts';
+import { showDuration } from '../../src/terminal/format.ts';
 import { withProgress } from '../../src/terminal/progress.ts';
 import { isInteractive, StatusLine } from '../../src/terminal/status-line.ts';
 
@@ -34,15 +34,7 @@ describe('a progress bar', () => {
     expect(line(60, { unit: 'entries', done: 5, all: 10 }, 2)).toMatch(/\] {3}50 % {2}2\/s {2}3 s left$/);
   });
 
-  it('formats amounts for humans', () => {
-    expect([0, 999, 1_000, 150 * 1024, 1.5 * MIB, 2_000 * MIB].map(showBytes)).toEqual([
-      '0 B',
-      '999 B',
-      '1.0 KiB',
-      '150 KiB',
-      '1.5 MiB',
-      '2.0 GiB',
-    ]);
+  it('formats durations for humans', () => {
     expect([1, 99_000, 100_000, 3_900_000, 7_200_000].map(showDuration)).toEqual([
       '1 s',
       '99 s',

@@ -1,4 +1,5 @@
 import { type Outcome, SmaltiError } from '@smalti/core';
+import { editDistance } from '../text/edit-distance.ts';
 
 /** The option names of a type. The compiler rejects a record with a missing or extra name. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
@@ -70,23 +71,9 @@ function findNearestName(name: string, known: readonly string[]): string | null 
   return nearest?.each ?? null;
 }
 
-/**
- * Returns the edit distance (insertions, deletions, substitutions and transpositions) as a fraction of the
- * longer word.
- */
+/** Returns the edit distance as a fraction of the longer word. */
 function editRatio(a: string, b: string): number {
-  let [before, last]: [number[], number[]] = [[], Array.from({ length: b.length + 1 }, (_, j) => j)];
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const [left = 0, above = 0, corner = 0] = [row[j - 1], last[j], last[j - 1]];
-      const isSwapped = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
-      const swapped = isSwapped ? (before[j - 2] ?? 0) + 1 : Number.POSITIVE_INFINITY;
-      row.push(Math.min(left + 1, above + 1, corner + (a[i - 1] === b[j - 1] ? 0 : 1), swapped));
-    }
-    [before, last] = [last, row];
-  }
-  return (last[b.length] ?? 0) / Math.max(a.length, b.length);
+  return editDistance(a, b) / Math.max(a.length, b.length);
 }
 
 function show(value: unknown): string {

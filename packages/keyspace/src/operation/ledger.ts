@@ -1,4 +1,4 @@
-import { crc32 } from '../storage/crc32.ts';
+import { crc32OfLatin1 } from '@smalti/core/internal';
 import { textOf } from '../storage/values/item.ts';
 import type { Cost } from './cost.ts';
 import type { Database } from './database.ts';
@@ -53,5 +53,5 @@ function readField({ system }: Database, field: string): string {
 
 /** A key can be megabytes long, so the ledger stores its hash. */
 function hashOf(key: string): string {
-  return String(crc32(key));
+  return String(crc32OfLatin1(key));
 }

@@ -1,11 +1,12 @@
+import { crc32OfLatin1 } from '@smalti/core/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, MemberScans } from '../../src/index.ts';
-import { crc32 } from '../../src/storage/crc32.ts';
 
 const memberNames = (from: number, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `m${from + at}`);
-const byHash = (names: Iterable<string>): string[] => [...names].sort((a, b) => crc32(a) - crc32(b));
+const byHash = (names: Iterable<string>): string[] =>
+  [...names].sort((a, b) => crc32OfLatin1(a) - crc32OfLatin1(b));
 
 /** Keys and members have the same scans, so the tests treat both as a set of names. */
 interface ScanTarget {

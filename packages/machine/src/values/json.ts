@@ -1,6 +1,7 @@
 // These functions convert the values of a machine to JSON and back without loss. A value that JSON lacks,
 // such as a bigint, is written as a *tag*: an object with one key that starts with `$`. Dumps store this
 // notation, so the meaning of a tag must never change.
+import { parseIsoTime } from '@smalti/core-internal';
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { MAX_VALUE_DEPTH, setOwn } from './value-codec.ts';
 
@@ -14,8 +15,8 @@ const MAX_QUOTED_LENGTH = 60;
 const LONG_DIGITS = /[\d.]{16}/;
 const NUMBER_PARTS = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 const INTEGER = /^-?\d+$/;
-const ISO_TIME =
-  /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:?\d\d)$/;
+/** Matches a fraction of a second that a `Date` cannot hold. */
+const BELOW_MILLISECONDS = /\.\d{3}0*[1-9]/;
 const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
 
 /** Each tag's `read` returns null for content that is not what the tag `needs`. */
@@ -160,11 +161,9 @@ function readBytes(content: unknown): Uint8Array | null {
 
 function readDate(content: unknown): Date | null {
   if (content === null) return new Date(Number.NaN);
-  const [text = '', date, day] = (typeof content === 'string' && ISO_TIME.exec(content)) || [];
-  const time = Date.parse(text.replace(' ', 'T'));
-  // JavaScript reads 30 February as a day in March.
-  const isValid = new Date(`${date}T00:00Z`).getUTCDate() === Number(day) && !Number.isNaN(time);
-  return isValid ? new Date(time) : null;
+  const time =
+    typeof content === 'string' && !BELOW_MILLISECONDS.test(content) ? parseIsoTime(content) : null;
+  return time === null ? null : new Date(time);
 }
 
 function showPath(path: readonly string[]): string {

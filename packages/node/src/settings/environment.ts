@@ -1,3 +1,4 @@
+import { editDistance } from '@smalti/core-internal';
 import { SETTING_ROWS, SETTINGS, variableOf } from './schema.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -49,9 +50,7 @@ export function checkEnvironment(environment: Environment, hasPassword: boolean)
 function intendedVariable(name: string): string | undefined {
   if (!mayHavePrefix(name) || PLATFORM_NAME_PATTERN.test(name)) return undefined;
   // A short name is close to many others: SMALTI_CI is not a misspelling of SMALTI_ID.
-  const near = VARIABLES.find((known) =>
-    isWithinEditDistance(name, known, known.length > 13 ? MAX_TYPOS : 1),
-  );
+  const near = VARIABLES.find((known) => editDistance(name, known) <= (known.length > 13 ? MAX_TYPOS : 1));
   if (near !== undefined) return near;
   if (PASSWORD_NAME_PATTERN.test(name)) return PASSWORD_VARIABLES[name.endsWith('FILE') ? 1 : 0];
   return name === 'SMALTI_ADMIN_TOKEN'
@@ -120,16 +119,4 @@ function splitWords(name: string): string[] {
 function mayHavePrefix(name: string): boolean {
   const start = name.slice(0, PREFIX.length + MAX_TYPOS);
   return [...PREFIX].filter((letter) => !start.includes(letter)).length <= MAX_TYPOS;
-}
-
-/** Returns true if at most `typos` insertions, deletions, replacements or swaps turn `a` into `b`. */
-function isWithinEditDistance(a: string, b: string, typos: number): boolean {
-  if (a === b) return true;
-  if (typos === 0) return false;
-  let at = 0;
-  while (a[at] === b[at]) at++;
-  const skips = [[1, 0], [0, 1], [1, 1], ...(a[at] === b[at + 1] && a[at + 1] === b[at] ? [[2, 2]] : [])];
-  return skips.some(([inA = 0, inB = 0]) =>
-    isWithinEditDistance(a.slice(at + inA), b.slice(at + inB), typos - 1),
-  );
 }

@@ -4,6 +4,7 @@
  * is below the memory limit, and the *rest* of the process takes at least half of that limit and more than
  * three times as much as the state.
  */
+import { formatBytes } from '@smalti/core-internal';
 import type { MemoryUse } from '../api/memory.ts';
 
 /** The rest of a crowded member's process takes more than this multiple of the state. */
@@ -12,7 +13,6 @@ const REST_TO_STATE_RATIO = 3;
 const MIN_REST_SHARE = 1 / 2;
 /** Deleting data is not advised if the state takes less than this share of the limit. */
 const MIN_DELETABLE_SHARE = 1 / 64;
-const MIB = 1024 * 1024;
 
 /**
  * Returns true if a member's memory is taken by its application rather than by the state.
@@ -46,15 +46,11 @@ export function memoryShortageAdvice(use: MemoryUse | undefined, deleteAdvice: s
     ...(rest >= limit * MIN_REST_SHARE ? ["look for a leak in the node's application"] : []),
     ...(rest < limit && state >= limit * MIN_DELETABLE_SHARE ? [deleteAdvice] : []),
   ];
-  const sizes = `the data takes ${inMiB(state)} and the rest of the process ${inMiB(rest)}, of a limit of ${inMiB(limit)}`;
+  const sizes = `the data takes ${formatBytes(state)} and the rest of the process ${formatBytes(rest)}, of a limit of ${formatBytes(limit)}`;
   return `${sizes}; ${remedies.join(', ') || 'write less at once'}, ${addMemory}`;
 }
 
 /** The state can exceed `used`, because a part of it may lie outside the heap that `used` measures. */
 function restBytes({ used, state = 0 }: MemoryUse): number {
   return Math.max(0, used - state);
-}
-
-function inMiB(bytes: number): string {
-  return `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 1 : 0)} MiB`;
 }

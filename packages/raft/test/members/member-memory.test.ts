@@ -381,14 +381,14 @@ it.each([
   ],
   [
     use(50, 130),
-    "50 MiB and the rest of the process 130 MiB, of a limit of 120 MiB; look for a leak in the node's application",
+    "50.0 MiB and the rest of the process 130 MiB, of a limit of 120 MiB; look for a leak in the node's application",
   ],
   [
     use(50, 70),
-    "50 MiB and the rest of the process 70 MiB, of a limit of 120 MiB; look for a leak in the node's application, delete",
+    "50.0 MiB and the rest of the process 70.0 MiB, of a limit of 120 MiB; look for a leak in the node's application, delete",
   ],
-  [use(100, 20), '100 MiB and the rest of the process 20 MiB, of a limit of 120 MiB; delete'],
-  [use(0, 20), '0.0 MiB and the rest of the process 20 MiB, of a limit of 120 MiB; write less at once'],
+  [use(100, 20), '100 MiB and the rest of the process 20.0 MiB, of a limit of 120 MiB; delete'],
+  [use(0, 20), '0 B and the rest of the process 20.0 MiB, of a limit of 120 MiB; write less at once'],
 ])('advises deleting only if that can help: %o', (report, text) => {
   expect(memoryShortageAdvice(report, 'delete')).toBe(`the data takes ${text}, or give the node more memory`);
 });

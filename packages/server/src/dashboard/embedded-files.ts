@@ -20,4 +20,6 @@ function compile([name, text]: [string, string]): [string, string] {
 export const FILES: ReadonlyMap<string, string> = new Map([
   ...readFiles('browser/static', /\.(html|css|svg)$/),
   ...readFiles('browser', /\.ts$/).map(compile),
+  // This module replaces the browser folder's re-export of the same name.
+  ...readFiles('../../../core-internal/src/text', /^format-bytes\.ts$/).map(compile),
 ]);

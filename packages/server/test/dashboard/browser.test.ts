@@ -10,7 +10,7 @@ import {
   toEditableText,
   toLatin1,
 } from '../../src/dashboard/browser/bytes.ts';
-import { bytes, duration, formatSyncAmount, milliseconds } from '../../src/dashboard/browser/format.ts';
+import { duration, formatSyncAmount, milliseconds } from '../../src/dashboard/browser/format.ts';
 import { logEndOf, summarizeHealth } from '../../src/dashboard/browser/health.ts';
 import { describeLatency, LagWatch, mergeEvents, WriteRates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
@@ -268,7 +268,6 @@ describe('keys and values', () => {
 });
 
 it('formats numbers for humans', () => {
-  expect([0, 999, 1_500, 25_000_000].map(bytes)).toEqual(['0 bytes', '999 bytes', '1.5 KiB', '23.8 MiB']);
   expect([400, 59_000, 61_000, 7_200_000, 90_000_000, 900_000_000].map(duration)).toEqual([
     '0.4 s',
     '59 s',

@@ -1,8 +1,7 @@
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { declareBorrower, type Hasher } from '@smalti/core';
+import { crc32, declareBorrower, type Hasher } from '@smalti/core';
 
-const CRC_TABLE = createCrcTable();
 /** Up to this length, computing a CRC in JavaScript is faster than a native call. */
 const MAX_JS_CRC_BYTES = 48;
 
@@ -27,9 +26,7 @@ const nativeCrc32 = host?.getBuiltinModule?.('zlib')?.crc32;
 export const simHasher: Hasher = Object.freeze({
   crc32: declareBorrower((bytes: Uint8Array, seed = 0): number => {
     if (nativeCrc32 && bytes.length > MAX_JS_CRC_BYTES) return nativeCrc32(bytes, seed >>> 0);
-    let crc = ~seed;
-    for (const byte of bytes) crc = (CRC_TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);
-    return ~crc >>> 0;
+    return crc32(bytes, seed);
   }),
 
   sha256: declareBorrower((...parts: readonly Uint8Array[]): Uint8Array => {
@@ -52,13 +49,3 @@ export const simHasher: Hasher = Object.freeze({
     return differs === 0;
   },
 });
-
-function createCrcTable(): Int32Array {
-  const table = new Int32Array(256);
-  for (let i = 0; i < 256; i++) {
-    let crc = i;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
-    table[i] = crc;
-  }
-  return table;
-}

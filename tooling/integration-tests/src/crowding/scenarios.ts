@@ -215,7 +215,10 @@ export const SCENARIOS = {
     await cluster.sleep(5_000);
     const error = await cluster.write(cluster.first);
     assert.ok(isOutOfMemory(error), 'a write needs a full voter');
-    assert.match(error.message, /the data takes 0.0 MiB and the rest of the process 30 MiB.*look for a leak/);
+    assert.match(
+      error.message,
+      /the data takes [\d.]+ (B|KiB) and the rest of the process (29|30)\.\d MiB.*look for a leak/,
+    );
     assert.doesNotMatch(error.message, /delete/i);
   }),
 

@@ -1,4 +1,4 @@
-import { crc32 } from '../crc32.ts';
+import { crc32OfLatin1 } from '@smalti/core/internal';
 
 /** The examined keys, and the hash at which to continue; `next` is null if there are no more keys. */
 export interface ScanPage {
@@ -144,5 +144,5 @@ export function scanPage(
  * This function must never change, because clients pass cursors between nodes that run different releases.
  */
 function hashOf(key: string): number {
-  return crc32(key);
+  return crc32OfLatin1(key);
 }

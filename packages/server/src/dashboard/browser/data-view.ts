@@ -13,7 +13,8 @@ import {
 } from './bytes.ts';
 import { button, byId, make, setText } from './dom.ts';
 import { FilterForm } from './filter-form.ts';
-import { bytes, count, duration } from './format.ts';
+import { count, duration } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 import { type Page, reload, showNotices } from './page-loader.ts';
 import { fetchJson, RequestError, sendChange } from './requests.ts';
 
@@ -136,7 +137,7 @@ async function loadEntries(path: string, from: string | null, signal: AbortSigna
 function renderValue(value: string, size: number): HTMLElement {
   const text = decodeText(value);
   const json = text === null || value.length < size ? null : formatJson(text);
-  const rest = size > value.length ? `\n… and ${bytes(size - value.length)} more` : '';
+  const rest = size > value.length ? `\n… and ${formatBytes(size - value.length)} more` : '';
   const forms = new Map([
     ...(json === null ? [] : [['JSON', json] as const]),
     ...(text === null ? [] : [['Text', text + rest] as const]),
@@ -174,7 +175,7 @@ function renderTable({ type, entries }: KeyContent): HTMLElement {
 }
 
 function renderRow({ name, value, bytes: size, score }: EntryView, type: string): HTMLElement {
-  const rest = value !== null && size > value.length ? ` … ${bytes(size - value.length)} more` : '';
+  const rest = value !== null && size > value.length ? ` … ${formatBytes(size - value.length)} more` : '';
   const texts =
     type === 'zset'
       ? [score ?? '', formatName(name)]
@@ -240,6 +241,6 @@ function typeLabel(type: string): string {
 }
 
 function formatSize({ type, size }: KeySummary): string {
-  if (type === 'string') return bytes(size);
+  if (type === 'string') return formatBytes(size);
   return `${count(size)} ${size === 1 ? 'entry' : 'entries'}`;
 }

@@ -1,19 +1,7 @@
 /** Formats numbers for display. */
 
-const UNITS = ['KiB', 'MiB', 'GiB', 'TiB'];
-
 export function count(number: number): string {
   return Math.round(number).toLocaleString('en');
-}
-
-/** Formats a size with the units and the digits that `smalti status` prints. */
-export function bytes(number: number): string {
-  let [amount, unit] = [number, 'bytes'];
-  for (const larger of UNITS) {
-    if (amount < 1_000) break;
-    [amount, unit] = [amount / 1_024, larger];
-  }
-  return `${amount.toFixed(unit === 'bytes' || amount >= 100 ? 0 : 1)} ${unit}`;
 }
 
 /** Formats a duration in a suitable unit. */

@@ -2,7 +2,8 @@ import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
 import { type Action, showActions } from './action-bar.ts';
 import { formatJson, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { bytes, dateTime, pluralize, relativeTime } from './format.ts';
+import { dateTime, pluralize, relativeTime } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 
 /** One job in a list: a summary line that expands to show the job's data, its error and its actions. */
 export class JobItem {
@@ -72,7 +73,12 @@ export function excerptBlock(title: string, excerpt: Excerpt | null, link: strin
   const more = link === null ? '' : make('a', { href: link }, 'Show more');
   return [
     ...titledBlock(heading, `${text}…`),
-    make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
+    make(
+      'p',
+      { class: 'quiet' },
+      `Only the beginning is shown; the full size is ${formatBytes(size)}. `,
+      more,
+    ),
   ];
 }
 

@@ -12,7 +12,8 @@ import type {
 } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
-import { bytes, count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';
+import { count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 import { currentRate, sampleThroughput } from './history.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import type { Page } from './page-loader.ts';
@@ -79,7 +80,7 @@ const queueTable = new LiveTable<QueueSummary>(byId('queues-view'), [
   { title: 'Longest wait', isNumeric: true, cell: ({ oldestWaitingAt }) => waitTimeCell(oldestWaitingAt) },
   throughputColumn('Completed/s', 'completed'),
   throughputColumn('Failed/s', 'failed'),
-  { title: 'Memory', isNumeric: true, cell: (queue) => ({ text: bytes(queue.bytes) }) },
+  { title: 'Memory', isNumeric: true, cell: (queue) => ({ text: formatBytes(queue.bytes) }) },
 ]);
 
 const attentionTable = new LiveTable<QueueSummary>(byId('attention'), [
@@ -108,7 +109,7 @@ const batchTable = new LiveTable<BatchSummary>(byId('batches-view'), [
   batchCountColumn('Unfinished', 'unfinished'),
   batchCountColumn('Failed', 'failed', 'bad'),
   batchCountColumn('Held jobs', 'held'),
-  { title: 'Memory', isNumeric: true, cell: (batch) => ({ text: bytes(batch.bytes) }) },
+  { title: 'Memory', isNumeric: true, cell: (batch) => ({ text: formatBytes(batch.bytes) }) },
 ]);
 
 function batchCountColumn(

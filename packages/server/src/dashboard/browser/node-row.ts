@@ -2,7 +2,8 @@ import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
 import { showActions } from './action-bar.ts';
 import { nodeActions } from './actions.ts';
 import { make, setText } from './dom.ts';
-import { bytes, count, duration, formatSyncAmount, list, milliseconds, pluralize } from './format.ts';
+import { count, duration, formatSyncAmount, list, milliseconds, pluralize } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 import { conditionOf, logEndOf, type NodeCondition } from './health.ts';
 
 /** A gauge turns red when its usage reaches this fraction. */
@@ -94,15 +95,16 @@ export class NodeRow {
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} ${lacks === 1 ? 'entry' : 'entries'} behind`];
     const last = condition === 'killed' ? undefined : report?.lastCatchUp;
-    const caughtUp = last === undefined ? [] : [`last catch-up: ${last.strategy}, ${bytes(last.bytes)}`];
+    const caughtUp =
+      last === undefined ? [] : [`last catch-up: ${last.strategy}, ${formatBytes(last.bytes)}`];
     setText(this.#factsLine, [...behind, ...describeNode(view, member, condition), ...caughtUp].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     const { memory, disk } = report ?? {};
     this.#memoryGauge.show(
-      memory && [memory.used / memory.limit, `${bytes(memory.used)} of ${bytes(memory.limit)}`],
+      memory && [memory.used / memory.limit, `${formatBytes(memory.used)} of ${formatBytes(memory.limit)}`],
     );
     this.#diskGauge.show(
-      disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`],
+      disk && [1 - disk.free / disk.total, `${formatBytes(disk.used)}, ${formatBytes(disk.free)} free`],
     );
     this.#troubleLine.hidden = report?.trouble == null;
     setText(this.#troubleLine, report?.trouble ?? '');
@@ -165,9 +167,9 @@ function formatProgress(session: CatchUpReport): string {
   const had = from.length === 0 ? '' : `: ${list(from)}`;
   if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;
   if (outcome !== null) return `${outcome} after ${duration(tookMs)}${had}`;
-  const of = bytesTotal === null ? '' : ` of ${bytes(bytesTotal)}`;
+  const of = bytesTotal === null ? '' : ` of ${formatBytes(bytesTotal)}`;
   const parts = [
-    `${strategy}: ${phase}, ${bytes(bytesDone)}${of}`,
+    `${strategy}: ${phase}, ${formatBytes(bytesDone)}${of}`,
     ...(peers.length === 0 ? [] : [`fetching from ${list(peers)}`]),
     ...(from.length === 0 ? [] : [list(from)]),
     ...(partsReused === 0 ? [] : [`${count(partsReused)} chunks reused`]),

@@ -1,6 +1,7 @@
 import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
 import { byId, make, setChildren, setText } from './dom.ts';
-import { bytes, count, duration, milliseconds } from './format.ts';
+import { count, duration, milliseconds } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 import { describeLatency, mergeEvents, WriteRates } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */
@@ -65,11 +66,11 @@ export function showCheckpoints({ members, by }: ClusterView): void {
 }
 
 function describeCheckpoints({ newest, kept, cutting }: CheckpointReport): string {
-  const now = cutting === null ? '' : ` One is being written, ${bytes(cutting)} so far.`;
+  const now = cutting === null ? '' : ` One is being written, ${formatBytes(cutting)} so far.`;
   const last =
     newest === null
       ? 'None yet: the whole log is kept.'
-      : `The newest is at entry ${count(newest.marker)} and has ${bytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
+      : `The newest is at entry ${count(newest.marker)} and has ${formatBytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
   return last + now;
 }
 

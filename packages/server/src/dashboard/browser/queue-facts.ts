@@ -1,6 +1,7 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
 import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
-import { bytes, count, dateTime, duration, exactDuration, pluralize, relativeTime } from './format.ts';
+import { count, dateTime, duration, exactDuration, pluralize, relativeTime } from './format.ts';
+import { formatBytes } from './format-bytes.ts';
 
 /**
  * Returns the address of a queue's page.
@@ -49,7 +50,7 @@ export function describeQueue(queue: QueueSummary, now: number): string[] {
       : `The oldest job has waited ${duration(Math.max(0, now - oldestWaitingAt))}`,
     pausedUntil && `paused until ${dateTime(pausedUntil)}`,
     `workers: ${formatWorkers(queue)}`,
-    `${bytes(queue.bytes)} of memory`,
+    `${formatBytes(queue.bytes)} of memory`,
     ...Object.values(limitFacts(queue)).flat(),
   ].filter((fact) => typeof fact === 'string');
 }
