@@ -20,9 +20,3 @@ export {
   listClusters,
   type RestoreTarget,
 } from './layouts/archived-history.ts';
-export { ArchiveUploader } from './legacy/archive-uploader.ts';
-export { LogUploader } from './legacy/log-uploader.ts';
-export type { Upload, UploaderOptions } from './upload/checkpoint-uploader.ts';
-export type { HistoryEvidence } from './upload/history-keeper.ts';
-export { DEFAULT_RETENTION, type Retention } from './upload/retention.ts';
-export type { LogSource } from './upload/segment-upload.ts';

@@ -1,12 +1,18 @@
 /**
- * What the node and the command line need beyond the public API. These names are not promised to other
- * programs.
+ * The node, the command line and the simulator need these names beyond the public API. They are not promised
+ * to other programs.
  */
 export { chunksOfDownload } from './download/checkpoint-download.ts';
 export { isBackup } from './file/backup-reader.ts';
 export { openBackup } from './file/verify-backup.ts';
 export { newerStatesOf } from './layouts/archived-history.ts';
 export { type ForgetPlan, planForget } from './layouts/forget.ts';
+export { inspectLocation, type LayoutRequest } from './layouts/location.ts';
 export type { NewerState } from './layouts/newer-states.ts';
 export { ArchiveWriter, type ArchiveWriterOptions } from './layouts/writer.ts';
+export { listCluster } from './legacy/claims.ts';
+export { LogUploader } from './legacy/log-uploader.ts';
+export { CheckpointUploader, type Upload } from './upload/checkpoint-uploader.ts';
 export type { ExpiryMemory, PendingExpiry } from './upload/deferred-expiry.ts';
+export { DEFAULT_RETENTION } from './upload/retention.ts';
+export type { LogSource } from './upload/segment-upload.ts';

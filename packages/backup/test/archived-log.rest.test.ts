@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { oneIn } from '@smalti/config/thorough';
-import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError, toIndex } from '@smalti/core';
+import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import {
@@ -11,7 +11,7 @@ import {
   type RestoreTarget,
 } from '../src/index.ts';
 import { CLUSTER, Replica, START_TIME, signal } from './replica.ts';
-import { type Checkpoint, moveToColdStorage, toChunkSource } from './support.ts';
+import { type Checkpoint, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -142,8 +142,7 @@ describe('the archived log', () => {
     };
     await goOn();
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
-    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    const upload = { manifest, parts: toChunkSource(chunks), signal, evidence };
+    const upload = { manifest, parts: toChunkSource(chunks), signal };
     const crash = () => Promise.reject(new Error('crashed'));
     await expect(copy.uploader.upload({ ...upload, pace: crash })).rejects.toThrow('crashed');
     await goOn();
@@ -173,19 +172,6 @@ describe('the archived log', () => {
     expect([next.logUploader.uploadedSegments, next.logUploader.restorableIndex]).toEqual([0, 14]);
   });
 
-  it('is continued if it ends exactly where the log begins, at a checkpoint that is not archived', async () => {
-    const replica = await replicaWithBackup();
-    replica.checkpoint();
-    const outcome = replica.entries.splice(-1);
-    await replica.uploadLog();
-    replica.entries.push(...outcome);
-    replica.compact();
-    replica.logUploader.refresh();
-    await replica.uploadLog();
-    expect([replica.logUploader.restorableIndex, replica.warnings]).toEqual([14, []]);
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(14);
-  });
-
   it('has a reported gap if entries were compacted before their upload', async () => {
     const replica = await replicaWithBackup();
     replica.write(5);
@@ -212,37 +198,6 @@ describe('the archived log', () => {
     expect(damaged.hasLostSegmentAfter(2)).toBe(true);
     await replica.copy().uploadLog();
     expect(await expectRestore(replica, await historyOf(replica), null)).toBe(12);
-  });
-
-  it('is repaired with a warning if the archive was put back to an older copy', async () => {
-    const archive = new MemoryArchive();
-    const replica = await replicaWithBackup(archive);
-    archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
-    replica.write(3);
-    await replica.uploadLog();
-    replica.logUploader.refresh();
-    await replica.uploadLog();
-    expect(replica.warnings).toEqual([expect.stringContaining('has lost log entries after 7')]);
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(15);
-  });
-
-  it('is checked again after a refresh that comes during any listing', async () => {
-    for (let target = 1; ; target++) {
-      const archive = new MemoryArchive();
-      const replica = (await replicaWithBackup(archive)).copy();
-      const list = archive.list.bind(archive);
-      let listings = 0;
-      archive.list = async function* (...args) {
-        yield* list(...args);
-        if (++listings !== target) return;
-        archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
-        replica.logUploader.refresh();
-      };
-      await replica.uploadLog();
-      if (listings < target) return expect(listings).toBeGreaterThan(0);
-      await replica.uploadLog();
-      expect(await expectRestore(replica, await historyOf(replica), null), `listing ${target}`).toBe(12);
-    }
   });
 
   it('dates a cluster by its last entry', async () => {
@@ -614,8 +569,7 @@ describe('a copy that has uploaded only its log', () => {
     copy.write(2);
     // A new leader uploads its last checkpoint again, and with it a record.
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
-    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal });
     await copy.uploadLog();
     const expected = async () => {
       const [ofOriginal, ofCopy] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
@@ -635,8 +589,7 @@ describe('a copy that has uploaded only its log', () => {
     copy.restart();
     copy.write(2);
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
-    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal });
     await copy.uploadLog();
     original.write(9);
     original.checkpoint();
@@ -645,91 +598,6 @@ describe('a copy that has uploaded only its log', () => {
     const [ofOriginal, ofCopy] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
     expect(await expectRestore(original, ofOriginal, { index: 17 })).toBeNull();
     expect(await expectRestore(copy, ofCopy, null)).toBe(17);
-  });
-
-  it('is noticed by an idle leader, unlike the late segment of its predecessor', async () => {
-    const predecessor = await replicaWithBackup();
-    const leader = predecessor.copy();
-    await leader.backUp();
-    const late = leader.copy();
-    await late.uploadLog();
-    const look = async () => await leader.uploader.hasChanged(signal, await leader.logUploader.check(signal));
-    for (const each of [late, leader]) each.write(2);
-    leader.write(2);
-    for (const each of [leader, late]) await each.uploadLog();
-    expect(await look()).toBe(true);
-    await leader.backUp();
-    expect([await look(), leader.warnings]).toEqual([false, []]);
-
-    const copy = leader.copy();
-    copy.write(9);
-    await copy.uploadLog();
-    expect(await look()).toBe(true);
-    await leader.backUp();
-    expect(leader.warnings).toEqual([expect.stringContaining('a second history')]);
-  });
-});
-
-describe('the check of a leader', () => {
-  it('lists only the end of the log, and uploads a lost segment again', async () => {
-    const archive = new MemoryArchive();
-    const replica = await replicaWithBackup(archive);
-    replica.write(100);
-    await replica.backUp();
-    replica.write(3);
-    await replica.uploadLog();
-    const list = vi.spyOn(archive, 'list');
-    expect(await replica.logUploader.check(signal)).toEqual([]);
-    expect(list.mock.calls.map(([prefix]) => prefix)).toEqual([`log/${CLUSTER}/segments-1/000000000000011`]);
-    archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
-    await replica.logUploader.check(signal);
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(replica.commit);
-  });
-
-  it('notices that the checkpoints are gone', async () => {
-    const archive = new MemoryArchive();
-    const { logUploader } = await replicaWithBackup(archive);
-    for (const key of archive.objects.keys()) if (key.startsWith('v1/')) archive.objects.delete(key);
-    await logUploader.check(signal);
-    expect(logUploader.restorableIndex).toBeNull();
-  });
-});
-
-describe('the log before a checkpoint that the archive has skipped', () => {
-  /**
-   * Returns a replica that keeps only the skipped checkpoint at index 13, and the key of the segment with the
-   * entries 3 to 7.
-   */
-  async function afterSkip(archive: MemoryArchive) {
-    const replica = await replicaWithBackup(archive);
-    replica.checkpoint();
-    replica.write(2);
-    await replica.uploadLog();
-    replica.compact();
-    return { replica, key: segmentKeys(archive)[1] as string };
-  }
-
-  it('is uploaded again after a loss, if the node still has it', async () => {
-    const archive = new MemoryArchive();
-    const { replica, key } = await afterSkip(archive);
-    replica.base = toIndex(1);
-    archive.objects.delete(key);
-    await replica.logUploader.check(signal);
-    expect(replica.logUploader).toMatchObject({ restorableIndex: 16, gap: null });
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(16);
-  });
-
-  it.each(['lost', 'cold'])('reports a gap if a compacted segment is %s', async (fault) => {
-    const archive = new MemoryArchive();
-    const { replica, key } = await afterSkip(archive);
-    if (fault === 'lost') archive.objects.delete(key);
-    else moveToColdStorage(archive, key);
-    await replica.logUploader.check(signal);
-    expect(replica.logUploader.restorableIndex).toBeNull();
-    expect(replica.warnings).toEqual([expect.stringContaining('the entries 3 to 7 are lost or in cold')]);
-    await replica.upload();
-    expect(replica.logUploader).toMatchObject({ restorableIndex: 16, gap: null });
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(16);
   });
 });
 
@@ -790,15 +658,6 @@ describe('a store that only seems to work', () => {
     for (const key of archive.objects.keys()) if (key.includes('/packs/')) archive.objects.delete(key);
     await expect(next.backUp()).rejects.toThrow('access denied');
     expect(next.uploader.listed?.newest).toBe(null);
-  });
-
-  it('gets a warning if it refuses deletions, and still takes backups', async () => {
-    const archive = new MemoryArchive();
-    archive.delete = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
-    const replica = await replicaWithBackup(archive);
-    await replica.backUp();
-    expect(replica.uploader.warnings).toEqual([expect.stringMatching(/the archive grows: .*access denied/)]);
-    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(14);
   });
 });
 
@@ -876,8 +735,7 @@ describe('a backup that fails at any request', () => {
     before.write(2, HOUR_MS);
     before.checkpoint();
     const { manifest, chunks } = before.checkpoints.at(-1) as Checkpoint;
-    const evidence = { log: before, remembered: [], readBarrier: async () => {} };
-    await before.uploader.upload({ manifest, parts: toChunkSource(chunks), signal: stop.signal, evidence });
+    await before.uploader.upload({ manifest, parts: toChunkSource(chunks), signal: stop.signal });
     expect([stop.signal.aborted, before.warnings]).toEqual([true, []]);
   });
 });
@@ -1197,7 +1055,7 @@ describe('retention', () => {
     copy.now += 1;
     await run(copy, 20);
     expect([...archive.objects.keys()]).toEqual(expect.arrayContaining(keys));
-    expect(copy.warnings).toEqual([expect.stringContaining('a second history')]);
+    expect(copy.uploader.warnings).toEqual([expect.stringContaining('a second history')]);
     const [ofCopy, ofOriginal] = (await listHistories(copy)) as [ArchivedHistory, ArchivedHistory];
     expect(await expectRestore(copy, ofCopy, null)).toBe(copy.commit);
     expect(await expectRestore(original, ofOriginal, null)).toBe(original.commit);
@@ -1248,7 +1106,7 @@ describe('retention', () => {
       const expired = await backUpAfterGap(original, [3, copy.commit - 1]);
       const successor = await runSuccessor(original, 20);
       expect(await archivedIndexes(successor)).not.toContain(expired);
-      expect(successor.warnings).toEqual([expect.stringContaining('a second history')]);
+      expect(successor.uploader.warnings).toEqual([expect.stringContaining('a second history')]);
       const [own, ofCopy] = (await listHistories(successor)) as [ArchivedHistory, ArchivedHistory];
       expect(await own.find({ index: copy.commit }, signal)).toBeNull();
       for (let index = 1; index <= copy.commit; index++)

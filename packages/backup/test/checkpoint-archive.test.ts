@@ -8,15 +8,15 @@ import {
   ArchiveClient,
   type ArchivedCheckpoint,
   ArchivedHistory,
-  ArchiveUploader,
   CheckpointDownload,
   chunkArchive,
   listCheckpoints,
-  type UploaderOptions,
 } from '../src/index.ts';
+import type { CheckpointUploader, UploaderOptions } from '../src/upload/checkpoint-uploader.ts';
 import {
   buildCheckpoint,
   type Checkpoint,
+  createUploader,
   hasher,
   header,
   items,
@@ -37,10 +37,10 @@ class Harness {
   readonly archive = new MemoryArchive();
   readonly warnings: string[] = [];
   readonly client = this.createClient({});
-  readonly uploader: ArchiveUploader;
+  readonly uploader: CheckpointUploader;
 
   constructor(options: UploaderOptions = {}) {
-    this.uploader = new ArchiveUploader(this.client, {
+    this.uploader = createUploader(this.client, {
       ...options,
       warn: (text) => this.warnings.push(text),
     });
@@ -80,7 +80,7 @@ describe('an upload', () => {
   it('sends only the chunks that another leader has not sent', async () => {
     const harness = new Harness();
     await harness.upload(checkpointAt(1));
-    const successor = new ArchiveUploader(harness.client);
+    const successor = createUploader(harness.client);
     const next = checkpointAt(2);
     await harness.upload(next, successor);
     expect(successor.uploadedBytes).toBe(next.chunks.get(next.manifest.root)?.length);
@@ -119,22 +119,11 @@ describe('an upload', () => {
     const harness = new Harness();
     const put: CheckpointArchive['put'] = (key, bytes) =>
       harness.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
-    const uploader = new ArchiveUploader(harness.createClient({ put }));
+    const uploader = createUploader(harness.createClient({ put }));
     for (let attempt = 0; attempt < 3; attempt++)
       await expect(harness.upload(checkpointAt(1), uploader)).rejects.toThrow(/damaged backup twice/);
-    const keys = [...harness.archive.objects.keys()].filter((key) => key.startsWith('v1/'));
-    expect(keys.map((key) => key.split('/')[3]).sort()).toEqual(['indexes', 'indexes', 'packs', 'packs']);
-  });
-
-  it('warns if the cluster was rolled back', async () => {
-    const harness = new Harness();
-    await harness.upload(checkpointAt(9, 100));
-    await harness.upload(checkpointAt(4, 50));
-    expect(harness.warnings).toEqual([]);
-    await harness.upload(checkpointAt(5, 200));
-    expect(harness.warnings).toEqual([
-      expect.stringMatching(/up to index 9 .*: data directories were copied or rolled back/),
-    ]);
+    const keys = [...harness.archive.objects.keys()].filter((key) => !key.includes('/epochs/'));
+    expect(keys.map((key) => key.split('/').at(-2)).sort()).toEqual(['indexes', 'indexes', 'packs', 'packs']);
   });
 });
 
@@ -167,7 +156,7 @@ describe('an upload after a finished one', () => {
 
   it('is complete if the state returns to an earlier one, with two uploaders and both formats', async () => {
     const harness = new Harness({ packBytes: 2_048 });
-    const other = new ArchiveUploader(harness.client, { packBytes: 2_048 });
+    const other = createUploader(harness.client, { packBytes: 2_048 });
     for (const [i, seed] of [...'xyxzyzxy'].entries())
       await harness.upload(
         edited(i + 1, { seed, version: i < 6 ? 1 : 2 }),
@@ -229,7 +218,7 @@ describe('an upload after a finished one', () => {
 
   it('gets no second manifest from the next leader', async () => {
     const { harness, third } = await withObsoletePack();
-    expect(await harness.upload(edited(3), new ArchiveUploader(harness.client))).toEqual(third);
+    expect(await harness.upload(edited(3), createUploader(harness.client))).toEqual(third);
   });
 
   it('drops obsolete packs from its manifest once a quarter of the state is written or deleted', async () => {
@@ -273,7 +262,7 @@ describe('retention', () => {
    */
   async function keptOf(generations: number, days: number): Promise<number[]> {
     const harness = new Harness({ packBytes: 1, retention: { generations, days } });
-    harness.archive.objects.set('v1/notes', Uint8Array.of(1));
+    harness.archive.objects.set('v2/notes', Uint8Array.of(1));
     for (let index = 1; index <= 7; index++) {
       const checkpoint = buildCheckpoint(
         { machine: items(3) },
@@ -281,7 +270,7 @@ describe('retention', () => {
       );
       await harness.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
     }
-    expect(harness.archive.objects.has('v1/notes')).toBe(true);
+    expect(harness.archive.objects.has('v2/notes')).toBe(true);
     return await harness.indices();
   }
 
@@ -296,6 +285,17 @@ describe('retention', () => {
     await upload(2);
     expect(await harness.indices()).toEqual([2]);
     expect(harness.uploader.listedCheckpoints).toBeNull();
+  });
+
+  it('warns if the store refuses deletions, and still takes backups', async () => {
+    const harness = new Harness({ packBytes: 1, retention: { generations: 1, days: 0 } });
+    harness.archive.delete = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
+    for (const index of [1, 2]) {
+      const checkpoint = buildCheckpoint({ machine: items(3) }, header(index));
+      await harness.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+    }
+    expect(harness.uploader.warnings).toEqual([expect.stringMatching(/the archive grows: .*access denied/)]);
+    expect(await harness.indices()).toEqual([1, 2]);
   });
 
   it("keeps a day's last checkpoint, although a deposed leader uploads an earlier one after it", async () => {

@@ -2,6 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import { type ArchivedHistory, chunkArchive } from '../src/index.ts';
+import { inspectLocation } from '../src/internal.ts';
 import { DAY, HOUR, KEEP_LITTLE, Leader } from './leader.ts';
 import { CLUSTER, START_TIME, signal } from './replica.ts';
 import type { Checkpoint } from './support.ts';
@@ -23,11 +24,6 @@ async function upgrade(archive = new MemoryArchive(), options = {}): Promise<Lea
   return released.elect();
 }
 
-async function layoutOf({ writer }: Leader, mayWait = true): Promise<number | null> {
-  await writer.prepare(signal, mayWait);
-  return writer.status.layout;
-}
-
 /**
  * Lets the store refuse these requests for the matching keys or prefixes, until the returned function is
  * called.
@@ -45,125 +41,131 @@ function deny({ archive }: Leader, pattern: RegExp, ...methods: ('list' | 'get' 
   };
 }
 
-describe('the choice of the layout', () => {
-  it('does not return to 1 while a restarted leader has not applied the switch', async () => {
+/** Returns `ready` or `waits` after a leader's preparation, or the message of its failure. */
+function prepare({ writer }: Leader): Promise<string> {
+  return writer.prepare(signal).then(
+    () => (writer.isReady ? 'ready' : 'waits'),
+    ({ message }) => message,
+  );
+}
+
+describe('the preparation of a leader', () => {
+  const REFUSAL = expect.stringMatching(/layout 1.*a new archive location.*--archive-layout 2/);
+  const OUTSIDE_OWN_FOLDERS = new RegExp(`^(?!\\w+/${CLUSTER}/)`);
+
+  it('switches on request, and accepts only later checkpoints', async () => {
+    const leader = await upgrade();
+    expect([leader.writer.minCheckpointIndex, await prepare(leader)]).toEqual([Infinity, 'ready']);
+    expect([leader.epochs.length, leader.writer.minCheckpointIndex]).toEqual([1, leader.commit]);
+  });
+
+  it('waits while a restarted leader has not applied the switch', async () => {
     const first = await upgrade();
     await first.save();
     const next = first.elect();
     next.stoppedAt = 5;
-    expect(await layoutOf(next, false)).toBeNull();
+    expect([await prepare(next), next.epochs.length]).toEqual(['waits', 2]);
   });
 
   it.each([
-    [[], 2],
-    [['v1/notes', 'log/access'], 2],
-    [[`v1/${NEIGHBOUR}/a`], 1],
-    [[`log/${NEIGHBOUR}/a`], 1],
-    [[`v1/${CLUSTER}/a`], 1],
-    [[`v1/${NEIGHBOUR}/a`, `v2/${NEIGHBOUR}/a`], 2],
-    [[`v1/${NEIGHBOUR}/a`, `v2/access-check-${NEIGHBOUR}`, `v2/awaiting-${NEIGHBOUR}-9`], 1],
-  ])('beside the keys %j is %i, also for a group that has switched elsewhere', async (keys, layout) => {
+    [[], 'ready'],
+    [['v1/notes', 'log/access'], 'ready'],
+    [[`v2/awaiting-${CLUSTER}-9`], 'ready'],
+    [[`v1/${NEIGHBOUR}/a`], REFUSAL],
+    [[`log/${NEIGHBOUR}/a`], REFUSAL],
+    [[`v1/${CLUSTER}/a`], REFUSAL],
+    [[`v1/${CLUSTER}/a`, `v2/awaiting-${CLUSTER}-9`], REFUSAL],
+    [[`v1/${NEIGHBOUR}/a`, `v2/${NEIGHBOUR}/a`], 'ready'],
+    [[`v1/${NEIGHBOUR}/a`, `v2/access-check-${NEIGHBOUR}`, `v2/awaiting-${NEIGHBOUR}-9`], REFUSAL],
+  ])('judges the keys %j, also for a group that has switched elsewhere', async (keys, result) => {
     for (const hasSwitched of [false, true]) {
-      const leader = new Leader(new MemoryArchive({ clock: { wallNow: () => START_TIME } }));
-      for (const key of keys) {
-        leader.archive.objects.set(key, Uint8Array.of(1));
-        leader.archive.storedAt.set(key, START_TIME - 400 * DAY);
-      }
+      const leader = new Leader();
+      for (const key of keys) leader.archive.objects.set(key, Uint8Array.of(1));
       if (hasSwitched) await leader.switchLayout();
-      expect(await layoutOf(leader)).toBe(layout);
+      expect(await prepare(leader)).toEqual(result);
     }
   });
 
-  it('stays 1 after an upgrade, and the status names the way to layout 2', async () => {
+  it('changes neither the log nor the location without a request, and inspects it again', async () => {
     const leader = await upgrade(undefined, BY_DEFAULT);
-    await leader.workForDays();
-    expect([leader.epochs, leader.keys(/^v2/)]).toEqual([[], []]);
-    expect(leader.writer.status).toMatchObject({
-      layout: 1,
-      waitsFor: expect.stringContaining('a new archive location'),
-    });
-  });
-
-  it('follows a location that another cluster has switched, within an hour', async () => {
-    const leader = await upgrade(undefined, BY_DEFAULT);
-    await leader.save();
+    const keys = leader.keys();
+    expect(await prepare(leader)).toEqual(REFUSAL);
+    leader.write(1);
+    await leader.writer.log.upload(signal);
+    expect([leader.epochs, leader.keys()]).toEqual([[], keys]);
     leader.archive.objects.set(`v2/${NEIGHBOUR}/a`, Uint8Array.of(1));
-    expect(await layoutOf(leader)).toBe(1);
-    leader.now += HOUR;
-    expect(await layoutOf(leader)).toBe(2);
+    await leader.save();
+    expect(await leader.verifiedRanges()).toEqual([[2, leader.commit]]);
   });
 
-  it('is 2 for a cluster with epochs in the location, without a wider listing', async () => {
-    const first = new Leader();
-    await first.save();
-    deny(first, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list');
-    expect(await layoutOf(first.elect())).toBe(2);
-  });
-
-  it('is 1 for a group that has switched elsewhere, if the store refuses everything under v2/', async () => {
+  it('ends a listing at the first key of layout 1', async () => {
     const leader = new Leader();
-    await leader.switchLayout();
-    deny(leader, /^v2/, 'list', 'get', 'put');
-    await leader.save();
-    expect(leader.keys(/^v1.*manifests/)).toHaveLength(1);
+    leader.archive.list = async function* (prefix) {
+      if (prefix !== 'v1/') return;
+      yield { key: `v1/${NEIGHBOUR}/a`, bytes: 1 };
+      throw new Error('the rest is too slow');
+    };
+    expect(await prepare(leader)).toEqual(REFUSAL);
   });
 
-  it('does not become 1 because the credentials fail for a moment', async () => {
+  it('needs no wider listing for a cluster with epochs in the location', async () => {
     const first = new Leader();
     await first.save();
-    const refusal = new SmaltiError('ARCHIVE_FAILED', 'access denied');
-    vi.spyOn(first.archive, 'list').mockImplementationOnce(() => {
-      throw refusal;
-    });
-    expect(await layoutOf(first.elect())).toBe(2);
-    const [next, allow] = [first.elect(), deny(first, /^/, 'list')];
-    await expect(layoutOf(next)).rejects.toThrow('access denied');
-    allow();
-    expect(await layoutOf(next)).toBe(2);
+    deny(first, OUTSIDE_OWN_FOLDERS, 'list');
+    expect(await prepare(first.elect())).toBe('ready');
   });
 
-  it('is 1 if the credentials cover only the folders of the cluster', async () => {
-    const leader = await upgrade(undefined, BY_DEFAULT);
-    const list = leader.archive.list.bind(leader.archive);
-    leader.archive.list = (prefix, stop) => {
-      if (!prefix.startsWith(`v1/${CLUSTER}`) && !prefix.startsWith(`log/${CLUSTER}`))
-        throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
-      return list(prefix, stop);
-    };
-    await leader.save();
-    expect(leader.writer.status).toMatchObject({
-      layout: 1,
-      waitsFor: expect.stringContaining('access denied'),
+  it('gives no verdict because the credentials fail for a moment', async () => {
+    const first = new Leader();
+    await first.save();
+    const inspect = () => inspectLocation(first.createClient(), CLUSTER, BY_DEFAULT, signal);
+    vi.spyOn(first.archive, 'list').mockImplementationOnce(() => {
+      throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
     });
+    expect(await inspect()).toBeNull();
+    vi.restoreAllMocks();
+    deny(first, /^/, 'list');
+    await expect(inspect()).rejects.toThrow('access denied');
+  });
+
+  it('fails without a request if the credentials cover only the folders of the cluster', async () => {
+    const leader = await upgrade(undefined, BY_DEFAULT);
+    deny(leader, new RegExp(`^(?!(v1|log)/${CLUSTER})`), 'list');
+    expect(await prepare(leader)).toMatch(/access denied.*let the nodes list all of it/);
     const { manifest } = leader.checkpoints.at(-1) as Checkpoint;
     const source = await chunkArchive(leader.client).open(CLUSTER, manifest.root, signal, () => {});
     expect(source.plan([manifest.root], Infinity)).toHaveLength(1);
   });
 
-  it.each(['put', 'get', 'list'] as const)('is 1 while the store refuses %s under v2/', async (method) => {
+  it('succeeds on request if the credentials cover only the folders of the cluster', async () => {
+    const leader = await upgrade();
+    deny(leader, OUTSIDE_OWN_FOLDERS, 'list', 'get', 'put', 'delete');
+    expect(await prepare(leader)).toBe('ready');
+  });
+
+  it.each(['put', 'get', 'list'] as const)('fails while the store refuses %s under v2/', async (method) => {
     const leader = await upgrade();
     const allow = deny(leader, /^v2\//, method);
-    await leader.save();
-    expect([leader.epochs, leader.keys(NEW_KEY), leader.writer.status.waitsFor]).toEqual([
-      [],
-      [],
-      expect.stringContaining('access denied'),
-    ]);
+    expect(await prepare(leader)).toMatch(/access denied.*the same permissions under v2\//);
+    expect([leader.epochs, leader.keys(NEW_KEY)]).toEqual([[], []]);
     allow();
-    leader.now += HOUR;
-    expect([await layoutOf(leader), leader.keys(NEW_KEY)]).toEqual([2, []]);
+    expect([await prepare(leader), leader.keys(NEW_KEY)]).toEqual(['ready', []]);
   });
 
-  it('is 2 in a store that refuses deletions', async () => {
+  it("leaves no key in the cluster's folder without a request, if its probe cannot clean up", async () => {
+    const leader = await upgrade(undefined, BY_DEFAULT);
+    leader.archive.objects.set(`v2/${NEIGHBOUR}/a`, Uint8Array.of(1));
+    deny(leader, /^v2\//, 'get', 'delete');
+    expect([await prepare(leader), leader.keys(`^v2/${CLUSTER}`)]).toEqual([
+      expect.stringContaining('access denied'),
+      [],
+    ]);
+  });
+
+  it('succeeds in a store that refuses deletions', async () => {
     const leader = await upgrade();
     deny(leader, /^/, 'delete');
-    expect(await layoutOf(leader)).toBe(2);
-  });
-
-  it('is 2 on request if the credentials cover only the folders of the cluster', async () => {
-    const leader = await upgrade(undefined, { isRequested: true });
-    deny(leader, new RegExp(`^(?!\\w+/${CLUSTER}/)`), 'list', 'get', 'put', 'delete');
-    expect(await layoutOf(leader)).toBe(2);
+    expect(await prepare(leader)).toBe('ready');
   });
 });
 
@@ -179,6 +181,27 @@ describe('the handover', () => {
     expect(next.keys(OLD_KEY)).toEqual(keys);
     expect(await next.histories()).toMatchObject([{ name: next.name, lateOld: null }]);
     expect([(await next.history()).isNamed(name), first.warnings, next.warnings]).toEqual([true, [], []]);
+  });
+
+  it.each([false, true])('joins old checkpoints that have no log (compacted: %s)', async (isCompacted) => {
+    const released = new Leader(undefined, { isRequested: true });
+    await released.backUp();
+    released.lose('segments-1/');
+    released.write(3);
+    const start = released.checkpoint();
+    if (isCompacted) released.compact();
+    const leader = released.elect();
+    const index = await leader.save();
+    expect(await leader.histories()).toHaveLength(1);
+    expect([start, await leader.verifiedRanges()]).toEqual([
+      7,
+      isCompacted
+        ? [
+            [2, 2],
+            [index, leader.commit],
+          ]
+        : [[2, leader.commit]],
+    ]);
   });
 
   it('is finished by the next leader after a crash at any write', async () => {
@@ -257,9 +280,7 @@ describe('the handover', () => {
 
   it("keeps a deposed leader's last upload before the end", async () => {
     const deposed = await upgrade();
-    const allow = deny(deposed, NEW_KEY, 'put');
     await deposed.flush();
-    allow();
     const next = deposed.elect();
     await next.save();
     next.write(3);
@@ -283,7 +304,7 @@ describe('the handover', () => {
     expect(await rolledBack.verifiedRanges(late)).toEqual([[2, rolledBack.commit]]);
     leader.now += 8 * DAY;
     await leader.check();
-    expect(leader.writer.status.mayForgetOld).toBe(false);
+    expect(leader.writer.mayForgetOld).toBe(false);
   });
 
   it("suggests the deletion of old objects after the retention period, by the store's clock too", async () => {
@@ -296,7 +317,7 @@ describe('the handover', () => {
       leader.write(1, ms);
       await leader.save();
       await leader.check();
-      return leader.writer.status.mayForgetOld;
+      return leader.writer.mayForgetOld;
     };
     for (let day = 1; day <= 10; day++) expect(await suggestsAfter(DAY)).toBe(false);
     for (let day = 1; day <= 7; day++) {
@@ -319,7 +340,7 @@ describe('the handover', () => {
     const leader = released.elect(undefined, DAY);
     const start = leader.now;
     await leader.save();
-    for (await leader.check(); !leader.writer.status.mayForgetOld; await leader.check()) {
+    for (await leader.check(); !leader.writer.mayForgetOld; await leader.check()) {
       expect(leader.now - start).toBeLessThan((days + 1) * DAY);
       leader.write(1, DAY);
       await leader.save();

@@ -11,7 +11,7 @@ export const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 /** With these options, each few checkpoints fill a generation, and only the newest generation is kept. */
 export const KEEP_LITTLE = { retention: { generations: 1, days: 0 }, packBytes: 4_096 };
 
-/** A scripted leader of the current release. The uploaders that it inherits stand for release 0.6.0. */
+/** A scripted leader of the current release. The uploaders that it inherits write layout 1. */
 export class Leader extends Replica implements AncestryPort {
   host = 'production';
   origin: ClusterOrigin | null = null;
@@ -130,7 +130,7 @@ export class Leader extends Replica implements AncestryPort {
   async saveAgain(): Promise<void> {
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
     await this.writer.prepare(signal);
-    await this.writer.checkpoints.upload({
+    await this.writer.uploadCheckpoint({
       manifest,
       parts: toChunkSource(chunks),
       signal,

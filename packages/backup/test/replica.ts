@@ -15,7 +15,10 @@ import { nodeCompressor } from '@smalti/platform-node';
 import { encodeMarker } from '@smalti/raft/internal';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } from '../src/index.ts';
+import { ArchiveClient } from '../src/index.ts';
+import { LogUploader } from '../src/legacy/log-uploader.ts';
+import type { UploaderOptions } from '../src/upload/checkpoint-uploader.ts';
+import { ArchiveUploader } from './layout-1/archive-uploader.ts';
 import {
   buildCheckpoint,
   type Checkpoint,
@@ -30,7 +33,7 @@ export const START_TIME = Date.UTC(2026, 0, 1);
 export const { cluster: CLUSTER } = header(1);
 export const { signal } = new AbortController();
 
-/** A scripted replica that leads: a committed log, its checkpoints, and the uploaders of both. */
+/** A scripted replica that leads: a committed log, its checkpoints, and their uploaders in layout 1. */
 export class Replica implements CommittedLog {
   base: Index = toIndex(0);
   /** Group time. */
@@ -46,10 +49,11 @@ export class Replica implements CommittedLog {
   readonly warnings: string[] = [];
   readonly client: ArchiveClient;
   readonly uploader: ArchiveUploader;
-  readonly logUploader: LogUploader;
+  logUploader: LogUploader;
   readonly #archive: MemoryArchive;
   readonly #options: UploaderOptions;
   #hasUploaded = false;
+  readonly #remembered: { index: number; time: number }[] = [];
 
   constructor(archive: MemoryArchive, options: UploaderOptions = {}) {
     const { clock, random } = new Simulation().node('n1').ports;
@@ -64,13 +68,22 @@ export class Replica implements CommittedLog {
       hasher,
       compressor: nodeCompressor,
     });
-    this.uploader = new ArchiveUploader(this.client, { ...options, warn });
-    this.logUploader = new LogUploader(this.client, {
+    const readBarrier = async (): Promise<void> => {
+      if (!this.hasQuorum) throw new Error('no quorum');
+    };
+    const evidence = { log: this, remembered: this.#remembered, readBarrier };
+    this.uploader = new ArchiveUploader(this.client, { ...options, warn }, evidence);
+    this.logUploader = this.#createLogUploader();
+  }
+
+  /** A new uploader lists the archive before its first upload. */
+  #createLogUploader(): LogUploader {
+    return new LogUploader(this.client, {
       cluster: CLUSTER,
       log: this,
       checkpoints: () => this.checkpoints.map(({ manifest }) => manifest),
       date: async ({ length }) => ({ leadMs: this.leadMs, count: length }),
-      warn,
+      warn: (message) => this.warnings.push(message),
     });
   }
 
@@ -167,19 +180,16 @@ export class Replica implements CommittedLog {
   async upload(indexes: readonly number[] = []): Promise<void> {
     const remembered = indexes.map((index) => ({ index, time: (this.entries[index - 1] as Entry).stamp }));
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
-    const readBarrier = async (): Promise<void> => {
-      if (!this.hasQuorum) throw new Error('no quorum');
-    };
+    this.#remembered.splice(0, Infinity, ...remembered);
     await this.uploader.upload({
       manifest,
       parts: toChunkSource(chunks),
       signal,
       leadMs: this.leadMs,
-      evidence: { log: this, remembered, readBarrier },
       expectsBackups: this.#hasUploaded,
     });
     this.#hasUploaded = true;
-    this.logUploader.refresh();
+    this.logUploader = this.#createLogUploader();
     await this.uploadLog();
   }
 

@@ -2,9 +2,9 @@ import { SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
-import { expiredObjects } from '../src/upload/retention.ts';
-import { buildCheckpoint, hasher, header, items, toChunkSource } from './support.ts';
+import { ArchiveClient, listCheckpoints } from '../src/index.ts';
+import { expiredObjects, type Retention } from '../src/upload/retention.ts';
+import { buildCheckpoint, createUploader, hasher, header, items, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.UTC(2026, 0, 1);
@@ -57,7 +57,7 @@ class Group {
         maxGapMs: 4 * HOUR_MS,
         ...(this.isBusy && { packBytes: 1 }),
       };
-      await new ArchiveUploader(this.#client, options).upload({
+      await createUploader(this.#client, options).upload({
         manifest: this.isBusy ? { ...manifest, bytes: 1 } : manifest,
         parts: toChunkSource(chunks),
         signal,

@@ -13,7 +13,10 @@ import { nodeHasher } from '@smalti/platform-node';
 import { CheckpointCutter, itemSource } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';
+import { EpochKeeper } from '../src/ancestry/epoch-keeper.ts';
+import { GroupAccess } from '../src/ancestry/group-access.ts';
+import { type ArchiveClient, type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';
+import { CheckpointUploader, type UploaderOptions } from '../src/upload/checkpoint-uploader.ts';
 
 export const hasher = nodeHasher;
 export const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
@@ -89,4 +92,18 @@ export function moveToColdStorage(archive: MemoryArchive, coldKey: string): void
   archive.list = async function* (...args) {
     for await (const object of list(...args)) yield { ...object, isCold: object.key === coldKey };
   };
+}
+
+/** Returns an uploader for a group whose log has a single epoch, and has applied every checkpoint. */
+export function createUploader(client: ArchiveClient, options: UploaderOptions = {}): CheckpointUploader {
+  const offsets = { leadMs: 0, previousLeadMs: 0, jumpMs: 0 };
+  const epoch = { id: 'e'.repeat(16), parent: null, first: 1, time: 0, host: 'h', ...offsets };
+  const ancestry = {
+    current: () => ({ index: 1_000_000, time: 0, leadMs: 0, epochs: [epoch], origin: null }),
+    noteRecorded: () => {},
+  };
+  const source = { cluster: header(1).cluster, log: { read: async () => [] } };
+  const group = new GroupAccess(source as never, ancestry as never, 0, client.ports.clock);
+  group.announcedAt = 0;
+  return new CheckpointUploader(client, new EpochKeeper(client, group, 0), options);
 }

@@ -95,7 +95,7 @@ it('reports a corrupt segment that has the time', async () => {
 });
 
 it('selects times on both sides of the switch, and refuses one that both show', async () => {
-  const leader = new Leader();
+  const leader = new Leader(undefined, { isRequested: true });
   await leader.backUp();
   const before = writeAround(leader);
   await leader.save();

@@ -6,6 +6,7 @@ export type {
   StoreContext,
   TransportHub,
 } from '@smalti/raft';
+export { type ArchiveBackup, type ArchiveBackupOptions, archiveBackup } from './archive/archive-backup.ts';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
 export type { MemberOptions, TlsOptions } from './embedded/generated/options.ts';
 export type { Member } from './embedded/open-member.ts';
@@ -22,6 +23,7 @@ export type { Plugins, SyncChoice, SyncFactory, SyncSettings, TransportContext }
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
+export type { ArchiveStatus } from './service/archive-status.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export type { ServerLimits } from './settings/schema.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';

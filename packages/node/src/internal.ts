@@ -28,7 +28,7 @@ export {
 export { listDirectory, lockDirectory, type Release } from './data-directory/lock.ts';
 export { machineMismatch, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
 export { findOwner, readStoreRecord, storeId } from './data-directory/owner.ts';
-export { RestoreMarker } from './data-directory/restore-marker.ts';
+export { createRestoreMarker, readRestoredCluster } from './data-directory/restore-marker.ts';
 export {
   beginRestore,
   finishRestore,

@@ -6,6 +6,7 @@ import { Node } from './node.ts';
 import { badOption, checkComposeOptions, toJoinOptions } from './plugins/compose-options.ts';
 import { ComposedDirectory } from './plugins/composed-directory.ts';
 import { closeRefused, isHub, openPlugin } from './plugins/factories.ts';
+import type { RestoreMarker } from './plugins/restore-marker.ts';
 import { explainForeign } from './plugins/store-directory.ts';
 import { STORE_PATHS } from './plugins/store-record.ts';
 
@@ -44,7 +45,8 @@ export async function composeNode(options: ComposeOptions): Promise<ComposedNode
   try {
     directory = await openDirectory(options, data);
     const store = await directory.openLog(plugins.logStore, toPeerId(id));
-    return new NodeWithFactories({ ...options, network: toNetworkId(network), store, transport }, directory);
+    const nodeOptions = { ...options, network: toNetworkId(network), store, transport };
+    return new NodeWithFactories(nodeOptions, directory, await directory.openRestoreMarker());
   } catch (error) {
     await closeRefused('transport', transport, platform);
     await directory?.abandon();
@@ -78,12 +80,18 @@ async function openDirectory(
 class NodeWithFactories extends Node implements ComposedNode {
   readonly #options: ComposeOptions & NodeOptions;
   readonly #logDirectory: ComposedDirectory;
+  readonly #restoreMarker: RestoreMarker | null;
   #closePromise: Promise<void> | null = null;
 
-  constructor(options: ComposeOptions & NodeOptions, logDirectory: ComposedDirectory) {
+  constructor(
+    options: ComposeOptions & NodeOptions,
+    logDirectory: ComposedDirectory,
+    restoreMarker: RestoreMarker | null,
+  ) {
     super(options);
     this.#options = options;
     this.#logDirectory = logDirectory;
+    this.#restoreMarker = restoreMarker;
   }
 
   get address(): string {
@@ -91,7 +99,9 @@ class NodeWithFactories extends Node implements ComposedNode {
   }
 
   override async join<C, Q, R>(options: ComposedJoinOptions<C, Q, R>): Promise<Group<C, Q, R>> {
-    const join = toJoinOptions(options);
+    // A group ignores the marker of another cluster.
+    const restored = this.#restoreMarker;
+    const join = { ...(restored?.isClosed === false && { restored }), ...toJoinOptions(options) };
     const nodeOptions = this.#options;
     const { data, plugins } = nodeOptions;
     const {
@@ -135,6 +145,7 @@ class NodeWithFactories extends Node implements ComposedNode {
     try {
       await super.close();
     } finally {
+      await this.#restoreMarker?.close();
       await this.#logDirectory.release();
     }
   }

@@ -18,6 +18,7 @@ export type { CatchUpEvent, EventOptions, GroupEvent, GroupEventBody } from './a
 export type {
   Answer,
   AskOptions,
+  BackupWriter,
   CommandOptions,
   CommandOutcome,
   Consistency,
@@ -26,6 +27,7 @@ export type {
   ExecutedMany,
   Fed,
   Group,
+  GroupBackup,
   GroupHandle,
   GroupMeter,
   GroupNames,

@@ -49,6 +49,7 @@ export {
   isHub,
   openPlugin,
 } from './plugins/factories.ts';
+export { RestoreMarker } from './plugins/restore-marker.ts';
 export { StoreDirectory } from './plugins/store-directory.ts';
 export {
   BUILT_IN_STORES,

@@ -1,6 +1,7 @@
 import {
   type AnyStateMachine,
   type BootNonce,
+  type ClusterId,
   type GroupId,
   type GroupLog,
   type Incarnation,
@@ -27,9 +28,10 @@ import {
   resolveLimits,
   resolveTiming,
 } from './api/defaults.ts';
-import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
+import type { BackupWriter, Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
 import {
   acceptedKeys,
+  checkBackup,
   checkDiscovery,
   deriveCandidateGroupIds,
   groupIdSignatures,
@@ -39,6 +41,7 @@ import {
 } from './api/join-options.ts';
 import { checkSignal } from './api/wait-for.ts';
 import { awaitCallback } from './async/await-callback.ts';
+import { findGenesisEntryInLog } from './bootstrap/bootstrap.ts';
 import { refuseLogUnderOtherId, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
 import {
@@ -51,7 +54,7 @@ import { CheckedMachine } from './checked/checked-machine.ts';
 import { checkedSnapshotStore } from './checked/checked-snapshot-store.ts';
 import { checkedTransport } from './checked/checked-transport.ts';
 import { warnOfSlowClose } from './checked/slow-calls.ts';
-import { type Restored, restore } from './checkpoints/start/restore.ts';
+import { genesisEntryOf, type Restored, restore } from './checkpoints/start/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
@@ -197,6 +200,8 @@ export class Node implements SmaltiNode {
     checkStrategies(join.sync);
     if (join.checkpoints !== undefined) checkCheckpointPlugins(machine, join.checkpoints);
     else if (opener === null) checkStrategiesWithoutCheckpoints(join.sync, machine);
+    if (join.backup !== undefined)
+      checkBackup(join.backup, join.checkpoints !== undefined || opener !== null);
     const groups = this.#deriveGroupIds(join);
     const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
@@ -291,18 +296,26 @@ export class Node implements SmaltiNode {
     this.#firstGenerationStored ??= new Promise((resolve) => this.#rollbackDetector.begin(resolve));
     const log = await awaitCallback<GroupLog>((done) => store.openGroup(slot, done));
     let restored: Restored;
+    let backup: BackupWriter | undefined;
     try {
       checkOpenedLog(log, store);
       // An earlier start may have created this empty log, and then stopped because of another log in the
       // store. So check the other logs again.
       if (!isNew && log.last.index === 0) await this.#storedClusters.scan((id) => this.#groups.has(id));
-      if (join.namedBy !== undefined && log.base.index > 0) requireCheckpointStrategy(join.sync);
+      // The peers of a restored node cannot replay a log that begins at a checkpoint.
+      const awaitsPeers = join.restored !== undefined && [...named.keys()].some((id) => id !== this.id);
+      if ((join.namedBy !== undefined || awaitsPeers) && log.base.index > 0)
+        requireCheckpointStrategy(join.sync);
       this.#storedClusters.read(slot, log);
       /* mark: load-ends-turn */ endTurn();
       restored = await this.#restore(log, checkpoints, machine);
       await this.#firstGenerationStored;
+      // A refusal must precede any vote or entry, after which the previous release may not run this log again.
+      if (join.backup !== undefined)
+        backup = await join.backup.open(platform, this.#clusterOf(log, restored), preference !== 'observer');
       if (this.#fault !== null) throw this.#fault;
     } catch (error) {
+      if (backup !== undefined) await backup.close();
       paging?.views.close();
       await awaitCallback((done) => log.close(done)).catch(() => {});
       throw error;
@@ -320,6 +333,10 @@ export class Node implements SmaltiNode {
       // After a failed join the machine stays with the caller, who may try again.
       closeMachine: () => (isJoined ? machine.close(platform) : undefined),
       ...hooks,
+      ...(backup && {
+        closeBackup: () => backup.close(),
+        checkBootstrap: (signal) => backup.checkBootstrap(signal).then(() => hooks.checkBootstrap?.(signal)),
+      }),
       sync: join.sync,
       namedBy: signatures.strategies,
       keys: acceptedKeys(join.keys),
@@ -372,6 +389,7 @@ export class Node implements SmaltiNode {
       throw error;
     }
     isJoined = true;
+    if (checkpoints !== null) backup?.start(facade as AnyGroup, checkpoints.store);
     platform.meter.joined?.(facade);
     return facade;
   }
@@ -408,6 +426,13 @@ export class Node implements SmaltiNode {
       `creating an empty log for group ${slot}, although the store holds group ${other}. If they are meant to be the same group, ` +
         'restore its key, state machine signature and sync strategies',
     );
+  }
+
+  /** Returns the cluster of a stored log, or null if the log is empty. */
+  #clusterOf(log: GroupLog, restored: Restored): ClusterId | null {
+    if (log.last.index === 0) return null;
+    const { platform } = this.#options;
+    return (genesisEntryOf(restored) ?? findGenesisEntryInLog({ log, platform })).genesis.cluster;
   }
 
   /** Loads the state from which a joined group starts. */

@@ -1,6 +1,12 @@
 /** `composeNode` and the built-in plugins, for programs that install only the package `smalti`. */
 export { autoSync } from '@smalti/auto-sync';
 export { logReplay } from '@smalti/log-replay';
+export {
+  type ArchiveBackup,
+  type ArchiveBackupOptions,
+  type ArchiveStatus,
+  archiveBackup,
+} from '@smalti/node';
 export { nodePlatform } from '@smalti/platform-node';
 export {
   type ComposedJoinOptions,

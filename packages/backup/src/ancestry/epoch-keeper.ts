@@ -192,7 +192,6 @@ export class EpochKeeper implements HistoryKeeper {
     return {
       history,
       keyFields: { epoch: epoch.id, leadMs, stateBytes },
-      supersededKeys: [],
       foreignStates: newest.map((each) => ({ name: each.root, bytes: each.stateBytes ?? 0 })),
       delaysDeletion,
       sizeOf: (each) => each.stateBytes ?? 0,

@@ -17,12 +17,17 @@ import { continuesFrom, joinSegments, type Line } from './lines.ts';
  * archived log of its own history ends, and uploads lost entries again while the local log still has them. If
  * it cannot, it reports a `gap`.
  *
- * A segment never spans two epochs, and its epoch is stored first. The public members are documented in
- * `LogUploader`, which does the same job for layout 1.
+ * A segment never spans two epochs, and its epoch is stored first. The caller runs one upload at a time.
  */
 export class EpochLogUploader {
+  /** The number of segments (objects that hold log entries) that this uploader has sent. */
   uploadedSegments = 0;
+  /** The size in bytes of the entries that this uploader has sent, before compression. */
   uploadedEntryBytes = 0;
+  /**
+   * A message about entries that the archive lacks and will not get. It is null if there are none, and again
+   * once the archive has a checkpoint after those entries.
+   */
   gap: string | null = null;
   readonly #client: ArchiveClient;
   readonly #source: LogSource;
@@ -49,14 +54,26 @@ export class EpochLogUploader {
     this.#keeper = keeper;
   }
 
+  /**
+   * The index of the last entry that a restore can reach, or null if no archived checkpoint is known to lead
+   * to the uploaded entries.
+   */
   get restorableIndex(): number | null {
     return this.#newestUsableCheckpoint() === undefined ? null : (this.#archivedRange?.last ?? null);
   }
 
+  /**
+   * Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint.
+   * @param listed the `listedCheckpoints` of that upload, which save a listing of all packs.
+   */
   refresh(listed: readonly ArchivedCheckpoint[] | null = null): void {
     this.#refresh = { listed };
   }
 
+  /**
+   * Uploads the entries that are applied now.
+   * @throws SmaltiError `ARCHIVE_FAILED`, or the errors of the log.
+   */
   async upload(signal: AbortSignal): Promise<void> {
     const { log } = this.#source;
     try {

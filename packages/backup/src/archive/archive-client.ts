@@ -159,11 +159,21 @@ export class ArchiveClient {
 
   /** Resolves with a complete listing. A listing that fails halfway is repeated from the start. */
   list(prefix: string, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
+    return this.#list(prefix, null, signal);
+  }
+
+  /** Returns true if a key that starts with `prefix` matches `pattern`. The listing ends at the first one. */
+  async hasKey(prefix: string, pattern: RegExp, signal: AbortSignal): Promise<boolean> {
+    return pattern.test((await this.#list(prefix, pattern, signal)).at(-1)?.key ?? '');
+  }
+
+  #list(prefix: string, until: RegExp | null, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
     return this.#request(`listing ${prefix}`, signal, async (attempt, progress) => {
       const objects: ArchiveObject[] = [];
       for await (const object of requireIterable(this.#archive, this.#archive.list(prefix, attempt))) {
         checkListedObject(this.#archive, object, prefix);
         progress();
+        if (until?.test(object.key)) return [object];
         if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
         const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own, and the nodes the right to delete`;
         throw new SmaltiError('ARCHIVE_FAILED', message);

@@ -21,7 +21,7 @@ const MANIFEST_NAME_PATTERNS = {
 };
 const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
 
-/** Layout 2 records the ancestry of each object. Releases 0.3.0 to 0.6.0 know only layout 1. */
+/** Layout 2 records the ancestry of each object. Layout 1, which older archives have, does not. */
 export type Layout = 1 | 2;
 
 /**

@@ -249,7 +249,7 @@ async function whenUnwritten(
     }
     // The probe may have taken the last space, and left none for an answer.
     if (isProbing) await tryPut(accessCheckKey(cluster));
-    // A leader may have left this key too, for which the older releases would go on refusing the location.
+    // A leader may have left this key too, with which the location would go on counting as switched.
     await client.delete(accessCheckKey(cluster), signal);
     const survey = await surveyCluster(client, cluster, signal);
     if (isProbing && !survey.probes.includes(probe))

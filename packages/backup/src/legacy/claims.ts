@@ -50,23 +50,20 @@ export interface ClusterListing {
 /**
  * Lists the manifests first. A writer stores its record before its manifest, so the records then cover every
  * listed manifest.
- * @param earlier a previous listing, whose segments need not be compared again.
  */
 export async function listCluster(
   client: ArchiveClient,
   cluster: ClusterId,
   signal: AbortSignal,
-  earlier?: ClusterListing,
 ): Promise<ClusterListing> {
   const generations = await listGenerations(client, 1, cluster, signal);
   const segments = await listSegments(client, 1, cluster, signal);
   const { keys: recordKeys, records } = await readRecords(client, cluster, signal);
   const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
   const paths = buildPaths(segments);
-  const known = earlier?.comparisons ?? [];
   const comparisons = [
-    ...(await compareOverlaps(client, segments, paths, known, signal)),
-    ...(await compareAcrossGaps(client, paths, checkpoints, known, signal)),
+    ...(await compareOverlaps(client, segments, paths, signal)),
+    ...(await compareAcrossGaps(client, paths, checkpoints, signal)),
   ];
   return { generations, checkpoints, segments, paths, comparisons, recordKeys, records };
 }
@@ -109,7 +106,7 @@ export class Claim {
     this.states = [...checkpoints, ...ends].sort(byIndex);
     this.names = new Set(this.states.map(({ name }) => name));
     this.mentions = [...this.states, ...parents, ...(path ?? []).flatMap(({ agreed }) => agreed ?? [])];
-    this.#foreignNames = [.../* mark: recorded-as-foreign */ (record?.foreign ?? []), ...rivals];
+    this.#foreignNames = [...(record?.foreign ?? []), ...rivals];
     this.#stateIndexes = new Set(this.states.map(({ index }) => index));
     this.#checkpointNames = new Map(checkpoints.toSorted(byIndex).map(({ index, name }) => [index, name]));
     this.#points = [...this.states, ...starts, ...entries].sort(byIndex);
@@ -232,7 +229,7 @@ export class Lineage {
       return mentions.flatMap(({ index, name }) => (index > common ? [name] : []));
     };
     const unvouched = open.map((claim) => ({ claim, names: unvouchedOf(claim) }));
-    for (const other of /* mark: other-owners */ others) {
+    for (const other of others) {
       const suspect = new Set(unvouchedOf(other));
       for (const { claim, names } of unvouched) {
         if (!others.includes(claim) && names.some((name) => suspect.has(name))) others.push(claim);
@@ -249,7 +246,7 @@ export class Lineage {
     this.#excludedClaims.add(excluded);
     const added = excluded.states.filter(({ index, name }) => index >= from && !this.#outsideNames.has(name));
     for (const { name } of added) this.#outsideNames.add(name);
-    for (const claim of /* mark: shared-exclusion */ this.#claims) {
+    for (const claim of this.#claims) {
       const shared = added.find(({ name }) => claim.names.has(name));
       if (shared !== undefined) this.#exclude(claim, shared.index);
     }

@@ -32,16 +32,13 @@ export interface Comparison {
  * that cannot be read proves nothing, and is left out.
  *
  * @param paths in descending order of their last index.
- * @param earlier results that need not be read again.
  */
 export async function compareOverlaps(
   client: ArchiveClient,
   segments: readonly Segment[],
   paths: readonly SegmentPath[],
-  earlier: readonly Comparison[],
   signal: AbortSignal,
 ): Promise<Comparison[]> {
-  const known = new Map(earlier.map((each) => [each.ids.join(), each]));
   const comparisons: Comparison[] = [];
   const read = (segment: Segment) => readSegment(client, segment, signal).catch(nullIfUnreadable);
   const pairs = paths.flatMap((path) => {
@@ -53,8 +50,6 @@ export async function compareOverlaps(
   });
   await forEachConcurrently(pairs.slice(0, MAX_COMPARISONS), async ([tip, other]) => {
     const ids = [tip.id, other.id] as const;
-    const result = known.get(ids.join());
-    if (result !== undefined) return void comparisons.push(result);
     const [ofTip, ofOther] = [await read(tip), await read(other)];
     if (ofTip === null || ofOther === null) return;
     const differs = ofTip.some(
@@ -72,13 +67,11 @@ export async function compareOverlaps(
  *
  * @param paths in descending order of their last index.
  * @param checkpoints in ascending order.
- * @param earlier results that need not be read again.
  */
 export async function compareAcrossGaps(
   client: ArchiveClient,
   paths: readonly SegmentPath[],
   checkpoints: readonly ArchivedCheckpoint[],
-  earlier: readonly Comparison[],
   signal: AbortSignal,
 ): Promise<Comparison[]> {
   const comparisons: Comparison[] = [];
@@ -90,8 +83,6 @@ export async function compareAcrossGaps(
   });
   await forEachConcurrently(pairs.slice(0, MAX_COMPARISONS), async ([tip, next]) => {
     const ids = [tip.id, shortName(next)] as const;
-    const result = earlier.find((each) => each.ids.join() === ids.join());
-    if (result !== undefined) return void comparisons.push(result);
     const last = (await readSegment(client, tip, signal).catch(nullIfUnreadable))?.at(-1);
     const object = await readManifestObject(client, next, signal).catch(nullIfUnreadable);
     if (last !== undefined && object !== null)

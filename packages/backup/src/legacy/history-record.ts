@@ -1,5 +1,5 @@
 /*
- * This file encodes and reads the *history records* of archive layout 1. In a record, a leader lists the
+ * This file reads the *history records* of archive layout 1. In a record, a leader lists the
  * checkpoints of its own history, and names checkpoints and log segments of other ("foreign") histories. A
  * record whose content does not match the hash in its key is ignored.
  *
@@ -10,9 +10,8 @@
  * 2. for each checkpoint, in ascending order: its index, group time, calendar offset, size and short name;
  * 3. the name of each foreign checkpoint or segment.
  */
-import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';
+import { type ClusterId, type Hasher, toHex } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
-import { padIndex } from '../archive/layout.ts';
 import { computeChecksum, decodeOrNull, MAX_OBJECT_BYTES } from '../archive/objects.ts';
 
 const RECORD_NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
@@ -42,19 +41,6 @@ export interface HistoryRecord {
   /** At least one checkpoint, in ascending order. */
   readonly checkpoints: readonly RecordedCheckpoint[];
   readonly foreign: readonly string[];
-}
-
-export function encodeRecord(
-  cluster: ClusterId,
-  { checkpoints, foreign }: Omit<HistoryRecord, 'key'>,
-  hasher: Hasher,
-): { readonly key: string; readonly object: Uint8Array } {
-  const writer = new ByteWriter().varint(checkpoints.length);
-  for (const { index, time, leadMs, bytes, name } of checkpoints)
-    writer.varint(index).varint(time).varint(leadMs).varint(bytes).raw(fromHex(name));
-  for (const name of foreign.toSorted()) writer.raw(fromHex(name));
-  const object = writer.finish();
-  return { key: recordKey(cluster, checkpoints.at(-1)?.index ?? 0, computeChecksum(object, hasher)), object };
 }
 
 /**
@@ -95,11 +81,7 @@ export async function listRecordKeys(
   return keys.filter((key) => RECORD_NAME_PATTERN.test(key.slice(folder.length))).sort();
 }
 
-function recordKey(cluster: ClusterId, index: number, hash: string): string {
-  return `${recordFolder(cluster)}${padIndex(index)}-${hash}`;
-}
-
-function recordFolder(cluster: ClusterId): string {
+export function recordFolder(cluster: ClusterId): string {
   return `log/${cluster}/histories-1/`;
 }
 

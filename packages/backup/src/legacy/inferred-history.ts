@@ -97,7 +97,7 @@ export class InferredHistory implements HistoryPart {
 
   contiguousLogs(checkpoints: readonly ArchivedCheckpoint[], storage: 'warm' | 'any'): ContiguousLog[] {
     return (storage === 'warm' ? this.#paths.flatMap(splitAtColdSegments) : this.#paths).map((path) => ({
-      checkpoints: /* mark: path-checkpoints */ checkpointsOn(path, checkpoints),
+      checkpoints: checkpointsOn(path, checkpoints),
       segments: path.filter(({ last }) => last <= this.#lastIndex),
     }));
   }

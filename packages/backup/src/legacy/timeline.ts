@@ -170,8 +170,7 @@ export class Timeline {
       };
     }
     const after = entries.find(
-      ({ index, stamp }) =>
-        index > point.index && (index === next.index || /* mark: entry-time */ stamp - point.leadMs > time),
+      ({ index, stamp }) => index > point.index && (index === next.index || stamp - point.leadMs > time),
     ) as Entry;
     const { stamp = point.time } = entries[after.index - 1 - segment.first] ?? {};
     const before = { index: after.index - 1, time: stamp - point.leadMs };

@@ -17,7 +17,7 @@ import { computeChecksum, encodeManifestObject, readManifestObject } from '../ar
 import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
 import { type ChunkSource, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
-import type { HistoryEvidence, HistoryKeeper, ListedHistory, RecordedHistory } from './history-keeper.ts';
+import type { HistoryKeeper, ListedHistory, RecordedHistory } from './history-keeper.ts';
 import {
   DAY_MS,
   DEFAULT_RETENTION,
@@ -55,7 +55,7 @@ const MAX_GENERATION_SWITCHES = 4;
  */
 const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
-/** The options of an {@link ArchiveUploader}. */
+/** The options of a {@link CheckpointUploader}. */
 export interface UploaderOptions {
   /** Decides which older checkpoints stay in the archive. Default: `DEFAULT_RETENTION`. */
   readonly retention?: Retention;
@@ -97,11 +97,6 @@ export interface Upload {
    */
   readonly pace?: () => Promise<void>;
   /**
-   * Lets the uploader recognize the backups of a copied data directory. Without this evidence, the uploader
-   * detects a second history only if the keys of the archived objects reveal it.
-   */
-  readonly evidence?: HistoryEvidence | undefined;
-  /**
    * True if an earlier upload of this cluster to this archive has succeeded. If the archive is empty
    * nevertheless, the uploader then reports a warning.
    */
@@ -114,8 +109,9 @@ type ResolvedUpload = Upload &
   Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointOffsetMs: number };
 
 /**
- * Uploads checkpoints in either [archive layout](docs/reference/backups.md#layouts), one at a time, and
- * applies the retention policy. Programs use {@link ArchiveUploader}.
+ * Uploads checkpoints, one at a time, and applies the retention policy. It sends only the chunks that the
+ * newest [generation](docs/reference/backups.md#retention) lacks. An uploader needs no lock and no proof of
+ * leadership, so several may use one archive at once.
  */
 export class CheckpointUploader {
   /**
@@ -129,7 +125,7 @@ export class CheckpointUploader {
    */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
   /**
-   * The checkpoints that the last successful upload found in the archive, for {@link LogUploader.refresh}.
+   * The checkpoints that the last successful upload found in the archive, for `EpochLogUploader.refresh`.
    * Null before the first upload, and if some of them had expired under the retention policy.
    */
   listedCheckpoints: readonly ArchivedCheckpoint[] | null = null;
@@ -176,7 +172,7 @@ export class CheckpointUploader {
   /**
    * Returns true if the archive was emptied or has a new writer since the last upload. Upload again in that
    * case: the upload refills the archive, or reports the new writer.
-   * @param segments the result of {@link LogUploader.check}.
+   * @param segments the result of `EpochLogUploader.check`.
    */
   hasChanged(signal: AbortSignal, segments: readonly string[] = []): Promise<boolean> {
     if (this.#isSweepOwed && !this.#historyKeeper.delaysDeletion) return Promise.resolve(true);
@@ -313,7 +309,7 @@ export class CheckpointUploader {
 
   async #listHistory(
     root: CheckpointRoot,
-    { manifest, checkpointOffsetMs, evidence, signal }: ResolvedUpload,
+    { manifest, checkpointOffsetMs, signal }: ResolvedUpload,
   ): Promise<RecordedHistory> {
     const pending = {
       cluster: root.cluster,
@@ -322,7 +318,6 @@ export class CheckpointUploader {
       root: manifest.root,
       leadMs: checkpointOffsetMs,
       stateBytes: manifest.bytes,
-      evidence,
     };
     const recorded = await this.#historyKeeper.update(pending, (listed) => this.#noteListing(listed), signal);
     const other = recorded.history.foreignTip;
@@ -495,7 +490,7 @@ export class CheckpointUploader {
    * Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest.
    */
   async #sweep(
-    { history, supersededKeys, delaysDeletion, sizeOf, sweepDeferred, prune }: RecordedHistory,
+    { history, delaysDeletion, sizeOf, sweepDeferred, prune }: RecordedHistory,
     uploaded: ArchivedCheckpoint,
     { signal, leadMs }: ResolvedUpload,
   ): Promise<void> {
@@ -518,7 +513,7 @@ export class CheckpointUploader {
       expired.generations.length > 0 ? null : warmCheckpoints(history.listing.generations);
     this.#isSweepOwed = delaysDeletion && expired.generations.length + expired.segments.length > 0;
     const remove = async (objects: ExpiredObjects): Promise<void> => {
-      const { bytes, failure } = await sweep(this.#client, history, { ...objects, supersededKeys }, signal);
+      const { bytes, failure } = await sweep(this.#client, history, objects, signal);
       if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
       this.#setWarning(
         'not deleted',

@@ -1,23 +1,8 @@
-/*
- * What the upload of a checkpoint needs to know about histories. Each layout has its own way to tell them
- * apart.
- */
-import type { ChunkName, ClusterId, CommittedLog } from '@smalti/core';
+/* These interfaces give the upload of a checkpoint what it must know about the histories in an archive. */
+import type { ChunkName, ClusterId } from '@smalti/core';
 import type { ArchivedCheckpoint, Generation, Layout, LogPoint } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
 import type { ExpiredObjects } from './retention.ts';
-
-/** The facts by which an uploader recognizes its own history in an archive. */
-export interface HistoryEvidence {
-  /** The committed entries of this node's log. */
-  readonly log: CommittedLog;
-  /** Committed entries that the node remembers, although its log may have compacted them. */
-  readonly remembered: readonly LogPoint[];
-  /**
-   * Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum.
-   */
-  readBarrier(signal: AbortSignal): Promise<unknown>;
-}
 
 /** The checkpoint that is being uploaded. */
 export interface PendingCheckpoint extends LogPoint {
@@ -25,7 +10,6 @@ export interface PendingCheckpoint extends LogPoint {
   readonly root: ChunkName;
   readonly leadMs: number;
   readonly stateBytes: number;
-  readonly evidence: HistoryEvidence | undefined;
 }
 
 /** A listing of one cluster, divided into the objects of the uploader's history and the others. */
@@ -49,8 +33,6 @@ export interface RecordedHistory {
   readonly history: ListedHistory;
   /** The fields that the layout adds to the key of the pending checkpoint. */
   readonly keyFields: Pick<ArchivedCheckpoint, 'epoch' | 'leadMs' | 'stateBytes'>;
-  /** The keys of earlier descriptions of this history, which can be deleted. */
-  readonly supersededKeys: readonly string[];
   /** The newest checkpoint of each other history: a prefix of its root, and the size of its state. */
   readonly foreignStates: readonly { readonly name: string; readonly bytes: number }[];
   /** True if the listing began while {@link HistoryKeeper.delaysDeletion} was true. */

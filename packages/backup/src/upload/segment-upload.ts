@@ -8,7 +8,7 @@ import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type Segment, segmentKey } from '../archive/log-layout.ts';
 import { encodeSegment, endsSegment, type SegmentPlace } from '../archive/segment.ts';
 
-/** The replica whose log a {@link LogUploader} archives. */
+/** The replica whose log is archived. */
 export interface LogSource {
   /** The id of the cluster whose log is archived. */
   readonly cluster: ClusterId;

@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type Generation, indexKey, manifestKey, packKey, totalBytes } from '../archive/layout.ts';
 import { segmentKey } from '../archive/log-layout.ts';
-import type { ListedHistory, RecordedHistory } from './history-keeper.ts';
+import type { ListedHistory } from './history-keeper.ts';
 import type { ExpiredObjects } from './retention.ts';
 
 /**
@@ -12,11 +12,10 @@ import type { ExpiredObjects } from './retention.ts';
 export async function sweep(
   client: ArchiveClient,
   history: ListedHistory,
-  { generations, segments, supersededKeys }: ExpiredObjects & Pick<RecordedHistory, 'supersededKeys'>,
+  { generations, segments }: ExpiredObjects,
   signal: AbortSignal,
 ): Promise<{ readonly bytes: number; readonly failure: string | null }> {
   const deletions = [
-    { steps: [supersededKeys], bytes: 0 },
     ...generations.map((each) => planDeletion(each, history)),
     { steps: [segments.map(segmentKey)], bytes: totalBytes(segments) },
   ];

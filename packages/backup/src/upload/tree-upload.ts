@@ -6,8 +6,7 @@ import { type BackupContent, reachableChunks } from '../checkpoint/reachable-chu
 
 /**
  * The whole tree is walked again once this share of the state has been written or deleted. Only such a walk
- * removes obsolete packs from the manifest, and release 0.5.0 restores no checkpoint that has lost a pack of
- * its manifest.
+ * removes obsolete packs from the manifest.
  */
 const MAX_CHANGED_SHARE = 0.25;
 

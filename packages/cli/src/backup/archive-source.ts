@@ -12,14 +12,14 @@ import {
   type RestorePoint,
   type RestoreTarget,
 } from '@smalti/backup';
-import { type NewerState, newerStatesOf } from '@smalti/backup/internal';
+import { inspectLocation, type NewerState, newerStatesOf } from '@smalti/backup/internal';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   ArchiveMemory,
   describeCluster,
   isS3Url,
   openArchive,
-  RestoreMarker,
+  readRestoredCluster,
   UsageError,
 } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
@@ -138,6 +138,13 @@ export class ArchiveSource {
       }
     }
     return null;
+  }
+
+  /** Returns true if a new cluster may write to this location only after a switch to layout 2. */
+  async hasOnlyOldLayout(): Promise<boolean> {
+    return (
+      (await inspectLocation(this.#client, null, { isRequested: false }, signal).catch(() => null)) !== null
+    );
   }
 
   /**
@@ -396,8 +403,7 @@ async function defaultCluster(
  * be running there.
  */
 async function readClusterId(data: string): Promise<string | undefined> {
-  const marker = await RestoreMarker.open(data, silentLogger).catch(() => null);
-  return marker?.cluster ?? (await ArchiveMemory.open(data)).cluster;
+  return (await readRestoredCluster(data).catch(() => null)) ?? (await ArchiveMemory.open(data)).cluster;
 }
 
 function describeLateObjects(history: ArchivedHistory): string {

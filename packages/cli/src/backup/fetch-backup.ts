@@ -79,7 +79,6 @@ export async function fetchBackup(
   into: BackupFile,
 ): Promise<Failure | null> {
   const { take, credentials, timeoutMs, progress } = request;
-  // Nodes of earlier releases send an old checkpoint unless `fresh` is given.
   const query = new URLSearchParams({ timeout: String(timeoutMs), fresh: String(take !== null) });
   if (take !== null) query.set('quorumTimeout', String(take.quorumTimeoutMs));
   const { tls = null } = credentials;

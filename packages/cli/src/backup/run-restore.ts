@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { type RestorePoint, restoreBackup, type Target } from '@smalti/backup';
 import { isBackup } from '@smalti/backup/internal';
 import { type Entry, EntryKind, payloadOf, SmaltiError, toNetworkId } from '@smalti/core';
@@ -18,6 +19,7 @@ import {
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint, type Founding } from '@smalti/raft';
+import { STORE_PATHS } from '@smalti/raft/internal';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
@@ -33,6 +35,9 @@ import { checkHoldFlag, inspectTasks, showTasks } from './restored-tasks.ts';
 
 /** A smaller calendar offset of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;
+
+const OLD_LAYOUT_ADVICE =
+  'the archive has only backups in layout 1, so the nodes refuse to start with it: give them a new archive location, or switch this one with --archive-layout 2\n';
 
 /** A node under construction, and its initial checkpoint. */
 interface RestoredNode extends Target {
@@ -93,10 +98,14 @@ export async function runRestore(
     warn,
     async check(old) {
       await checkMachine(named, old.machine);
-      checkKey(settings, old, warn);
+      if (settings.group === undefined) checkKey(settings, old, warn);
+      else if (settings.group !== old.group)
+        warn(
+          `--group differs from the backup's group ${old.group}. That is right only if the program's key, machine or strategies have changed`,
+        );
     },
     async createNode() {
-      const { node, directory } = await NewNode.begin(settings, keys, warn);
+      const { node, directory } = await NewNode.begin({ ...settings, newGroup: settings.group }, keys, warn);
       held.push(directory);
       begun.push(node);
       return node;
@@ -131,7 +140,10 @@ export async function runRestore(
   }
   const fromArchive = source instanceof ArchiveSource ? file : undefined;
   printResult({ ...named, fromArchive }, restored, output);
-  if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored));
+  if (source instanceof ArchiveSource && !json) {
+    if (await source.hasOnlyOldLayout()) output.out(OLD_LAYOUT_ADVICE);
+    output.error(lossWarning(restored));
+  }
   return ExitCode.done;
 }
 
@@ -297,7 +309,7 @@ function checkKey(
 ): void {
   const [keyless] = deriveGroupIds(toNetworkId(network), [PORTLESS_KEY], nodeHasher, old.machine.signature);
   if (keyFile === '' && old.group !== keyless) {
-    const rule = `is missing: the backup comes from a group with a key, or from another network than ${network}; give the path of the file with the new group's key`;
+    const rule = `is missing: the backup comes from a group with a key, or from another network than ${network}; give the path of the file with the new group's key, or --group ${old.group} for a program with composeNode`;
     throw new UsageError('--key-file', undefined, rule);
   }
   if (keyFile !== '' && old.group === keyless)
@@ -334,10 +346,23 @@ function printResult(
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {
     const made = `${data}: created ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;
-    const next =
-      settings.listen === ''
-        ? 'the node has no peer port: start the program as usual, with this directory as its option data\n'
-        : startInstructions({ ...settings, cluster });
-    output.out(made + next + (tasks === null ? '' : showTasks(tasks)));
+    const hint =
+      settings.group === undefined && group !== old.group
+        ? `the group has a new id. For a program with composeNode, empty the directory and restore with --group ${old.group}\n`
+        : '';
+    output.out(made + hint + nextSteps({ ...settings, cluster }) + (tasks === null ? '' : showTasks(tasks)));
   }
+}
+
+function nextSteps(node: RestoreSettings & CreatedNode): string {
+  const { id, data, group, listen } = node;
+  if (group !== undefined)
+    return (
+      `start the program as usual: ${id} on this directory, and its peers on empty ones. No node of the old cluster may run\n` +
+      `the checkpoints are in ${join(data, STORE_PATHS.checkpoints)}; change checkpoints.directory if the program sets it\n` +
+      `if the program's key is not the one with which the group began, give join the option group: '${group}'\n`
+    );
+  return listen === ''
+    ? 'the node has no peer port: start the program as usual, with this directory as its option data\n'
+    : startInstructions(node);
 }

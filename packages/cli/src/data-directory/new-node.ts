@@ -1,5 +1,6 @@
 import {
   type ClusterId,
+  type GroupId,
   type GroupLog,
   invariant,
   type LogStore,
@@ -12,11 +13,11 @@ import {
 import type { ClusterOrigin } from '@smalti/core-internal';
 import {
   beginRestore,
+  createRestoreMarker,
   DirectoryStores,
   declaredMachine,
   deriveGroupIds,
   NodePlugins,
-  RestoreMarker,
   recordMachine,
   storeId,
   type UnfinishedRestore,
@@ -36,6 +37,8 @@ export interface NewNodeSettings extends NodeConfig {
   /** The address at which other nodes will reach the new node. */
   readonly address: string;
   readonly network: string;
+  /** The id of the new group, if it is not the one that the first key gives. */
+  readonly newGroup?: GroupId | undefined;
   readonly usual?: ConfiguredSettings;
 }
 
@@ -80,18 +83,18 @@ export class NewNode {
    */
   static async make(
     folder: string,
-    { data, id, address, network, plugins, machine, usual }: NewNodeSettings,
+    { data, id, address, network, plugins, machine, usual, newGroup }: NewNodeSettings,
     keys: readonly Uint8Array[],
     warn: (message: string) => void,
   ): Promise<NewNode> {
     const platform = storePlatform(warn);
     const { signature } = await declaredMachine(machine);
     await recordMachine(data, signature);
-    const [group] = deriveGroupIds(toNetworkId(network), keys, platform.hasher, signature);
+    const group = newGroup ?? deriveGroupIds(toNetworkId(network), keys, platform.hasher, signature)[0];
     invariant(group !== undefined, 'a group must have a key');
     const node = toPeerId(id);
     const cluster = toHex(platform.random.bytes(16)) as ClusterId;
-    await RestoreMarker.create(data, cluster);
+    await createRestoreMarker(data, cluster);
     // A program that opens the directory would otherwise derive another id from its address.
     await storeId(data, id);
     const stores = new DirectoryStores(data, new NodePlugins(plugins));

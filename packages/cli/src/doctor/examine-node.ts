@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
-import { type LogStore, silentLogger } from '@smalti/core';
+import type { LogStore } from '@smalti/core';
 import {
   DirectoryStores,
   divergedFiles,
@@ -13,7 +13,7 @@ import {
   NODE_LOCK,
   NodePlugins,
   type Plugins,
-  RestoreMarker,
+  readRestoredCluster,
   readSuccessor,
   recordedMachine,
   refuseUnfinished,
@@ -102,9 +102,7 @@ async function examineDirectory(
   const findings: Finding[] = [];
   const [space, successor] = [await measureSpace(directory), await readSuccessor(directory)];
   await refuseUnfinished(directory).catch((error: unknown) => findings.push(toDamageFinding(error)));
-  await RestoreMarker.open(directory, silentLogger).catch((error: unknown) =>
-    findings.push(toDamageFinding(error)),
-  );
+  await readRestoredCluster(directory).catch((error: unknown) => findings.push(toDamageFinding(error)));
   if (successor !== null) findings.push(abandonedFinding(directory, successor));
   const alarm = divergenceAlarm(directory, await divergedFiles(directory));
   if (alarm !== null) findings.push(damageFinding('DIVERGED', alarm));

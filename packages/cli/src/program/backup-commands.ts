@@ -60,6 +60,10 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     '--id <name>',
     'the name of the new node, e.g. n1; a program without a peer port needs no --id, --listen or --key-file',
   );
+  restore.option(
+    '--group <id>',
+    'create the new log under this group id, as a program with composeNode needs; smalti verify shows the id in the backup. No --key-file is needed',
+  );
   restore.option('--hold-tasks', 'run no scheduled task of the restored service until smalti release-tasks');
   addSelectorFlags(addNewNodeFlags(restore));
   const recover = define(

@@ -122,12 +122,13 @@ async function runBackupCommand(
     return actions.verify(verifySettings(file, await withNodeConfig(given, ['archive'])));
   if (name === 'forget')
     return actions.forget(forgetSettings(file, await withNodeConfig(given, ['archive'])));
-  const flags = await newNodeFlags(file, given);
+  const flags = await newNodeFlags(file, given, process.env, name === 'recover' || given.group === undefined);
   if (name === 'recover') {
     const settings = recoverSettings(file, flags);
     return actions.recover(settings, readKeyFile(settings.keyFile));
   }
-  const settings = restoreSettings(file, flags);
+  // The setting `group` of a configuration names the old group, and must not name the new one.
+  const settings = restoreSettings(file, { ...flags, group: given.group });
   const { keyFile } = settings;
   return actions.restore(settings, keyFile === '' ? NO_KEY : readKeyFile(keyFile));
 }

@@ -116,6 +116,8 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly network: string;
   /** Empty for a program without a key. */
   readonly keyFile: string;
+  /** The id of the new group. Default: the id that `openSmalti` and `smalti node` derive from the key. */
+  readonly group?: GroupId;
   /** True if the restored service must run no task until an operator releases the hold. */
   readonly holdTasks?: boolean;
   readonly usual?: ConfiguredSettings;
@@ -220,6 +222,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     ...configuredCluster(file, flags, false),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...parseIdentity(flags),
+    ...(flags.group !== undefined && { group: checked('--group', flags.group, checks.groupId) }),
     ...(readFlag(flags, 'hold-tasks', checks.flag, false) && { holdTasks: true }),
     ...pickConfiguredSettings(flags),
     ...pickNodeConfig(flags),
@@ -305,7 +308,7 @@ function backupSource(
  */
 function parseIdentity(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'address' | 'keyFile'> {
   const has = (name: string): boolean => flags[name] !== undefined;
-  if (!has('listen') && !has('advertise') && !(has('id') && has('key-file'))) {
+  if (!has('listen') && !has('advertise') && !has('group') && !(has('id') && has('key-file'))) {
     const id = readFlag<string>(flags, 'id', checks.peerId, PORTLESS_ID);
     return { id, listen: '', address: '', keyFile: readFlag(flags, 'key-file', checks.path, '') };
   }
@@ -317,7 +320,14 @@ function parseIdentity(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'a
       'give the id that the node will be started with, such as --id n1',
     ),
     ...parseAddresses(flags),
-    keyFile: required(flags, 'key-file', checks.path, "give the path of the file with the new group's key"),
+    keyFile: has('group')
+      ? readFlag(flags, 'key-file', checks.path, '')
+      : required(
+          flags,
+          'key-file',
+          checks.path,
+          "give the path of the file with the new group's key, or --group for a program with composeNode",
+        ),
   };
 }
 

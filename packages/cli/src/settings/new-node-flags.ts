@@ -30,23 +30,25 @@ export interface ConfiguredSettings {
  * Adds the node's configuration to the flags. The `SMALTI_*` variables count only if the command is
  * incomplete without them, so that the variables of another node never change a complete command.
  * @param source the command's argument, if it has one.
+ * @param needsKey false for a command that is complete without a key file.
  * @throws UsageError.
  */
 export async function newNodeFlags(
   source: string | undefined,
   given: Flags,
   environment: Environment = process.env,
+  needsKey = true,
 ): Promise<Flags> {
   const explicit = await withNodeConfig(given, NODE_KEYS);
-  const flags = hasRequiredFlags(source, explicit)
+  const flags = hasRequiredFlags(source, explicit, needsKey)
     ? explicit
     : await withNodeConfig({ ...given, plugins: explicit.plugins }, NODE_KEYS, environment);
   const usual = configuredSettings(flags, environment);
   return Object.keys(usual).length === 0 ? flags : { ...flags, usual };
 }
 
-function hasRequiredFlags(source: string | undefined, flags: Flags): boolean {
-  const needed = ['id', 'key-file', ...(flags['dry-run'] ? [] : ['data', 'listen'])];
+function hasRequiredFlags(source: string | undefined, flags: Flags, needsKey: boolean): boolean {
+  const needed = ['id', ...(needsKey ? ['key-file'] : []), ...(flags['dry-run'] ? [] : ['data', 'listen'])];
   const hasSource = (source ?? flags.archive ?? pickNodeConfig(flags).plugins?.archive) !== undefined;
   return hasSource && needed.every((name) => flags[name] !== undefined);
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { SmaltiError, silentLogger } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import {
   checkDirectory,
   ignoreInGit,
@@ -9,7 +9,7 @@ import {
   listenOn,
   lockDirectory,
   makeDirectory,
-  RestoreMarker,
+  readRestoredCluster,
   refuseBuildOutput,
   splitAddress,
   UsageError,
@@ -93,7 +93,7 @@ async function restoredCluster(layout: Layout): Promise<string | null> {
   const [node, ...others] = await nodesWithData(layout);
   if (node === undefined || others.length > 0) return null;
   // The node itself reports a directory that it cannot use.
-  return (await RestoreMarker.open(node.data, silentLogger).catch(() => null))?.cluster ?? null;
+  return await readRestoredCluster(node.data).catch(() => null);
 }
 
 async function nodesWithData({ nodes }: Layout): Promise<NodeLayout[]> {

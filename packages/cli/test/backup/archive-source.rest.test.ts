@@ -1,7 +1,8 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveClient, ArchiveUploader, chunkSourceOf } from '@smalti/backup';
+import { ArchiveClient, chunkSourceOf } from '@smalti/backup';
+import { CheckpointUploader, listCluster } from '@smalti/backup/internal';
 import { filledMachine, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { NO_KEY } from '@smalti/node/internal';
 import { directoryArchive, nodePlatform } from '@smalti/platform-node';
@@ -21,10 +22,29 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
+/** Stores checkpoints in layout 1 without history records, as release 0.3.0 did. */
+const OLD_LAYOUT: ConstructorParameters<typeof CheckpointUploader>[1] = {
+  layout: 1,
+  delaysDeletion: false,
+  async update({ cluster }) {
+    const listing = await listCluster(client, cluster, signal);
+    const history = {
+      listing,
+      foreignTip: null,
+      deletableSegments: [],
+      has: () => true,
+      mayDelete: () => false,
+    };
+    return { history, keyFields: {}, foreignStates: [], delaysDeletion: true, sizeOf: () => 0 };
+  },
+  isEmptied: async () => false,
+  hasChanged: async () => false,
+};
+
 async function upload(index: number, keys = index) {
   const checkpoints = new TestCheckpoints();
   const manifest = await checkpoints.keep(filledMachine(keys), index);
-  return await new ArchiveUploader(client).upload({
+  return await new CheckpointUploader(client, OLD_LAYOUT, {}).upload({
     manifest,
     parts: chunkSourceOf(checkpoints.store),
     signal,
@@ -154,9 +174,7 @@ describe('the checkpoint that a command reads from an archive', () => {
   it('needs --history or --at if a lower index has a later time', async () => {
     for (const index of [10, 20]) await upload(index);
     const [older = ''] = await manifestKeys();
-    // Release 0.3.0 writes nothing under log/.
-    for (const { key } of [...(await client.list('log/', signal)), { key: older }])
-      await client.delete(key, signal);
+    await client.delete(older, signal);
     await client.put(older.replace('-1700000000000-', '-1800000000000-'), Uint8Array.of(1), signal);
     const { message } = (await verify().catch((error) => error)) as Error;
     const [, history = ''] =
@@ -196,6 +214,42 @@ describe('the checkpoint that a command reads from an archive', () => {
 
   it('is reported as missing in an empty archive', async () => {
     await expect(verify()).rejects.toThrow(/has no checkpoints/);
+  });
+});
+
+describe('the advice after a restore', () => {
+  const OLD_GROUP = 'a1'.repeat(32);
+
+  async function restore(flags: object): Promise<string> {
+    let text = '';
+    const node = {
+      data: join(directory, 'new'),
+      id: 'n1',
+      listen: 'h:9001',
+      address: 'h:9001',
+      keyFile: 'key',
+    };
+    await runRestore(
+      { file: directory, ...node, network: 'smalti', json: false, ...flags },
+      { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null },
+      { out: (part) => (text += part), error: (part) => (text += part) },
+    );
+    return text;
+  }
+
+  it("names the backup's group if the new one has another id, and the remedies for layout 1", async () => {
+    await upload(10);
+    const text = await restore({});
+    expect(text).toContain(`restore with --group ${OLD_GROUP}`);
+    expect(text).toMatch(/only backups in layout 1.*a new archive location.*--archive-layout 2/);
+  });
+
+  it("warns if --group is not the backup's, and names no remedy for a location that has switched", async () => {
+    await upload(10);
+    await client.put(`v2/${'d4'.repeat(16)}/access-check`, Uint8Array.of(1), signal);
+    const text = await restore({ group: 'b2'.repeat(32) });
+    expect(text).toContain(`--group differs from the backup's group ${OLD_GROUP}`);
+    expect(text).not.toContain('layout 1');
   });
 });
 

@@ -43,3 +43,29 @@ it('advises installing a package that the module cannot find', async () => {
   await runProgram(['start', '--config', file], {} as never, { out() {}, error });
   expect(error.mock.calls.join()).toMatch(/a-missing-package.*Install the package.*recipe for an image/s);
 });
+
+it("takes the id of a restored group from the flag, and never from the node's configuration", async () => {
+  const [file, group] = [join(dir, 'group.json'), 'a1'.repeat(32)];
+  writeFileSync(file, JSON.stringify({ group: 'b2'.repeat(32) }));
+  const [restore, error] = [vi.fn(async (_: { group?: string; keyFile: string }) => 0), vi.fn()];
+  const command = [
+    'restore',
+    'a.backup',
+    '--config',
+    file,
+    '--id',
+    'n1',
+    '--data',
+    data,
+    '--listen',
+    'h:9001',
+  ];
+  vi.stubEnv('SMALTI_KEY_FILE', keyFile);
+  for (const flags of [[], ['--group', group]])
+    await runProgram([...command, ...flags], { restore } as never, { out() {}, error });
+  expect(error.mock.calls).toEqual([]);
+  expect(restore.mock.calls.map(([settings]) => [settings.group, settings.keyFile])).toEqual([
+    [undefined, keyFile],
+    [group, ''],
+  ]);
+});

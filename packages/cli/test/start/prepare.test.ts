@@ -15,11 +15,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeBase } from '@smalti/config/free-port';
 import {
+  createRestoreMarker,
   lockDirectory,
   NODE_FILES,
   NODE_FOLDERS,
   NODE_LOCK,
-  RestoreMarker,
   type StartSettings,
   showCommand,
 } from '@smalti/node/internal';
@@ -116,7 +116,7 @@ describe('preparing smalti start', () => {
     createGroup();
     const settings = await createSettings();
     await writeMarker(data, { nodes: 3, cluster: 'a'.repeat(32), basePort: settings.basePort });
-    await RestoreMarker.create(join(data, 'n2'), 'b'.repeat(32));
+    await createRestoreMarker(join(data, 'n2'), 'b'.repeat(32));
     for (const id of removed) rmSync(join(data, id), { recursive: true });
     expect((await prepare(settings)).cluster).toBe(letter.repeat(32));
     expect((await readMarker(data))?.cluster).toBe(letter.repeat(32));

@@ -1,4 +1,5 @@
-import type { LogPoint, LogSource } from '@smalti/backup';
+import type { LogPoint } from '@smalti/backup';
+import type { LogSource } from '@smalti/backup/internal';
 import { type CommittedLog, type Entry, EntryKind } from '@smalti/core';
 import type { Ancestry, AncestryPort } from '@smalti/core-internal';
 import type { CalendarLeadChange } from '@smalti/raft';
@@ -52,8 +53,8 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
   async date(entries: readonly Entry[], previousMs: number | undefined) {
     const first = entries[0] as Entry;
     const change = entries.findIndex((entry, i) => i > 0 && leadChangeOf(entry) !== null);
-    // The previous calendar offset is checked unless it is the present one, because an older release may have
-    // estimated it.
+    // The previous calendar offset is checked unless it is the present one, because a segment in layout 1 may
+    // hold an estimate.
     const leadMs =
       leadChangeOf(first)?.leadMs ??
       (previousMs === this.leadMs() ? previousMs : await this.#offsetAfterSegment(first, previousMs));
@@ -61,8 +62,8 @@ export class ArchiveCalendar implements Pick<LogSource, 'date'> {
   }
 
   /**
-   * Releases up to 0.6.0 logged no calendar offset for a machine without a calendar. Their last segment's
-   * estimate holds until the first record.
+   * The logs of releases up to 0.6.0 have no calendar offset for a machine without a calendar. The estimate
+   * in their last archived segment holds until the first record.
    */
   async #offsetAfterSegment(first: Entry, previousMs = 0): Promise<number> {
     const loggedMs = await this.leadAt(first);

@@ -1,24 +1,19 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LogPoint } from '@smalti/backup';
 import type { ExpiryMemory, PendingExpiry } from '@smalti/backup/internal';
 import { NODE_FILES } from '../data-directory/layout.ts';
 
-const MAX_RECORDED_ELECTIONS = 32;
-
 interface ArchiveRecord {
   readonly cluster: string;
-  /** The first committed entry that this node saw in each of its last periods of leadership. */
-  readonly elections: readonly LogPoint[];
-  /** The last checkpoint that this node has uploaded. */
-  readonly uploaded: (LogPoint & { readonly location: string }) | null;
+  /** The location to which this node has last uploaded a checkpoint. */
+  readonly uploaded: { readonly location: string } | null;
   /** The expired objects that this node could not delete yet. */
   readonly expiry?: PendingExpiry | null;
 }
 
 /**
- * The facts about an archive that a node keeps in its data directory. They let it recognize its own history
- * after its log is compacted, and notice an archive that was emptied. A missing or unreadable file only
+ * The facts about an archive that a node keeps in its data directory. They let it notice an archive that was
+ * emptied, and delete what expired before a restart. A missing or unreadable file only
  * weakens those checks, so no method fails.
  */
 export class ArchiveMemory {
@@ -43,27 +38,18 @@ export class ArchiveMemory {
     return memory;
   }
 
-  /** The cluster that this node has led last, if any. */
+  /** The cluster that this node has backed up last, if any. */
   get cluster(): string | undefined {
     return this.#record?.cluster;
-  }
-
-  pointsOf(cluster: string): readonly LogPoint[] {
-    const { elections, uploaded } = this.#recordFor(cluster);
-    return uploaded === null ? elections : [...elections, uploaded];
   }
 
   hasUploaded(cluster: string, location: string): boolean {
     return this.#recordFor(cluster).uploaded?.location === location;
   }
 
-  noteElection(cluster: string, point: LogPoint): void {
-    const remembered = this.#recordFor(cluster);
-    this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_RECORDED_ELECTIONS) });
-  }
-
-  noteUpload(cluster: string, location: string, { index, time }: LogPoint): void {
-    this.#save({ ...this.#recordFor(cluster), uploaded: { location, index, time } });
+  noteUpload(cluster: string, location: string): void {
+    if (!this.hasUploaded(cluster, location))
+      this.#save({ ...this.#recordFor(cluster), uploaded: { location } });
   }
 
   expiryOf(cluster: string): ExpiryMemory {
@@ -88,7 +74,7 @@ export class ArchiveMemory {
   }
 
   #recordFor(cluster: string): ArchiveRecord {
-    return this.#record?.cluster === cluster ? this.#record : { cluster, elections: [], uploaded: null };
+    return this.#record?.cluster === cluster ? this.#record : { cluster, uploaded: null };
   }
 
   #save(remembered: ArchiveRecord): void {
@@ -104,13 +90,11 @@ export class ArchiveMemory {
 
 function parseRecord(text: string): ArchiveRecord | null {
   try {
-    const { cluster, elections, uploaded, expiry = null } = JSON.parse(text) as ArchiveRecord;
-    const points = uploaded === null ? elections : [...elections, uploaded];
-    const numbers = points.flatMap(({ index, time }) => [index, time]);
+    const { cluster, uploaded, expiry = null } = JSON.parse(text) as ArchiveRecord;
     const hasExpiry =
       Array.isArray(expiry?.generations) && Array.isArray(expiry.log) && expiry.log.every(Array.isArray);
-    if (!numbers.every(Number.isSafeInteger)) return null;
-    return { cluster, elections, uploaded, expiry: hasExpiry ? expiry : null };
+    if (typeof cluster !== 'string') return null;
+    return { cluster, uploaded, expiry: hasExpiry ? expiry : null };
   } catch {
     return null;
   }

@@ -1,5 +1,5 @@
-import { type ArchiveClient, chunkSourceOf, type LogSource } from '@smalti/backup';
-import type { ArchiveWriter } from '@smalti/backup/internal';
+import { type ArchiveClient, chunkSourceOf } from '@smalti/backup';
+import type { ArchiveWriter, LogSource } from '@smalti/backup/internal';
 import {
   backoffMs,
   type ClusterId,
@@ -39,11 +39,11 @@ const SLICE_MS = 2;
  * ten seconds.
  */
 const LAST_UPLOAD_WAIT_MS = 5_000;
-/** How often that upload checks whether the committed entries are applied. */
+/** How often that upload checks whether the writer is ready, and the committed entries are applied. */
 const APPLY_POLL_MS = 50;
-/** The backups count as failed if a leader has chosen no layout after this long. */
-const LAYOUT_TIMEOUT_MS = 60_000;
-/** A program's start waits this long for the choice of the layout, and checks for it at this interval. */
+/** The backups count as failed if a leader's writer is not ready after this long. */
+const READY_TIMEOUT_MS = 60_000;
+/** A program's start waits this long for the switch to layout 2, and checks for it at this interval. */
 const LAYOUT_WAIT_MS = 2_000;
 const LAYOUT_POLL_MS = 10;
 
@@ -56,7 +56,6 @@ export const NON_LEADER_STATUS: Omit<Archiver['status'], 'uploads'> = {
   error: null,
   warnings: [],
   layout: null,
-  waitsFor: null,
   advice: null,
 };
 
@@ -64,7 +63,7 @@ type Writer = Pick<ArchiveWriter, keyof ArchiveWriter>;
 
 export interface ArchiverDeps {
   readonly group: AnyGroup;
-  readonly checkpoints: KvCheckpoints;
+  readonly checkpoints: Pick<KvCheckpoints, 'store' | 'take'>;
   readonly client: Pick<ArchiveClient, 'location' | 'trouble'>;
   /** The arguments that give a `smalti` command access to this archive. Default: the client's location. */
   readonly commandArguments?: readonly string[];
@@ -106,8 +105,6 @@ interface LeaderUploadState {
   error: string | null;
   retryAt: number;
   failures: number;
-  /** True from a change of the layout until a checkpoint has been requested for it. */
-  needsCheckpoint: boolean;
   /** True while a backup runs, including the writer's preparation, after which an upload may not be due. */
   isBusy: boolean;
   isUploading: boolean;
@@ -129,7 +126,6 @@ export class Archiver {
   /** The promise of the previous backup, which may still be cleaning up after an abort. */
   #runningBackup = Promise.resolve();
   #timer: Timer | null = null;
-  #isFinishing = false;
   #isClosed = false;
 
   constructor(deps: ArchiverDeps) {
@@ -142,16 +138,7 @@ export class Archiver {
 
   get status(): Pick<
     ArchiveStatus,
-    | 'index'
-    | 'logIndex'
-    | 'ageMs'
-    | 'bytes'
-    | 'error'
-    | 'warnings'
-    | 'uploads'
-    | 'layout'
-    | 'waitsFor'
-    | 'advice'
+    'index' | 'logIndex' | 'ageMs' | 'bytes' | 'error' | 'warnings' | 'uploads' | 'layout' | 'advice'
   > {
     const { client, platform, commandArguments = [client.location] } = this.#deps;
     const leadership = this.#leadership;
@@ -159,7 +146,6 @@ export class Archiver {
     if (leadership === null) return { ...NON_LEADER_STATUS, uploads };
     const { log, writer, cluster } = leadership;
     const uploader = writer.checkpoints;
-    const { layout, waitsFor, mayForgetOld } = writer.status;
     const newest = uploader.listed?.newest ?? null;
     // Before its first upload, and after that was lost or damaged, a leader knows only what the listing
     // shows.
@@ -178,9 +164,8 @@ export class Archiver {
       error: leadership.error ?? log.error ?? client.trouble,
       warnings: [...uploader.warnings, ...(log.gap === null ? [] : [log.gap])],
       uploads,
-      layout,
-      waitsFor,
-      advice: mayForgetOld
+      layout: writer.isReady ? 2 : null,
+      advice: writer.mayForgetOld
         ? `the backups in layout 1 are past their retention period; to delete them, run: ${showCommand(['smalti', 'forget', ...commandArguments, '--cluster', cluster, '--old-layout'])}`
         : null,
     };
@@ -197,21 +182,16 @@ export class Archiver {
   }
 
   /**
-   * Waits briefly until the leader of a group without epochs has chosen its layout. Layout 2 cannot hold a
+   * Waits briefly until the leader of a group without epochs has logged the switch. Layout 2 cannot hold a
    * state from before the switch, so a program's first writes and checkpoints should follow it.
    */
   async awaitLayout(): Promise<void> {
-    const {
-      ancestry,
-      platform: { clock },
-    } = this.#deps;
-    if (ancestry.current()?.epochs.length) return;
+    if (this.#deps.ancestry.current()?.epochs.length) return;
     for (let waitedMs = 0; waitedMs < LAYOUT_WAIT_MS; waitedMs += LAYOUT_POLL_MS) {
       this.#backUpIfDue();
       const leadership = this.#leadership;
-      if (leadership === null || leadership.writer.status.layout !== null || leadership.error !== null)
-        return;
-      await new Promise<void>((resolve) => clock.setTimer(LAYOUT_POLL_MS, resolve));
+      if (leadership === null || leadership.writer.isReady || leadership.error !== null) return;
+      await this.#sleep(LAYOUT_POLL_MS);
     }
   }
 
@@ -228,7 +208,6 @@ export class Archiver {
    */
   async finish(): Promise<void> {
     const { client, memory, platform } = this.#deps;
-    this.#isFinishing = true;
     this.#backUpIfDue();
     const last = this.#leadership ?? this.#previousLeadership;
     const commit = (): number => (last === this.#leadership ? this.#log.commit : (last?.lastCommit ?? 0));
@@ -265,12 +244,16 @@ export class Archiver {
   async #uploadRest(last: LeaderUploadState, isArchived: () => boolean): Promise<void> {
     await last.log.flush();
     if (last === this.#leadership && last.log.restorableIndex === null) {
-      // The archive has no checkpoint yet that the log can follow. A preparation that began earlier may end
-      // without an upload.
-      if (last.writer.status.layout === null) await this.#runningBackup;
-      last.retryAt = 0;
-      this.#backUpIfDue();
-      await this.#runningBackup;
+      // The archive has no checkpoint yet that the log can follow. A preparation ends without an upload until
+      // the leader has applied its log.
+      if (!last.writer.isReady) await this.#runningBackup;
+      for (;;) {
+        last.retryAt = 0;
+        this.#backUpIfDue();
+        await this.#runningBackup;
+        if (last.writer.isReady || last.error !== null || last !== this.#leadership) break;
+        await this.#sleep(APPLY_POLL_MS);
+      }
       await last.log.flush();
     }
     // More entries may be committed during an upload.
@@ -288,13 +271,15 @@ export class Archiver {
     const { ancestry, platform } = this.#deps;
     const { log, writer } = leadership;
     const commit = leadership === this.#leadership ? this.#log.commit : leadership.lastCommit;
-    const isBehind = (): boolean =>
-      writer.status.layout === 2 && (ancestry.current()?.index ?? commit) < commit;
+    const isBehind = (): boolean => writer.isReady && (ancestry.current()?.index ?? commit) < commit;
     const deadline = platform.clock.now() + LAST_UPLOAD_WAIT_MS;
     if (isBehind()) await log.flush();
-    while (!this.#isClosed && isBehind() && platform.clock.now() < deadline)
-      await new Promise<void>((resolve) => platform.clock.setTimer(APPLY_POLL_MS, resolve));
+    while (!this.#isClosed && isBehind() && platform.clock.now() < deadline) await this.#sleep(APPLY_POLL_MS);
     await log.flush();
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#deps.platform.clock.setTimer(ms, resolve));
   }
 
   #knowsOtherLeader(): boolean {
@@ -326,8 +311,6 @@ export class Archiver {
   /** Decides whether to upload the newest checkpoint, to take a new one for the upload, or neither. */
   #planUpload(leadership: LeaderUploadState): 'newest' | 'new' | null {
     const { group, platform, everyMs } = this.#deps;
-    if (leadership.writer.status.layout === null) return null;
-    if (leadership.needsCheckpoint) return 'new';
     const now = platform.clock.now();
     const newest = this.#uploadableCheckpoints(leadership).at(-1);
     const isDue =
@@ -414,11 +397,9 @@ export class Archiver {
       error: null,
       retryAt: now,
       failures: 0,
-      needsCheckpoint: false,
       isBusy: false,
       isUploading: false,
     };
-    this.#rememberElection(leadership).catch(() => {});
     return leadership;
   }
 
@@ -434,50 +415,24 @@ export class Archiver {
     if (!this.#isClosed) void (/* mark: last-flush */ this.#flushCommitted(leadership));
   }
 
-  /** If this node is a copy, the original's later backups contradict the index and time of its election. */
-  async #rememberElection({ cluster, ended }: LeaderUploadState): Promise<void> {
-    await this.#readBarrier(ended.signal);
-    const [entry] = await this.#log.read(this.#log.commit, 1);
-    if (entry !== undefined && !ended.signal.aborted)
-      this.#deps.memory.noteElection(cluster, { index: entry.index, time: entry.stamp });
-  }
-
-  async #readBarrier(signal: AbortSignal): Promise<void> {
-    const { group } = this.#deps;
-    invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
-    await group.readBarrier({ signal });
-  }
-
   async #backUp(leadership: LeaderUploadState): Promise<void> {
-    const { ancestry, platform } = this.#deps;
-    const { clock, logger } = platform;
-    const { signal } = leadership.ended;
+    const { clock, logger } = this.#deps.platform;
+    const { writer, ended } = leadership;
+    const { signal } = ended;
     try {
       signal.throwIfAborted();
-      const { layout } = leadership.writer.status;
-      if (await leadership.writer.prepare(signal, !this.#isFinishing)) {
-        leadership.needsCheckpoint = true;
-        leadership.uploaded = null;
-      }
+      const wasReady = writer.isReady;
+      await writer.prepare(signal);
       signal.throwIfAborted();
-      // The log was idle without a layout, and may follow an archived checkpoint long before the next one is
-      // uploaded.
-      if (layout !== leadership.writer.status.layout) {
-        const flushed = leadership.log.flush();
-        // The archived log may have an older leader's estimate of the calendar offset, which dates that
-        // leader's checkpoint too.
-        if (leadership.writer.status.layout === 1 && (ancestry.current()?.leadMs ?? 0) > 0) await flushed;
-        signal.throwIfAborted();
-      }
-      if (
-        leadership.writer.status.layout === null &&
-        clock.now() - leadership.electedAt >= LAYOUT_TIMEOUT_MS
-      ) {
-        const reason = leadership.writer.status.waitsFor ?? 'the leader has not applied its log yet';
+      if (!writer.isReady) {
+        if (clock.now() - leadership.electedAt < READY_TIMEOUT_MS) return;
         throw new Error(
-          `the backups have not begun, because ${reason}: run smalti status to see whether its state machine has failed`,
+          'the backups have not begun, because the leader has not applied its log yet: run smalti status to see whether its state machine has failed',
         );
       }
+      // The log was idle until now, and may follow an archived checkpoint long before the next one is
+      // uploaded.
+      if (!wasReady) void leadership.log.flush();
       const plan = this.#planUpload(leadership);
       if (plan === null) return;
       leadership.isUploading = true;
@@ -500,7 +455,6 @@ export class Archiver {
     const startedAt = platform.clock.now();
     if (isScheduled) {
       leadership.takenAt = startedAt;
-      leadership.needsCheckpoint = false;
       // In an idle group this returns the last checkpoint, and the upload only confirms that the archive
       // still has it.
       await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal: leadership.ended.signal });
@@ -510,7 +464,7 @@ export class Archiver {
     const manifest = this.#uploadableCheckpoints(leadership).at(-1);
     if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
     const { index, time } = await policy.track(manifest, () => this.#upload(manifest, leadership));
-    memory.noteUpload(leadership.cluster, client.location, { index, time });
+    memory.noteUpload(leadership.cluster, client.location);
     const isUnchanged = leadership.archiveChanges === archiveChanges;
     leadership.log.refresh(isUnchanged ? writer.checkpoints.listedCheckpoints : null);
     const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
@@ -561,18 +515,13 @@ export class Archiver {
       timeSlice.begin();
     };
     try {
-      return await writer.checkpoints.upload({
+      return await writer.uploadCheckpoint({
         manifest,
         parts: chunkSourceOf(checkpoints.store),
         signal,
         pace,
         leadMs: this.#entryDater.leadMs(),
         leadAt: (checkpoint) => this.#entryDater.leadAt(checkpoint),
-        evidence: {
-          log: this.#log,
-          remembered: memory.pointsOf(cluster),
-          readBarrier: (stop) => this.#readBarrier(stop),
-        },
         expectsBackups: memory.hasUploaded(cluster, client.location),
       });
     } finally {

@@ -1,10 +1,10 @@
-import type { ArchiveUploader, LogUploader } from '@smalti/backup';
+import type { ArchiveWriter } from '@smalti/backup/internal';
 import type { Platform } from '@smalti/raft';
 
 /** How often new entries are uploaded. */
 const UPLOAD_EVERY_MS = 10_000;
 /**
- * How often a leader lists the end of the log and the history records. One lost segment makes all later ones
+ * How often a leader lists the end of the log and the epochs. One lost segment makes all later ones
  * useless, and another writer's objects show a copied data directory. A copy begins with an election, so the
  * first check comes early.
  */
@@ -12,8 +12,8 @@ const CHECK_EVERY_MS = 60_000;
 const FIRST_CHECK_MS = 10_000;
 
 export interface LogArchiverDeps {
-  readonly uploader: Pick<LogUploader, keyof LogUploader>;
-  readonly checkpoints: Pick<ArchiveUploader, 'hasChanged' | 'isEmptied'>;
+  readonly uploader: ArchiveWriter['log'];
+  readonly checkpoints: Pick<ArchiveWriter['checkpoints'], 'hasChanged' | 'isEmptied'>;
   /** The maximum time between two archived checkpoints. The log is uploaded at least as often. */
   readonly everyMs: number;
   readonly platform: Pick<Platform, 'clock' | 'logger'>;
@@ -60,7 +60,7 @@ export class LogArchiver {
   }
 
   /** Makes the next check upload the log, and verify that it follows a checkpoint in the archive. */
-  refresh(listed?: ArchiveUploader['listedCheckpoints']): void {
+  refresh(listed?: ArchiveWriter['checkpoints']['listedCheckpoints']): void {
     this.#deps.uploader.refresh(listed);
     this.requestUpload();
   }

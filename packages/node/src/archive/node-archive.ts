@@ -1,25 +1,23 @@
 import { resolve } from 'node:path';
-import { ArchiveClient, chunkArchive, DEFAULT_RETENTION } from '@smalti/backup';
-import { ArchiveWriter } from '@smalti/backup/internal';
+import { ArchiveClient, chunkArchive } from '@smalti/backup';
+import { ArchiveWriter, DEFAULT_RETENTION, inspectLocation } from '@smalti/backup/internal';
 import {
-  type AnyStateMachine,
   type CheckpointArchive,
   type ChunkArchive,
   type ChunkRead,
+  type ClusterId,
   invariant,
-  isSnapshotStateMachine,
+  type SnapshotStore,
 } from '@smalti/core';
 import type { AncestryPort } from '@smalti/core-internal';
-import type { Platform } from '@smalti/raft';
+import type { BackupWriter, Group, GroupBackup, Platform } from '@smalti/raft';
+import { withInternals } from '@smalti/raft/internal';
 import { refuseBuildOutput } from '../data-directory/build-output.ts';
 import type { AnyGroup } from '../machine/node-machine.ts';
-import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
-import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
-import { settingName } from '../settings/schema.ts';
-import type { AllSettings } from '../settings/settings.ts';
-import { UsageError } from '../settings/usage-error.ts';
+import { takeCheckpoint } from '../service/take-checkpoint.ts';
 import { ArchiveMemory } from './archive-memory.ts';
+import type { ArchiveSettings } from './archive-settings.ts';
 import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
 import { refuseEarlierBackups } from './earlier-backups.ts';
 import { isS3Url, locationForCommand, openArchive, withLoggedWarnings } from './open-archive.ts';
@@ -31,23 +29,25 @@ const DEFAULT_EVERY_MS = 15 * 60_000;
  */
 const GAP_TOLERANCE_MS = 3_600_000;
 const DAY_MS = 86_400_000;
-/**
- * A lagging node can fall back on its peers, so it gives up on an archive request sooner than an upload does.
- */
-const CATCH_UP_ATTEMPTS = 3;
+/** A lagging node can fall back on its peers, and a start needs no archive, so both give up early. */
+const IMPATIENT_ATTEMPTS = 3;
+/** A start waits this long for the check of the archive's location. */
+const START_CHECK_MS = 3_000;
 
 /**
- * The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its
- * backups while it leads.
+ * The checkpoint archive of a group on one node: a source of chunks while the node catches up, and the target
+ * of its backups while it leads. `join` takes it as its option `backup`.
  */
-export class NodeArchive {
+export class NodeArchive implements GroupBackup, BackupWriter {
   readonly parts: ChunkArchive;
+  readonly store: CheckpointArchive;
   readonly #client: ArchiveClient;
   readonly #archiveMemory: ArchiveMemory;
   readonly #platform: Platform;
   readonly #writerOptions: Omit<ConstructorParameters<typeof ArchiveWriter>[3], 'term'>;
   readonly #everyMs: number;
-  readonly #store: CheckpointArchive;
+  readonly #settings: ArchiveSettings;
+  readonly #impatientClient: ArchiveClient;
   readonly #commandArguments: readonly string[];
   #archiver: Archiver | null = null;
   #ancestry: AncestryPort | null = null;
@@ -57,7 +57,7 @@ export class NodeArchive {
 
   private constructor(
     archive: CheckpointArchive,
-    settings: AllSettings,
+    settings: ArchiveSettings,
     memory: ArchiveMemory,
     platform: Platform,
   ) {
@@ -69,7 +69,8 @@ export class NodeArchive {
     this.#client = new ArchiveClient(archive, platform);
     this.#archiveMemory = memory;
     this.#platform = { ...platform, logger };
-    this.#store = archive;
+    this.store = archive;
+    this.#settings = settings;
     // Only a plugin's module knows how to reach its store.
     const { archive: location, configFile } = settings;
     this.#commandArguments =
@@ -77,14 +78,10 @@ export class NodeArchive {
         ? ['--config', configFile === undefined ? 'MODULE_WITH_THE_ARCHIVE_PLUGIN' : resolve(configFile)]
         : [locationForCommand(location)];
     const everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
-    const isRequested = settings.archiveLayout === '2';
-    if (isRequested)
-      logger.warn(
-        `${settingName(settings, 'archiveLayout')} switches the whole location to layout 2, even if this node is a copy of the cluster that uses it, and releases up to 0.6.0 then cannot restore from there: prefer a new location, and remove the setting after the switch`,
-      );
     this.#everyMs = everyMs;
     this.#writerOptions = {
-      isRequested,
+      isRequested: settings.archiveLayout === '2',
+      layoutSetting: settings.advice.layoutSetting,
       retention: {
         generations,
         days,
@@ -93,7 +90,8 @@ export class NodeArchive {
       maxGapMs: Math.min(everyMs, DAY_MS) + GAP_TOLERANCE_MS,
       warn: (message) => logger.warn(message),
     };
-    const source = chunkArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
+    this.#impatientClient = new ArchiveClient(archive, platform, IMPATIENT_ATTEMPTS);
+    const source = chunkArchive(this.#impatientClient);
     this.parts = {
       open: async (...args) => {
         const chunks = await source.open(...args);
@@ -106,36 +104,31 @@ export class NodeArchive {
   }
 
   /**
-   * Opens the configured archive without accessing it, so an outage cannot prevent a restart or a join.
+   * Creates the archive without accessing it.
+   * @param plugin the store, if the settings have no location.
    * @throws SmaltiError `BAD_OPTION`.
    */
-  static async open(
-    settings: AllSettings,
-    plugins: NodePlugins,
-    machine: AnyStateMachine,
+  static async create(
+    settings: ArchiveSettings,
+    plugin: CheckpointArchive | undefined,
     platform: Platform,
   ): Promise<NodeArchive> {
-    if (!isSnapshotStateMachine(machine)) {
-      const rule = 'needs a state machine with snapshots, because an archive holds checkpoints';
-      throw new UsageError(settingName(settings, 'archive'), undefined, rule);
-    }
     const { archive: location, data } = settings;
-    const store = location === undefined ? plugins.given.archive : await openArchive(location, data);
+    const store = location === undefined ? plugin : await openArchive(location, data || undefined);
     invariant(store !== undefined, 'an archive is configured');
     const archive = withLoggedWarnings(store, platform.logger);
-    plugins.use('archive', [archive]);
-    return new NodeArchive(archive, settings, await ArchiveMemory.open(settings.data), platform);
+    return new NodeArchive(archive, settings, await ArchiveMemory.open(data), platform);
   }
 
   get status(): ArchiveStatus {
     const status = this.#archiver?.status ?? { ...NON_LEADER_STATUS, uploads: { done: 0, failed: 0 } };
     // Only the leader writes, so the store's warnings would go stale on a follower.
-    const ofStore = status.bytes === null ? [] : (this.#store.warnings ?? []);
-    // The epochs of a group that has switched elsewhere name nothing in a location with layout 1.
-    const epoch = status.layout === 1 ? undefined : this.#ancestry?.current()?.epochs.at(-1);
+    const ofStore = status.bytes === null ? [] : (this.store.warnings ?? []);
+    const epoch = this.#ancestry?.current()?.epochs.at(-1);
     return {
       location: this.#client.location,
       ...status,
+      waitsFor: null,
       history: epoch?.id.slice(0, 8) ?? null,
       warnings: [...(status.warnings ?? []), ...ofStore],
       sentBytes: this.#writer?.checkpoints.uploadedBytes ?? 0,
@@ -144,16 +137,43 @@ export class NodeArchive {
   }
 
   /**
-   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and lets
-   * the archiver finish before it closes the group.
+   * Refuses a location that this release would have to switch unasked, or cannot write to. An outage of the
+   * store does not refuse the start, because a leader checks the location again before it writes.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
    */
-  serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
+  async open(_platform: Platform, cluster: ClusterId | null, mayLead: boolean): Promise<BackupWriter> {
+    if (!mayLead) return this;
+    const { clock, logger } = this.#platform;
+    const late = new AbortController();
+    const timer = clock.setTimer(START_CHECK_MS, () =>
+      late.abort(new Error(`timed out after ${START_CHECK_MS} ms`)),
+    );
+    const refusal = await inspectLocation(
+      this.#impatientClient,
+      cluster,
+      this.#writerOptions,
+      late.signal,
+    ).catch(({ message }: Error) => {
+      logger.warn('the archive could not be checked before the start', { reason: message });
+      return null;
+    });
+    timer.cancel();
+    if (refusal !== null) throw refusal;
+    if (this.#writerOptions.isRequested)
+      logger.warn(
+        `${this.#settings.advice.layoutSetting} switches the whole location to layout 2, even if this node is a copy of the cluster that uses it: remove the setting once the leader's status shows layout 2`,
+      );
+    return this;
+  }
+
+  start(joined: Group<unknown, unknown, unknown>, store: SnapshotStore): void {
+    const group = withInternals(joined);
     const { ancestry } = group;
     ancestry.requireDates();
     this.#ancestry = ancestry;
     this.#archiver = new Archiver({
       group,
-      checkpoints,
+      checkpoints: { store, take: (options) => takeCheckpoint(group, this.#platform.clock, options) },
       client: this.#client,
       commandArguments: this.#commandArguments,
       createWriter: (source, term) => {
@@ -167,16 +187,22 @@ export class NodeArchive {
       everyMs: this.#everyMs,
       platform: this.#platform,
     });
-    return this.#archiver;
+    void forwardEvents(group, this.#archiver);
+  }
+
+  async close(): Promise<void> {
+    await this.#archiver?.finish();
   }
 
   /** Refuses a new cluster beside earlier backups, and one whose backups the next build would delete. */
-  async checkBootstrap(settings: AllSettings, hasKey: boolean, signal: AbortSignal): Promise<void> {
-    await refuseEarlierBackups({ settings, archive: this.#store, ports: this.#platform, hasKey }, signal);
+  async checkBootstrap(signal: AbortSignal): Promise<void> {
+    const settings = this.#settings;
+    if (settings.ignoresEarlierBackups) return;
+    await refuseEarlierBackups({ settings, archive: this.store, ports: this.#platform }, signal);
     // The listing has shown that the volume responds, so this cannot hang on a lost mount.
-    const { archive: location } = settings;
+    const { archive: location, advice } = settings;
     if (location !== undefined && !isS3Url(location))
-      await refuseBuildOutput(location, settingName(settings, 'archive'));
+      await refuseBuildOutput(location, advice.archiveSetting);
   }
 
   /** See {@link Archiver.awaitLayout}. */
@@ -192,4 +218,8 @@ export class NodeArchive {
     };
     return { ...read, run };
   }
+}
+
+async function forwardEvents(group: AnyGroup, archiver: Archiver): Promise<void> {
+  for await (const event of group.events()) archiver.heard(event);
 }

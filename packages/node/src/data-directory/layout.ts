@@ -34,7 +34,7 @@ export const NODE_FILES = {
   callAudit: 'audit-calls.jsonl',
   archiveMemory: 'archive.json',
   /** `smalti restore` and `smalti recover` leave this file: `{"cluster":"ID","joined":["n2"]}`. */
-  restored: 'restored',
+  restored: STORE_PATHS.restored,
   /** Marks the directory of a removed member, and holds the cluster id. */
   removed: 'removed',
   /** Keeps git from staging the directory. A disk does not list this file. */

@@ -10,7 +10,7 @@ import { isOwnName, showsNodeDirectory } from '../data-directory/layout.ts';
 import { listDirectory } from '../data-directory/lock.ts';
 import { storeId } from '../data-directory/owner.ts';
 import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
-import { RestoreMarker } from '../data-directory/restore-marker.ts';
+import { openRestoreMarker } from '../data-directory/restore-marker.ts';
 import { refuseRunningRestore, refuseUnfinished } from '../data-directory/restore-target.ts';
 import type { StartWatch } from '../data-directory/start-watch.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
@@ -88,7 +88,7 @@ export class NodeDirectory {
         !usesDiscovery({ discover, plugins: plugins.given }) &&
         Object.keys(peers).every((peer) => peer === id),
     );
-    const restored = await RestoreMarker.open(data, logger);
+    const restored = await openRestoreMarker(data, logger);
     if (restored !== null) this.#closers.push(() => restored.close());
     // A store plugin may share its directory with the user's own files, which git must still see.
     if (this.#wasEmpty || (await listDirectory(data, dataName)).every(isOwnName)) await ignoreInGit(data);

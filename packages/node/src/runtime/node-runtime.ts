@@ -24,6 +24,7 @@ import type {
   Platform,
 } from '@smalti/raft';
 import { type AnyCheckedMachine, closeRefused, withInternals } from '@smalti/raft/internal';
+import { adviceForNode } from '../archive/archive-settings.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
 import { AuditLog } from '../audit/audit-log.ts';
@@ -58,6 +59,7 @@ import { VERSION } from '../service/version.ts';
 import { WorkerCounts } from '../service/worker-counts.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings, MemberSettings } from '../settings/settings.ts';
+import { UsageError } from '../settings/usage-error.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { openTelemetryApi } from '../telemetry/open-telemetry-api.ts';
@@ -378,7 +380,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     };
     const hasOpener = typeof settings.machine === 'object';
     // A wrong archive or sync setting is refused before the directory is touched, if the machine is known.
-    const earlySync = hasOpener ? null : await this.#openArchiveAndSync(settings, platform);
+    const earlySync = hasOpener ? null : await this.#openArchiveAndSync(keys, platform);
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
@@ -412,7 +414,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
       await this.#machineHost.close();
     });
     await this.#machineHost.open(withSpace, signal);
-    const sync = earlySync ?? (await this.#openArchiveAndSync(settings, platform));
+    const sync = earlySync ?? (await this.#openArchiveAndSync(keys, platform));
     if (isSnapshotStateMachine(this.checkedMachine)) checkpoints = await opened.openCheckpoints();
     const leases = checkpoints && new WatchedLeases(checkpoints, platform.clock);
     if (settings.data !== '')
@@ -440,16 +442,13 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     const ordered = (order: AdminOperation): void => this.#onAdminOperation(order);
     const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
-    const checkedArchive = this.#deps.ignoresEarlierBackups ? null : this.archive;
     // Joining also runs the program's code, so only its disk calls are watched.
     const join = () =>
       node.join({
         ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, sync),
         ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
         ...claim,
-        ...(checkedArchive && {
-          checkBootstrap: (aborted) => checkedArchive.checkBootstrap(settings, keys !== NO_KEY.keys, aborted),
-        }),
+        backup: this.archive ?? undefined,
         ...(preparer === null ? {} : { preparer }),
         ...(signal === undefined ? {} : { signal }),
         onLoadProgress: (progress) => {
@@ -465,10 +464,25 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
   }
 
   /** Opens the archive, if the node has one, and returns the sync strategies, which fetch from it. */
-  async #openArchiveAndSync(settings: AllSettings, platform: Platform): Promise<readonly AnyStateSync[]> {
+  async #openArchiveAndSync(
+    keys: readonly Uint8Array[],
+    platform: Platform,
+  ): Promise<readonly AnyStateSync[]> {
+    const settings = this.#settings;
     if ((settings.archive ?? this.plugins.given.archive) !== undefined) {
+      if (!isSnapshotStateMachine(this.checkedMachine)) {
+        const rule = 'needs a state machine with snapshots, because an archive holds checkpoints';
+        throw new UsageError(settingName(settings, 'archive'), undefined, rule);
+      }
       const { NodeArchive } = await import('../archive/node-archive.ts');
-      this.archive = await NodeArchive.open(settings, this.plugins, this.checkedMachine, platform);
+      const { ignoresEarlierBackups } = this.#deps;
+      const given = {
+        ...settings,
+        ignoresEarlierBackups,
+        advice: adviceForNode(settings, keys !== NO_KEY.keys),
+      };
+      this.archive = await NodeArchive.create(given, this.plugins.given.archive, platform);
+      this.plugins.use('archive', [this.archive.store]);
     }
     return strategies(this.plugins, settings.sync, this.archive?.parts);
   }
@@ -551,15 +565,12 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
       },
     };
     this.checkpoints = leases === null ? null : servedCheckpoints(group, leases, platform);
-    const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
-    if (archiver) this.#shutdown.closers.push(() => archiver.finish());
     const schedules = usesKeyspace(this) ? serveSchedules(this, group, platform) : null;
     if (schedules) this.#shutdown.closers.push(async () => schedules.close());
     void broadcastEvents(group.events(), [
       this.overview,
       this.metrics,
       lastStart,
-      ...(archiver ? [archiver] : []),
       ...(schedules ? [schedules] : []),
     ]);
     const removed = this.#readiness.follow(group, clock, (online) => {

@@ -546,7 +546,7 @@ export const SETTINGS = {
     option: 'archiveLayout',
     type: valueType(checks.archiveLayout, 'layout', "'auto' | '2'"),
     defaultText: 'auto',
-    help: "With the value 2, the group switches to layout 2 of the archive's objects even if the location has backups in layout 1. Releases up to 0.6.0 then refuse to restore from that location, so prefer a new one.",
+    help: 'With the value 2, the group switches an archive location that has backups in layout 1 to layout 2. Without it, the node refuses to start on such a location. Never give it to a copy of the cluster.',
   },
   confirmEmptyStart: {
     flag: 'confirm-empty-start',

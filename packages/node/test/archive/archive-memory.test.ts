@@ -19,7 +19,7 @@ it('keeps the note of expired objects for the next process of the same cluster',
   const first = await ArchiveMemory.open(data);
   first.expiryOf('c').expiry = expiry;
   await first.close();
-  expect(readFileSync(join(data, 'archive.json'), 'utf8')).toBe(SAMPLE);
+  expect(readFileSync(join(data, 'archive.json'), 'utf8')).toBe(SAMPLE.replace('"elections":[],', ''));
   const second = await ArchiveMemory.open(data);
   expect([second.expiryOf('c').expiry, second.expiryOf('other').expiry]).toEqual([expiry, null]);
 });

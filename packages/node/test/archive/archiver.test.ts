@@ -1,4 +1,4 @@
-import type { ArchiveUploader, Upload } from '@smalti/backup';
+import type { ArchiveWriter, Upload } from '@smalti/backup/internal';
 import {
   type ChunkName,
   cursor,
@@ -61,8 +61,10 @@ class Harness {
   };
   readonly writer = {
     minCheckpointIndex: 0,
-    status: { layout: 1 as 1 | 2 | null, waitsFor: null, mayForgetOld: false },
-    prepare: async (_signal: AbortSignal, _mayWait?: boolean) => false,
+    isReady: true,
+    mayForgetOld: false,
+    prepare: async () => {},
+    uploadCheckpoint: (upload: Upload) => this.#upload(upload) as never,
   };
   readonly #ports = this.sim.node('n1').ports;
   readonly #times = new Map<number, number>();
@@ -110,8 +112,7 @@ class Harness {
       hasChanged: async (_: AbortSignal, segments: string[]) => segments.length > 0,
       hasLostObjects: async () => this.hasLostPack,
       isEmptied: async () => false,
-      upload: (upload: Upload) => this.#upload(upload),
-    }) as unknown as ArchiveUploader;
+    }) as unknown as ArchiveWriter['checkpoints'];
     this.archiver = new Archiver({
       group: {
         status: () => ({
@@ -123,7 +124,6 @@ class Harness {
         }),
         time: 0,
         log,
-        readBarrier: async () => {},
       } as unknown as AnyGroup,
       client: { location: 'memory', trouble: null },
       commandArguments: ['s3://b?endpoint=e&region=r'],
@@ -252,60 +252,41 @@ describe('the archiver of a leader', () => {
   });
 });
 
-describe('the layout of a leader', () => {
-  it('gets a new checkpoint when it changes, although the last backup is recent', async () => {
+describe('the writer of a leader', () => {
+  it('advises the deletion of layout 1 once that has expired', async () => {
     const harness = await afterFirstBackup();
-    const { writer } = harness;
-    writer.prepare = async () => {
-      if (writer.status.layout === 2) return false;
-      [harness.written, writer.minCheckpointIndex, writer.status.layout] = [2, 2, 2];
-      return true;
-    };
-    await harness.sim.runFor(10_000);
-    expect(harness.uploaded).toEqual([1, 2]);
     expect(harness.archiver.status).toMatchObject({ layout: 2, advice: null });
-    writer.status.mayForgetOld = true;
+    harness.writer.mayForgetOld = true;
     expect(harness.archiver.status.advice).toMatch(
       /smalti forget .s3:\/\/b\?endpoint=e&region=r. --cluster c --old-layout/,
     );
   });
 
-  it('fails the backup while the location cannot be inspected, and no longer', async () => {
-    const harness = await afterFirstBackup();
-    harness.writer.prepare = () => Promise.reject(new Error('access denied'));
-    await harness.sim.runFor(1_500);
-    expect(harness.archiver.status.error).toBe('access denied');
-    harness.writer.prepare = async () => false;
-    await harness.sim.runFor(10_000);
-    expect(harness.archiver.status.error).toBeNull();
-  });
-
-  it('starts the upload of the log as soon as it is decided, ahead of the checkpoint', async () => {
+  it('starts the upload of the log as soon as it is ready, ahead of the checkpoint', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
-    harness.writer.status.layout = null;
+    harness.writer.isReady = false;
     await harness.sim.runFor(500);
     harness.uploaded.push(0);
     harness.writer.prepare = async () => {
-      harness.writer.status.layout = 2;
-      return false;
+      harness.writer.isReady = true;
     };
     await harness.sim.runFor(2_000);
     expect(harness).toMatchObject({ archived: 1, uploaded: [0] });
   });
 
-  it('fails the backup if it stays undecided, and no longer', async () => {
+  it('fails the backup if it does not become ready, and no longer', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
-    harness.writer.status.layout = null;
+    harness.writer.isReady = false;
     await harness.sim.runFor(61_000);
     expect(harness.archiver.status.error).toContain('has not applied its log');
-    harness.writer.status.layout = 2;
+    harness.writer.isReady = true;
     await harness.sim.runFor(10_000);
     expect(harness.archiver.status).toMatchObject({ error: null, uploads: { done: 1, failed: 1 } });
   });
 
   it.each(['stops', 'is deposed'])('gets the entries that are applied after the leader %s', async (end) => {
     const harness = await afterFirstBackup();
-    [harness.writer.status.layout, harness.written, harness.unapplied] = [2, 5, 2];
+    [harness.written, harness.unapplied] = [5, 2];
     if (end === 'stops') void harness.archiver.finish();
     else harness.role = 'follower';
     await harness.sim.runFor(3_000);
@@ -315,16 +296,31 @@ describe('the layout of a leader', () => {
     expect(harness).toMatchObject({ archived: 5, warnings: [] });
   });
 
-  it('holds uploads while it is undecided, until a clean stop ends the wait', async () => {
+  it('holds uploads while it is not ready, and a clean stop waits for that', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
-    harness.writer.prepare = async (_, mayWait) => {
-      harness.writer.status.layout = mayWait ? null : 1;
-      return false;
+    harness.writer.isReady = false;
+    harness.writer.prepare = async () => {
+      harness.writer.isReady = harness.sim.now >= 5_700;
     };
     await harness.sim.runFor(5_000);
     expect(harness.checkpoints).toBe(0);
     await harness.sim.complete(harness.archiver.finish());
     expect(harness).toMatchObject({ uploaded: [1], warnings: [] });
+  });
+
+  it('raises the alert at once if it refuses the location, uploads nothing, and recovers', async () => {
+    const harness = new Harness(await ArchiveMemory.open(''));
+    harness.writer.isReady = false;
+    harness.writer.prepare = () => Promise.reject(new Error('has backups in layout 1'));
+    await harness.sim.runFor(1);
+    expect(harness.archiver.status).toMatchObject({ error: 'has backups in layout 1', layout: null });
+    await harness.sim.runFor(HOUR_MS);
+    expect([harness.checkpoints, harness.uploaded]).toEqual([0, []]);
+    harness.writer.prepare = async () => {
+      harness.writer.isReady = true;
+    };
+    await harness.sim.runFor(100_000);
+    expect(harness.archiver.status).toMatchObject({ error: null, layout: 2, index: 1 });
   });
 });
 
@@ -501,15 +497,14 @@ describe('the log of a leader', () => {
 
 describe('the start of a program that leads', () => {
   it.each([
-    ['until the layout is chosen', 300, 300],
+    ['until the writer is ready', 300, 300],
     ['for two seconds if the store hangs', HOUR_MS, 2_000],
   ])('waits %s', async (_, prepareMs, waitMs) => {
     const { sim, writer, archiver } = new Harness(await ArchiveMemory.open(''));
-    writer.status.layout = null;
+    writer.isReady = false;
     writer.prepare = async () => {
       await new Promise<void>((resolve) => sim.schedule(prepareMs, 'prepare', resolve));
-      writer.status.layout = 2;
-      return true;
+      writer.isReady = true;
     };
     let hasStarted = false;
     void archiver.awaitLayout().then(() => (hasStarted = true));

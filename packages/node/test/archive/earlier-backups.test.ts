@@ -3,6 +3,7 @@ import { nodePlatform } from '@smalti/platform-node';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { describeCluster } from '../../src/archive/archive-labels.ts';
+import { adviceForNode } from '../../src/archive/archive-settings.ts';
 import { refuseEarlierBackups } from '../../src/archive/earlier-backups.ts';
 import type { AllSettings } from '../../src/settings/settings.ts';
 
@@ -23,7 +24,11 @@ function archiveOf(...clusters: string[]): MemoryArchive {
 
 function refusalBeside(archive: MemoryArchive, more: object = {}): Promise<SmaltiError | null> {
   const settings = { ...SETTINGS, origin: 'options', ...more } as unknown as AllSettings;
-  return refuseEarlierBackups({ settings, archive, ports: nodePlatform(), hasKey: true }, signal).then(
+  const advice = adviceForNode(settings, true);
+  return refuseEarlierBackups(
+    { settings: { ...settings, advice }, archive, ports: nodePlatform() },
+    signal,
+  ).then(
     () => null,
     (error: SmaltiError) => error,
   );

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { RestoreMarker } from '../../src/data-directory/restore-marker.ts';
+import { createRestoreMarker, openRestoreMarker } from '../../src/data-directory/restore-marker.ts';
 
 const CLUSTER = '7d90571b89b9acc646f74231a64b33b3';
 /** The file as release 0.4.0 writes it. Every later release must read it. */
@@ -17,10 +17,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(data, { recursive: true }));
 
-const open = () => RestoreMarker.open(data, silentLogger);
+const open = () => openRestoreMarker(data, silentLogger);
 
 it('writes and reads the format of release 0.4.0', async () => {
-  await RestoreMarker.create(data, CLUSTER);
+  await createRestoreMarker(data, CLUSTER);
   const marker = await open();
   expect(marker?.joined).toEqual([]);
   marker?.update(['n2']);

@@ -3,6 +3,7 @@
 import type {
   AnyStateMachine,
   BootNonce,
+  ClusterId,
   CommittedLog,
   Cursor,
   Discovery,
@@ -15,6 +16,7 @@ import type {
   PeerId,
   Preference,
   SmaltiError,
+  SnapshotStore,
   StateMachine,
   Term,
   Transport,
@@ -224,7 +226,7 @@ export interface JoinOptions<Command, Query, Result> {
   readonly checkBootstrap?: (signal: AbortSignal) => Promise<void>;
   /**
    * Marks this node as the first one of a cluster from `bootstrapFromCheckpoint` or `bootstrapFromSurvivor`,
-   * so that its `peers` join it. Default: none.
+   * so that its `peers` join it. Default: none; `composeNode` reads the record that `smalti restore` has left.
    */
   readonly restored?: RestoreRecord;
   /**
@@ -277,6 +279,35 @@ export interface JoinOptions<Command, Query, Result> {
    * [need them](docs/reference/state-sync.md#strategies-that-need-checkpoints).
    */
   readonly checkpoints?: CheckpointOptions;
+  /**
+   * [Backs the group up](docs/toolkit/embedding.md#back-up-a-composed-group) to an archive while this node
+   * leads. Pass the result of `archiveBackup`. The group needs checkpoints, and closes the writer. Default:
+   * none.
+   */
+  readonly backup?: GroupBackup | undefined;
+}
+
+/**
+ * The continuous backup of one group, which `archiveBackup` of `smalti/toolkit` returns. Programs only pass it
+ * to `join`, and must not implement it or call its method.
+ */
+export interface GroupBackup {
+  /**
+   * Checks the archive before the group starts. If it rejects, so does `join`.
+   * @param cluster the cluster of the stored log, or null if that is empty.
+   * @param mayLead false for an observer, which never writes to the archive.
+   */
+  open(platform: Platform, cluster: ClusterId | null, mayLead: boolean): Promise<BackupWriter>;
+}
+
+/** The writer of a {@link GroupBackup}, which its group starts and closes. */
+export interface BackupWriter {
+  /** Rejects if the archive has backups of an earlier cluster. It runs before the option `checkBootstrap`. */
+  checkBootstrap(signal: AbortSignal): Promise<void>;
+  /** Backs up the group whenever this node leads it. */
+  start(group: Group<unknown, unknown, unknown>, store: SnapshotStore): void;
+  /** Uploads the last entries while the log is still open. It also follows a failed join, and never rejects. */
+  close(): Promise<void>;
 }
 
 /** Options for `ask`, the callback form of a query. */

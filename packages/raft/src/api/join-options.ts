@@ -12,7 +12,7 @@ import {
 } from '@smalti/core';
 import { checkDescriptor, isAddress, MAX_ADDRESS_BYTES, missingMethod } from '@smalti/core/internal';
 import { deriveGroupId } from '../formats/group-id.ts';
-import type { GroupNames, JoinOptions } from './group.ts';
+import type { GroupBackup, GroupNames, JoinOptions } from './group.ts';
 
 const MIN_KEY_BYTES = 16;
 const MAX_KEYS = 8;
@@ -157,4 +157,16 @@ export function checkDiscovery<C, Q, R>(
   const text =
     'option discovery cannot be combined with peers or bootstrap: call members.init() once instead';
   throw new SmaltiError('BAD_OPTION', text, { details: { option: 'discovery' } });
+}
+
+/** @throws SmaltiError `BAD_OPTION`. */
+export function checkBackup(backup: GroupBackup, hasCheckpoints: boolean): void {
+  const refuse = (rule: string): SmaltiError =>
+    new SmaltiError('BAD_OPTION', `option backup: ${rule}`, { details: { option: 'backup' } });
+  if (typeof backup?.open !== 'function')
+    throw refuse("must be the result of archiveBackup, as in archiveBackup({ archive: '/mnt/backups' })");
+  if (!hasCheckpoints)
+    throw refuse(
+      'needs checkpoints, which the archive holds; give the group a checkpoint store, and a state machine with snapshots',
+    );
 }

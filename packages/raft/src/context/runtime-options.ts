@@ -33,6 +33,8 @@ export interface RuntimeOptions {
   readonly machine: AnyCheckedMachine;
   /** Closes the state machine. Returns undefined if there is nothing to wait for. */
   readonly closeMachine: () => Promise<void> | undefined;
+  /** Called after the leadership has been handed over, while the log is still open. It never rejects. */
+  readonly closeBackup?: (() => Promise<void>) | undefined;
   readonly preparer?: CommandPreparer<unknown> | undefined;
   readonly sync: readonly AnyStateSync[];
   /** The signatures of the strategies that the group id is derived from. */

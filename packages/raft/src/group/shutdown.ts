@@ -54,6 +54,10 @@ export class Shutdown implements GroupShutdown {
         );
     };
     const finish = (): void => {
+      if (options.closeBackup === undefined) closeStores();
+      else void options.closeBackup().then(closeStores);
+    };
+    const closeStores = (): void => {
       health.close();
       this.#closeComponents(groupClosedError);
       this.#group.transportGroup?.close();

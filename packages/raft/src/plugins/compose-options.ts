@@ -57,6 +57,7 @@ const JOIN_OPTIONS: OptionNames<AnyJoinOptions> = {
   reads: true,
   limits: true,
   checkpoints: true,
+  backup: true,
 };
 const CHECKPOINT_OPTIONS: OptionNames<NonNullable<AnyJoinOptions['checkpoints']>> = {
   directory: true,
@@ -98,6 +99,7 @@ const OTHER_NAMES = new Map([
   ['key', 'keys'],
   ['strategies', 'sync'],
   ['store', 'logStore'],
+  ['archive', 'backup'],
 ]);
 
 /** @throws SmaltiError `BAD_OPTION`. */

@@ -9,6 +9,7 @@ import type {
 } from '../api/plugin-factories.ts';
 import { closeStore } from './directory-lock.ts';
 import { FACTORY_KINDS, openPlugin } from './factories.ts';
+import { RestoreMarker } from './restore-marker.ts';
 import { StoreDirectory } from './store-directory.ts';
 import { STORE_PATHS, type StoreKind, type StoreOwner, type StoreRecord } from './store-record.ts';
 
@@ -50,6 +51,14 @@ export class ComposedDirectory {
   ): Promise<SnapshotStore> {
     this.#checkOwner(await this.#directory.readRecord(), owner);
     return await this.#open('checkpointStore', factory, { owner }, async () => owner);
+  }
+
+  /**
+   * Returns the marker that `smalti restore` has left, or null. The log must be open.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  openRestoreMarker(): Promise<RestoreMarker | null> {
+    return RestoreMarker.open(this.#directory, this.#platform.logger);
   }
 
   /** Releases the directory. Call it after the store has closed. */

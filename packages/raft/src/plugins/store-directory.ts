@@ -99,8 +99,38 @@ export class StoreDirectory {
    * @throws SmaltiError `STORAGE_*`.
    */
   async readRecord(): Promise<StoreRecord | null> {
-    const text = await this.#run(readText(this.#disk, STORE_PATHS.record));
+    const text = await this.readText(STORE_PATHS.record);
     return text === null ? null : parseStoreRecord(`${this.#disk.location}/${STORE_PATHS.record}`, text);
+  }
+
+  /** The location of the directory, for messages. */
+  get location(): string {
+    return this.#disk.location;
+  }
+
+  /**
+   * Returns null for a missing file, and an empty string for one that is not text.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  readText(name: string): Promise<string | null> {
+    return this.#run(readText(this.#disk, name));
+  }
+
+  /**
+   * Replaces a file atomically and durably.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  writeText(name: string, text: string): Promise<void> {
+    return this.#run(replaceFile(this.#disk, name, text));
+  }
+
+  /**
+   * Deletes a file durably.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  async remove(name: string): Promise<void> {
+    await this.#run(steps.unlink(this.#disk, name));
+    await this.#run(steps.syncDirectory(this.#disk));
   }
 
   /** @throws SmaltiError `STORAGE_*`. */
@@ -135,7 +165,7 @@ export class StoreDirectory {
 
   /** Returns the name of the built-in store if that store has written the directory. */
   async #findBuiltIn(kind: StoreKind): Promise<string | undefined> {
-    const identity = await this.#run(readText(this.#disk, steps.IDENTITY_FILE));
+    const identity = await this.readText(steps.IDENTITY_FILE);
     const builtIn = Object.values(BUILT_IN_STORES).find((each) => identity?.startsWith(each.identityPrefix));
     if (builtIn === undefined || builtIn === BUILT_IN_STORES[kind]) return builtIn?.name;
     const message = `${this.#disk.location} was written by ${builtIn.name}: give plugins.${kind} a directory of its own`;
@@ -150,7 +180,7 @@ export class StoreDirectory {
     const owner = await opening.accept(store, recorded);
     if (owner === null || this.#isReadOnly || name === BUILT_IN_STORES[opening.kind].name) return;
     const text = formatStoreRecord({ name, durable: store.durable ?? false, ...owner });
-    await this.#run(replaceFile(this.#disk, STORE_PATHS.record, text));
+    await this.writeText(STORE_PATHS.record, text);
   }
 
   #run<T>(work: steps.Steps<T>): Promise<T> {
@@ -179,7 +209,6 @@ export function explainForeign(error: unknown, sentence: string): unknown {
   });
 }
 
-/** Returns null for a missing file, and an empty string for one that is not text. */
 function* readText(disk: Disk, name: string): steps.Steps<string | null> {
   if (!(yield* steps.list(disk)).includes(name)) return null;
   const bytes = yield* steps.readFile(disk, name);
@@ -190,7 +219,6 @@ function* readText(disk: Disk, name: string): steps.Steps<string | null> {
   }
 }
 
-/** Replaces a file atomically and durably. */
 function* replaceFile(disk: Disk, name: string, text: string): steps.Steps<void> {
   const unfinished = `${name}.new`;
   if ((yield* steps.list(disk)).includes(unfinished)) yield* steps.unlink(disk, unfinished);

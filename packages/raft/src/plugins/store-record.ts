@@ -18,6 +18,7 @@ export const STORE_PATHS = {
   checkpoints: 'checkpoints',
   abandoned: 'given-up',
   unfinishedRestore: 'restore-unfinished',
+  restored: 'restored',
   logStore: 'log.db',
   checkpointStore: 'checkpoints.db',
 } as const;

@@ -207,7 +207,62 @@ it.each([
   expect(await restoreKeys(cluster, archive, index)).toEqual(new Set([...keys, 'today']));
 });
 
-it('a rolling upgrade with an archive of layout 1, a rollback and the switch to layout 2 leave every point restorable', async () => {
+/** Starts an upgraded node without a request for layout 2, and expects it to end with both remedies. */
+async function expectRefusal(node: ClusterNode, flags: string[] = []): Promise<void> {
+  node.program = PROGRAM;
+  node.launch(flags);
+  expect((await node.ended).code).not.toBe(0);
+  expect(node.output).toMatch(/has backups in layout 1.*a new archive location.*--archive-layout 2/);
+}
+
+it('a group that began in layout 1 while it awaited a member switches on request, also without that member', async () => {
+  setClocksAfter(samples.at);
+  using scratch = unpackSamples();
+  const archive = join(scratch.path, 'awaiting');
+  await using cluster = await Cluster.plan({ flags: ['--archive', archive, '--archive-every', '5s'] });
+  const nodes = cluster.nodes.slice(0, 2) as [ClusterNode, ClusterNode];
+  for (const { id, location } of nodes)
+    cpSync(join(`${archive}-nodes`, id), location.data, { recursive: true });
+  await expectRefusal(nodes[0]);
+  for (const node of nodes) node.launch(['--archive-layout', '2']);
+  await Promise.all(nodes.map((node) => node.ready(WAIT_TIMEOUT_MS)));
+  const { headers } = await fetch(`http://${nodes[0].http}/kv/today`, { method: 'PUT', body: 'paid' });
+  const index = Number(headers.get('smalti-index'));
+  const isArchived = async (node: ClusterNode) => ((await archiveOf(node)).logIndex ?? 0) >= index;
+  await until(
+    'the key is archived',
+    async () => (await isArchived(nodes[0])) || isArchived(nodes[1]),
+    WAIT_TIMEOUT_MS,
+  );
+  await until(
+    'the switch has ended',
+    () => globSync('v2/*/ends/*', { cwd: archive }).length > 0,
+    WAIT_TIMEOUT_MS,
+  );
+  await Promise.all(nodes.map((node) => node.kill()));
+  expect(await restoreKeys(cluster, archive, index)).toEqual(new Set(['awaited', 'today']));
+});
+
+it('the only node of a group is refused before it activates, so that the last release runs it again', async () => {
+  setClocksAfter(samples.at);
+  using scratch = unpackSamples();
+  const archive = join(scratch.path, 'two-histories');
+  await using cluster = await Cluster.plan({ nodes: 1 });
+  const node = cluster.node('n1');
+  const runRelease = async (): Promise<void> => {
+    node.program = releasedProgram(LAST_RELEASE, scratch.path);
+    node.launch(['--archive', archive]);
+    await node.ready(WAIT_TIMEOUT_MS);
+    await until('it writes layout 1', async () => (await archiveOf(node)).layout === 1, WAIT_TIMEOUT_MS);
+    await node.stop();
+  };
+  await runRelease();
+  await expectRefusal(node, ['--archive', archive]);
+  await runRelease();
+  expect(readdirSync(archive)).not.toContain('v2');
+});
+
+it('a group that writes layout 1 refuses an upgrade without the flag, and with it leaves every point restorable', async () => {
   using scratch = scratchFolder();
   const [archive, released] = [join(scratch.path, 'archive'), releasedProgram(LAST_RELEASE, scratch.path)];
   await using cluster = await Cluster.plan({
@@ -248,27 +303,31 @@ it('a rolling upgrade with an archive of layout 1, a rollback and the switch to 
   };
   await writer.untilMore();
 
-  // Two nodes are upgraded, and one of them leads. The archive stays readable for the release.
-  for (const node of [a, b]) await restart(node, PROGRAM, 'stop');
-  await backUpOn(a);
+  // Without the flag, the first upgraded node refuses to start. The others go on, and so does its old release.
+  await a.stop();
+  await expectRefusal(a);
+  await backUpOn(b);
   await restart(a, released, 'kill');
-  await restart(b, released, 'stop');
   await backUpOn(a);
+  expect(await archiveOf(a)).toMatchObject({ layout: 1, error: null });
   expect(readdirSync(archive)).not.toContain('v2');
-  expect(await run(released, ['verify', archive])).toMatchObject({ code: 0, error: '' });
 
-  // The last upgrade changes nothing in the location.
-  for (const node of [b, c, a]) await restart(node, PROGRAM, 'stop');
-  await backUpOn(a);
-  expect(await operator.mustRun('status')).toMatch(/backups still use layout 1: .*a new archive location/);
-  expect(await run(released, ['verify', archive])).toMatchObject({ code: 0, error: '' });
-
-  // The flag causes the switch, and its leader is killed.
-  for (const node of [b, c, a]) await restart(node, PROGRAM, 'stop', ['--archive-layout', '2']);
-  await until('the switch has begun', () => readdirSync(archive).includes('v2'), WAIT_TIMEOUT_MS);
-  await restart(await cluster.leader(), PROGRAM, 'kill', ['--archive-layout', '2']);
+  // The first upgraded leader begins the switch, and is killed. Then a node of the release leads once more.
+  const flag = ['--archive-layout', '2'];
+  await restart(b, PROGRAM, 'stop', flag);
+  await until('b leads', () => operator.mustRun('transfer', b.id), WAIT_TIMEOUT_MS);
+  await until(
+    'the switch has begun',
+    () => globSync('v2/*/epochs/*', { cwd: archive }).length > 0,
+    WAIT_TIMEOUT_MS,
+  );
+  await restart(b, PROGRAM, 'kill', flag);
+  await backUpOn(c);
+  for (const node of [c, a]) await restart(node, PROGRAM, 'stop', flag);
   await backUpOn(b);
   expect(await archiveOf(b)).toMatchObject({ layout: 2, waitsFor: null, error: null });
+  // A location that has switched needs no flag.
+  await restart(a, PROGRAM, 'stop');
   await writer[Symbol.asyncDispose]();
   const writes = writer.acknowledged;
   const [first, last] = [writes[0]?.index ?? 0, writes.at(-1)?.index ?? 0];
@@ -276,10 +335,14 @@ it('a rolling upgrade with an archive of layout 1, a rollback and the switch to 
   const [{ history }, { cluster: id }] = [await archiveOf(c), await c.status()];
   await Promise.all(cluster.nodes.map((node) => node.kill()));
 
-  const listed: { history: string }[] = JSON.parse(
+  const listed: { history: string; range: { from: { index: number }; to: { index: number } } }[] = JSON.parse(
     await operator.mustRun('verify', archive, '--list', '--json'),
   );
   expect(new Set(listed.map((each) => each.history))).toEqual(new Set([history]));
+  const ranges = listed.filter(({ range }) => range.to.index >= first).map(({ range }) => range);
+  expect(new Set(ranges.map(({ from, to }) => from.index <= first && last <= to.index))).toEqual(
+    new Set([true]),
+  );
   const expectState = async (index: number): Promise<void> => {
     const keys = await restoreKeys(cluster, archive, index);
     expect(

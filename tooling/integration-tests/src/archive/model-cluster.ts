@@ -1,12 +1,6 @@
 /** Runs the real archiver of each node on a model of Raft, which is fast enough for a week of backups. */
-import {
-  ArchiveClient,
-  type ArchivedCheckpoint,
-  ArchiveUploader,
-  LogUploader,
-  type Upload,
-} from '@smalti/backup';
-import { ArchiveWriter } from '@smalti/backup/internal';
+import { ArchiveClient, type ArchivedCheckpoint, type LogPoint as Point } from '@smalti/backup';
+import { ArchiveWriter, type CheckpointUploader, type LogSource, type Upload } from '@smalti/backup/internal';
 import {
   type ChunkName,
   type CommittedLog,
@@ -40,14 +34,20 @@ const WRITER_OPTIONS = { isRequested: false, deleteAfterMs: 2_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
 
-/** A group with an older member writes layout 1, and any other group layout 2. */
 export type Layout = 1 | 2;
+
+/** The classes of `@smalti/backup` 0.8.0 that write layout 1. */
+export interface OldUploaders {
+  readonly ArchiveUploader: new (client: ArchiveClient, options: object) => CheckpointUploader;
+  readonly LogUploader: new (client: ArchiveClient, source: LogSource) => ArchiveWriter['log'];
+}
 
 /** The surroundings that a cluster shares with its copy. */
 export interface Environment {
   readonly sim: Simulation;
   readonly archive: MemoryArchive;
-  readonly layout: Layout;
+  /** The nodes write layout 1 with these classes, and layout 2 without them. */
+  readonly oldUploaders: OldUploaders | undefined;
   note(source: string, text: string): void;
   /** Called after a node of `log` has written or deleted an object. */
   changed(log: ModelLog, key: string): void;
@@ -78,10 +78,9 @@ export class ModelCluster {
   static async create(site: Environment, log: ModelLog, original?: ModelCluster): Promise<ModelCluster> {
     const cluster = new ModelCluster(site, log);
     for (let i = 0; i < 3; i++) {
-      const memory = await ArchiveMemory.open('');
-      for (const point of original?.nodes[i]?.memory.pointsOf(CLUSTER) ?? [])
-        memory.noteElection(CLUSTER, point);
-      cluster.nodes.push(new ModelNode(cluster, `${log.name} ${i + 1}`, memory));
+      const node = new ModelNode(cluster, `${log.name} ${i + 1}`, await ArchiveMemory.open(''));
+      node.remembered.push(...(original?.nodes[i]?.remembered ?? []));
+      cluster.nodes.push(node);
     }
     return cluster;
   }
@@ -97,6 +96,8 @@ export class ModelCluster {
 export class ModelNode {
   readonly name: string;
   readonly memory: ArchiveMemory;
+  /** The node's elections and uploads, by which the uploader of layout 1 recognizes its own history. */
+  readonly remembered: Point[] = [];
   /** The error of this node's clock, in addition to that of all voters. */
   clockErrorMs = 0;
   readonly #cluster: ModelCluster;
@@ -148,11 +149,15 @@ export class ModelNode {
     Object.defineProperty(connection, 'faults', { get: () => cluster.archiveFaults });
     const client = new ArchiveClient(connection, platform);
     const ancestry = this.#createFakeAncestry();
+    const group = this.#createFakeGroup();
     const archiver = new Archiver({
-      group: this.#createFakeGroup(),
+      group,
       checkpoints: this.#createFakeCheckpoints(),
       client,
-      createWriter: createWriters(site, client, ancestry, warn),
+      createWriter:
+        site.oldUploaders === undefined
+          ? createWriters(site, client, ancestry, warn)
+          : createOldWriters(site, site.oldUploaders, client, group, this.remembered, warn),
       memory: this.memory,
       ancestry,
       everyMs: ARCHIVE_EVERY_MS,
@@ -326,35 +331,58 @@ function createWriters(
   ancestry: AncestryPort,
   warn: (message: string) => void,
 ): ArchiverDeps['createWriter'] {
-  const reportUploads = (uploader: ArchiveWriter['checkpoints']): void => {
-    const upload = uploader.upload.bind(uploader);
-    uploader.upload = async (given: Upload) => {
+  let previous: ArchiveWriter | undefined;
+  return (source, term) => {
+    const writer = new ArchiveWriter(client, source, ancestry, {
+      ...OPTIONS,
+      ...WRITER_OPTIONS,
+      warn,
+      term,
+      previous,
+    });
+    const upload = writer.uploadCheckpoint.bind(writer);
+    writer.uploadCheckpoint = async (given) => {
       const checkpoint = await upload(given);
       site.acknowledged(checkpoint);
       return checkpoint;
     };
+    previous = writer;
+    return writer;
   };
-  if (site.layout === 2) {
-    let previous: ArchiveWriter | undefined;
-    return (source, term) => {
-      previous = new ArchiveWriter(client, source, ancestry, {
-        ...OPTIONS,
-        ...WRITER_OPTIONS,
-        warn,
-        term,
-        previous,
-      });
-      reportUploads(previous.checkpoints);
-      return previous;
-    };
-  }
+}
+
+/** Drives the uploaders of layout 1 as the nodes of their release did. */
+function createOldWriters(
+  site: Environment,
+  { ArchiveUploader, LogUploader }: OldUploaders,
+  client: ArchiveClient,
+  group: ArchiverDeps['group'],
+  remembered: Point[],
+  warn: (message: string) => void,
+): ArchiverDeps['createWriter'] {
   const checkpoints = new ArchiveUploader(client, { ...OPTIONS, warn });
-  reportUploads(checkpoints);
-  return (source) => ({
-    checkpoints,
-    log: new LogUploader(client, source),
-    minCheckpointIndex: 0,
-    status: { layout: 1, waitsFor: null, mayForgetOld: false },
-    prepare: async () => false,
-  });
+  const readBarrier = async (): Promise<unknown> => await group.readBarrier?.();
+  const rememberElection = async (log: CommittedLog): Promise<void> => {
+    await readBarrier();
+    for (const { index, stamp } of (await log.read(log.commit, 1)).slice(0, 1))
+      remembered.push({ index, time: stamp });
+  };
+  return (source) => {
+    rememberElection(source.log).catch(() => {});
+    return {
+      checkpoints,
+      log: new LogUploader(client, source),
+      isReady: true,
+      mayForgetOld: false,
+      minCheckpointIndex: 0,
+      prepare: async () => {},
+      async uploadCheckpoint(upload) {
+        const evidence = { log: source.log, remembered, readBarrier };
+        const checkpoint = await checkpoints.upload({ ...upload, evidence } as Upload);
+        remembered.push({ index: checkpoint.index, time: checkpoint.time });
+        site.acknowledged(checkpoint);
+        return checkpoint;
+      },
+    };
+  };
 }

@@ -1,15 +1,10 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 const UPLOADER = 'packages/backup/src/upload/checkpoint-uploader.ts';
-/**
- * An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log
- * confirms them adopts them.
- */
-const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 
 const runUploadSeed = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
 const runRestoreSeed = async (seed: number) =>
-  (await (await import('./restore-run.ts')).runRestores(seed, 1)).problems;
+  (await (await import('./restore-run.ts')).runRestores(seed)).problems;
 
 /** Bugs in uploads, restores and retention that `runArchive` or `runRestores` must find. */
 export const BUGS: readonly Bug[] = [
@@ -19,13 +14,12 @@ export const BUGS: readonly Bug[] = [
       seed: 76,
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
-        ...ADOPTS_NEWER_CLAIMS,
       },
     },
     'indices-not-compared': {
       what: "A deposed leader's older checkpoint supersedes a generation with a newer one",
       seed: 6,
-      marks: { 'uploaded-index': 'Infinity', 'day-order': 'checkpoints', ...ADOPTS_NEWER_CLAIMS },
+      marks: { 'uploaded-index': 'Infinity', 'day-order': 'checkpoints' },
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
@@ -107,31 +101,6 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(runRestoreSeed, /another history|a history mixes|restores to a state that no cluster had/, {
-    'foreign-names-ignored': {
-      what: 'A leader forgets the histories that its predecessors have recognized as foreign',
-      seed: 46,
-      marks: { 'recorded-as-foreign': '[]' },
-    },
-    'every-history-adopted': {
-      what: 'A leader adopts a history that contradicts its own',
-      seed: 6,
-      marks: { 'is-foreign': 'false' },
-    },
-    'exclusion-not-shared': {
-      what: 'A claim is adopted although it shares a state with a foreign one',
-      seed: 2,
-      marks: { 'shared-exclusion': '[]', 'other-owners': '[]' },
-    },
-    'foreign-future-adopted': {
-      what: 'A leader counts all states of another history as the common past',
-      seed: 2,
-      marks: { 'common-past': 'states.length' },
-    },
-    'common-past-deleted': {
-      what: 'Retention deletes the checkpoints from before a fork, which the other history needs',
-      seed: 2,
-      marks: { 'shared-index': '0' },
-    },
     'shared-packs-deleted': {
       what: 'A generation loses its packs although another history has a checkpoint in it',
       seed: 2,
@@ -144,16 +113,6 @@ export const BUGS: readonly Bug[] = [
       what: 'A range spans a gap in the archived log',
       seed: 10,
       marks: { 'range-end': 'Infinity' },
-    },
-    'checkpoint-off-path': {
-      what: 'A restore joins a checkpoint with a path that does not follow it',
-      seed: 12,
-      marks: { 'path-checkpoints': 'checkpoints' },
-    },
-    'time-selects-segment': {
-      what: 'A restore to a time includes the later entries of its segment',
-      marks: { 'entry-time': 'segment.firstTime' },
-      symptom: /a time restores the wrong state/,
     },
     'dated-at-upload': {
       what: 'Entries are dated with the calendar offset at their upload',

@@ -5,7 +5,7 @@
  */
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { type Environment, type Layout, ModelCluster, type ModelNode } from './model-cluster.ts';
+import { type Environment, ModelCluster, type ModelNode, type OldUploaders } from './model-cluster.ts';
 import { CALENDAR_SPEEDUP, DAY_MS, type LogPoint, ModelLog, trueTimeOf } from './model-log.ts';
 import { RestoreOracle } from './restore-oracle.ts';
 
@@ -165,7 +165,11 @@ function isLastEntryArchived(
   return isGapOpen && isRecent && oracle.hasLastSegment(log);
 }
 
-export async function runRestores(seed: number, layout: Layout): Promise<RestoreRun> {
+export type { OldUploaders };
+
+/** @param oldUploaders write layout 1 in place of today's writer. */
+export async function runRestores(seed: number, oldUploaders?: OldUploaders): Promise<RestoreRun> {
+  const layout = oldUploaders === undefined ? 2 : 1;
   // Archive listings and tree walks are long promise chains.
   const sim = new Simulation({ seed, microtaskTurns: 256 });
   const random = sim.random.fork('plan');
@@ -175,7 +179,7 @@ export async function runRestores(seed: number, layout: Layout): Promise<Restore
   const site: Environment = {
     sim,
     archive,
-    layout,
+    oldUploaders,
     note: (source, text) => timeline.push(`${(sim.now / 1_000).toFixed(3).padStart(8)} s  ${source} ${text}`),
     changed: (log, key) => oracle.changed(log, key),
     acknowledged: (checkpoint) => oracle.acknowledged(checkpoint),

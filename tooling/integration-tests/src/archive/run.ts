@@ -2,25 +2,25 @@
  * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do.
  * The nodes pause and crash at random, and the retention policy deletes as much as possible.
  */
-import {
-  ArchiveClient,
-  ArchiveUploader,
-  CheckpointDownload,
-  listCheckpoints,
-  type Upload,
-} from '@smalti/backup';
+import { ArchiveClient, CheckpointDownload, listCheckpoints } from '@smalti/backup';
+import { ArchiveWriter, type Upload } from '@smalti/backup/internal';
 import { ByteReader, SmaltiError, toHex } from '@smalti/core';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { buildCheckpoint } from './model-log.ts';
+import { buildCheckpoint, CLUSTER } from './model-log.ts';
 
 const NODE_COUNT = 3;
 const CHECKPOINT_EVERY_MS = 4_000;
 const CHECKPOINTS = Array.from({ length: 40 }, (_, i) => checkpointAt(i + 1));
 const RUN_MS = CHECKPOINTS.length * CHECKPOINT_EVERY_MS;
-const OPTIONS = { retention: { generations: 1, days: 0 }, packBytes: 2_048 };
+const OPTIONS = {
+  retention: { generations: 1, days: 0 },
+  packBytes: 2_048,
+  isRequested: true,
+  deleteAfterMs: 0,
+};
 const { signal: NEVER_ABORTED } = new AbortController();
 
 /** The violated invariants of a run, and counts of what happened during the run. */
@@ -37,6 +37,22 @@ function checkpointAt(index: number): Pick<Upload, 'manifest' | 'parts'> {
   );
   const { manifest, chunks } = buildCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
   return { manifest, parts: { get: async (names) => names.map((name) => chunks.get(name) ?? null) } };
+}
+
+/** Returns the upload of a leader whose log has a single epoch, and every checkpoint. */
+function createUpload(client: ArchiveClient): ArchiveWriter['uploadCheckpoint'] {
+  const offsets = { leadMs: 0, previousLeadMs: 0, jumpMs: 0 };
+  const epoch = { id: 'e'.repeat(16), parent: null, first: 1, time: 0, host: 'h', ...offsets };
+  const ancestry = {
+    current: () => ({ index: CHECKPOINTS.length, time: RUN_MS, leadMs: 0, epochs: [epoch], origin: null }),
+    noteRecorded: () => {},
+  };
+  const source = { cluster: CLUSTER, log: { read: async () => [] } };
+  const writer = new ArchiveWriter(client, source as never, ancestry as never, OPTIONS);
+  return async (upload) => {
+    await writer.prepare(upload.signal);
+    return await writer.uploadCheckpoint(upload);
+  };
 }
 
 /** Checks the raw objects after every change, without the code under test. */
@@ -96,7 +112,7 @@ class Oracle {
 }
 
 function isCheckpointKey(key: string): boolean {
-  return key.startsWith('v1/');
+  return key.includes('/checkpoints/');
 }
 
 function generationsOf(objects: ReadonlyMap<string, Uint8Array>): string[] {
@@ -104,11 +120,11 @@ function generationsOf(objects: ReadonlyMap<string, Uint8Array>): string[] {
 }
 
 function generationOf(key: string): string {
-  return key.split('/', 3).join('/');
+  return key.split('/', 4).join('/');
 }
 
 function manifestIndex(manifest: string): number {
-  return Number.parseInt(manifest.split('/')[4] ?? '', 10);
+  return Number.parseInt(manifest.split('/')[5] ?? '', 10);
 }
 
 export async function runArchive(seed: number): Promise<ArchiveRun> {
@@ -123,7 +139,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
 
   const runNode = async (): Promise<void> => {
     const archive = new FaultyArchive(sim, shared, (key) => oracle.changed(key));
-    const uploader = new ArchiveUploader(new ArchiveClient(archive, ports), OPTIONS);
+    const upload = createUpload(new ArchiveClient(archive, ports));
     while (sim.now < RUN_MS) {
       // A deposed leader lacks the newest checkpoint.
       const at = Math.max(0, Math.floor(sim.now / CHECKPOINT_EVERY_MS) - (random.next() < 0.4 ? 1 : 0));
@@ -135,7 +151,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
         else if (fault < 0.5) archive.pausedUntil = sim.now + random.next() * 25_000;
       });
       try {
-        const { index } = await uploader.upload({ ...checkpoint, signal: crash.signal });
+        const { index } = await upload({ ...checkpoint, signal: crash.signal });
         oracle.report(index);
         uploads += 1;
       } catch (error) {
@@ -149,7 +165,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
     // upload.
     await sleep(600_000);
     archive.faults = 0;
-    await uploader.upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
+    await upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
   };
 
   /**
@@ -157,7 +173,6 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
    * replace that backup.
    */
   const refusePack = async (): Promise<void> => {
-    const uploader = new ArchiveUploader(new ArchiveClient(shared, ports), OPTIONS);
     const upload = { ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED };
     const refused = random.pick([...shared.objects.keys()].filter((key) => key.includes('/packs/')));
     const get = shared.get.bind(shared);
@@ -165,7 +180,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
       key === refused
         ? Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'a pack is refused'))
         : get(key, ...rest);
-    const backup = await uploader.upload(upload);
+    const backup = await createUpload(new ArchiveClient(shared, ports))(upload);
     await (await CheckpointDownload.open(new ArchiveClient(shared, ports), backup, NEVER_ABORTED)).verify();
   };
 

@@ -101,8 +101,7 @@ async function runCluster(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.start(node);
   await waitForAllMembers(cluster);
   if (cluster.deployment !== null) await setUpService(cluster, cluster.deployment);
-  // The old layout promises less about wrong clocks and copies. The archive seeds inject faults into the
-  // switch.
+  // The archive seeds inject faults into the switch, so these seeds wait for it.
   if (shape.hasArchive) await waitForNewLayout(world);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));

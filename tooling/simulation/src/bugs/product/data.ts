@@ -132,9 +132,9 @@ export const DATA_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(archiveSeed('before the upgrade'), /the copy switches the location without a request/, {
     'copy-switches-location': {
-      what: 'An upgraded copy takes the backups in layout 1 for its own, and switches their location',
+      what: 'An upgraded copy that has started during an outage switches a location with layout 1',
       seed: 3,
-      marks: { 'unmarked-objects': 'false', 'unmarked-term': 'false' },
+      marks: { 'location-is-refused': 'false' },
     },
   }),
   ...bugsFor(archiveSeed('older release'), /a restore silently gives index .* has (log|v1)\//, {

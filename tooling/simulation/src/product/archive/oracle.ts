@@ -9,7 +9,7 @@ import {
   type LogPoint,
   type RestorableRange,
 } from '@smalti/backup';
-import { type ClusterId, SmaltiError } from '@smalti/core';
+import type { ClusterId } from '@smalti/core';
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
@@ -52,8 +52,6 @@ export class ArchiveOracle {
   mustKeepOldLayout = false;
   readonly #world: World;
   readonly #defaultState: DefaultStateOracle;
-  /** The logs whose nodes may not list the keys under `v2/`. */
-  readonly #withoutNewLayout = new Set<TrueLog>();
   readonly #random: SimRandom;
   /** The highest point that each log has archived in layout 2. */
   readonly #tips = new Map<TrueLog, TruePoint | null>();
@@ -106,13 +104,7 @@ export class ArchiveOracle {
       this.#checkChunkDeletion(log, key, visibleManifests);
       return remove(key);
     };
-    if (this.#withoutNewLayout.has(log)) refuseNewKeys(connection);
     return connection;
-  }
-
-  /** The refusal applies from each node's next start. */
-  refuseNewLayout(log: TrueLog): void {
-    this.#withoutNewLayout.add(log);
   }
 
   /** Returns true if `log` has archived a state that `other` never had. */
@@ -345,15 +337,6 @@ export class ArchiveOracle {
     if (reachable.length > 0 && !audited.some(offersAll))
       throw new Error(`no history offers all archived states of the ${log.name}`);
   }
-}
-
-/** A writer lists the new layout before it uses it, so the refusal of its listings suffices. */
-function refuseNewKeys(connection: FaultyArchive): void {
-  const list = connection.list.bind(connection);
-  connection.list = (prefix) => {
-    if (prefix.startsWith('v2/')) throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
-    return list(prefix);
-  };
 }
 
 async function checkRestore(

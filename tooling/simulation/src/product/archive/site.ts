@@ -24,6 +24,8 @@ export class Site {
   maxPauseMs: number | null = 4_000;
   readonly #world: World;
   readonly #random: SimRandom;
+  /** The start of each node that has not been stopped since. */
+  readonly #starts = new Map<TestNode, { readonly ended: Promise<void>; end(): void }>();
   /** The days that {@link passDays} has added to all clocks. */
   #passedMs: number;
 
@@ -37,14 +39,19 @@ export class Site {
     void this.#keepWriting();
   }
 
-  /** Starts the nodes that are down. */
+  /** Starts the nodes that are down. A start waits for its check of the archive, so a crash can end it. */
   async start(): Promise<void> {
-    const { cluster } = this;
-    await Promise.all(cluster.nodes.map((node) => node.process ?? cluster.start(node)));
+    await Promise.all(
+      this.cluster.nodes.map((node) => node.process ?? this.#starts.get(node)?.ended ?? this.#start(node)),
+    );
   }
 
   stop(nodes = this.cluster.nodes): void {
-    for (const node of nodes) this.cluster.crash(node);
+    for (const node of nodes) {
+      this.cluster.crash(node);
+      this.#starts.get(node)?.end();
+      this.#starts.delete(node);
+    }
   }
 
   /** Returns the leader, any one node, or all nodes. */
@@ -65,23 +72,23 @@ export class Site {
     return index;
   }
 
-  /** The request applies at each node's next start. */
+  /** Upgrades the nodes, with a request for layout 2, at their next start. */
   requestNewLayout(): void {
+    if ('writesOldLayout' in this.cluster) this.cluster.writesOldLayout = false;
     configure(this.cluster, { archiveLayout: '2' });
     this.#world.archiveOracle.mustKeepOldLayout = false;
   }
 
   /**
-   * Runs the stopped nodes until they have compacted their logs, without any request reaching the archive.
+   * Starts the stopped nodes during an outage of the archive, which ends once they have compacted their logs.
    */
-  async runWithoutArchive(): Promise<void> {
+  async startWithoutArchive(): Promise<void> {
     const { cluster } = this;
     const { archiveFaults } = cluster;
     configure(cluster, {}, { checkpoints: { keepBytes: 0 } });
     cluster.archiveFaults = 1;
     await this.start();
     for (let i = 0; i < 3; i++) await this.#takeCheckpoint();
-    this.stop();
     cluster.archiveFaults = archiveFaults;
   }
 
@@ -153,6 +160,16 @@ export class Site {
       await this.#random.pick(faults)();
       await this.#world.archiveOracle.audit();
     }
+  }
+
+  #start(node: TestNode): Promise<void> {
+    let end = (): void => {};
+    const ended = new Promise<void>((resolve, reject) => {
+      end = resolve;
+      this.cluster.start(node).then(resolve, reject);
+    });
+    this.#starts.set(node, { ended, end });
+    return ended;
   }
 
   /** A deposed leader goes on uploading beside its successor. The network of a copy has no faults. */

@@ -4,9 +4,11 @@
  * layout 1 promises less about both.
  */
 import { type Cluster, memberOf } from '../cluster.ts';
-import { waitForNewLayout } from './backups.ts';
+import { MAX_BACKUP_MS, waitForNewLayout } from './backups.ts';
 import { CopiedCluster } from './copied-directories.ts';
 import { Site } from './site.ts';
+
+const REFUSAL = 'has backups in layout 1';
 
 /** Each function takes a cluster that has backups in layout 1 only, and leaves all sites stopped. */
 export const UPGRADE_FORKS = {
@@ -18,16 +20,13 @@ export const UPGRADE_FORKS = {
     if (random.chance(0.5)) await original.backUp();
     const isRunning = random.chance(0.6);
     if (!isRunning) original.stop();
-    if (random.chance(0.5)) await copy.runWithoutArchive();
-    await copy.start();
+    await copy.startWithoutArchive();
     // Any guess that the original has gone quiet would now seem safe.
     if (random.chance(0.5)) await copy.passDays();
-    await copy.backUp();
-    await copy.restart();
-    await expectLayout(copy, 1);
+    await expectRefusal(copy);
     await world.archiveOracle.checkDefaultState();
     if (random.chance(0.5)) {
-      await rollBackRelease(original);
+      await runOldRelease(original);
       await requestSwitch(copy);
       await world.archiveOracle.checkDefaultState();
       await original.backUp();
@@ -39,23 +38,31 @@ export const UPGRADE_FORKS = {
   async 'older release'(original) {
     const { world } = original.cluster;
     await original.restart();
-    await expectLayout(original, 1);
+    await original.backUp();
     await requestSwitch(original);
     await world.archiveOracle.checkDefaultState();
-    await rollBackRelease(original);
+    await runOldRelease(original);
     original.stop();
     world.count('rollback of the release');
   },
 } satisfies Record<string, (original: Site) => Promise<void>>;
 
-async function expectLayout(site: Site, expected: 1 | 2): Promise<void> {
-  await site.backUp();
-  const layout = memberOf(site.cluster.leader)?.archive?.status.layout;
-  if (layout !== expected)
-    site.cluster.world.fail(
-      'backups-restore',
-      `the ${site.log.name} reports layout ${layout} instead of ${expected}`,
-    );
+/** The leader must raise the alert, and a node must refuse to start while it reaches the archive. */
+async function expectRefusal(site: Site): Promise<void> {
+  const { cluster } = site;
+  const { world, archiveFaults } = cluster;
+  cluster.archiveFaults = 0;
+  await world.eventually('backups-restore', MAX_BACKUP_MS, () => {
+    const error = memberOf(cluster.leader)?.archive?.status.error;
+    return error?.includes(REFUSAL) ? null : `the ${site.log.name} reports ${error}`;
+  });
+  site.stop();
+  for (const node of cluster.nodes) {
+    const result = await cluster.start(node).catch(({ message }: Error) => message);
+    if (!result?.includes(REFUSAL)) world.fail('backups-restore', `${node.id} is not refused: ${result}`);
+  }
+  site.stop();
+  cluster.archiveFaults = archiveFaults;
 }
 
 async function requestSwitch(site: Site): Promise<void> {
@@ -63,13 +70,12 @@ async function requestSwitch(site: Site): Promise<void> {
   site.requestNewLayout();
   await site.start();
   await waitForNewLayout(site.cluster.world);
-  await expectLayout(site, 2);
+  await site.backUp();
 }
 
-/** A node that may not list the keys under `v2/` writes the objects that an older release would. */
-async function rollBackRelease(site: Site): Promise<void> {
+async function runOldRelease(site: Site): Promise<void> {
   site.stop();
-  site.cluster.world.archiveOracle.refuseNewLayout(site.log);
+  (site.cluster as Cluster).writesOldLayout = true;
   await site.start();
-  await expectLayout(site, 1);
+  await site.backUp();
 }

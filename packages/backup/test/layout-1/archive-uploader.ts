@@ -1,5 +1,6 @@
 /*
- * This file adds *history records* to the upload of checkpoints in archive layout 1. Copies of a cluster can
+ * This file writes checkpoints in archive layout 1 as releases up to 0.8.0 did, for the tests of its readers
+ * and of the handover. Copies of a cluster can
  * write to the same archive, and the keys of that layout do not show which copy wrote a checkpoint.
  *
  * So an uploader stores a record before each checkpoint's manifest, which is the object that completes the
@@ -7,21 +8,21 @@
  * sizes, and the last known checkpoints or log segments of other ("foreign") histories. Restores and
  * retention use the records to keep the histories apart.
  */
-import type { ClusterId } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
-import { byIndex } from '../archive/layout.ts';
-import { shortName } from '../archive/log-layout.ts';
-import { readManifestObject } from '../archive/objects.ts';
-import { CheckpointUploader, type UploaderOptions } from '../upload/checkpoint-uploader.ts';
+import { ByteWriter, type ClusterId, fromHex, type Hasher } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from '../../src/archive/archive-client.ts';
+import { byIndex, padIndex } from '../../src/archive/layout.ts';
+import { shortName } from '../../src/archive/log-layout.ts';
+import { computeChecksum, readManifestObject } from '../../src/archive/objects.ts';
+import { listCluster, pointOf } from '../../src/legacy/claims.ts';
+import { type HistoryRecord, listRecordKeys, recordFolder } from '../../src/legacy/history-record.ts';
+import { CheckpointUploader, type UploaderOptions } from '../../src/upload/checkpoint-uploader.ts';
 import type {
   HistoryKeeper,
   ListedHistory,
   PendingCheckpoint,
   RecordedHistory,
-} from '../upload/history-keeper.ts';
-import { listCluster, pointOf } from './claims.ts';
-import { encodeRecord, listRecordKeys } from './history-record.ts';
-import { OwnHistory } from './own-history.ts';
+} from '../../src/upload/history-keeper.ts';
+import { type HistoryEvidence, OwnHistory } from './own-history.ts';
 
 /**
  * A record keeps at most this many checkpoints whose manifests are not in the archive. A deposed leader may
@@ -29,19 +30,10 @@ import { OwnHistory } from './own-history.ts';
  */
 const MAX_UNLISTED_CHECKPOINTS = 8;
 
-/**
- * Uploads checkpoints to an archive in [layout 1](docs/reference/backups.md#layouts), which releases from
- * 0.3.0 on can read. Before each checkpoint, it stores a record of the checkpoints that belong to its
- * history.
- *
- * The base class does the rest: it sends only the chunks that the newest
- * [generation](docs/reference/backups.md#retention) lacks, and applies the retention policy. An uploader
- * needs no lock and no proof of leadership, so several may use one archive at once. Each runs one upload at a
- * time.
- */
+/** Before each checkpoint, this uploader stores a record of the checkpoints that belong to its history. */
 export class ArchiveUploader extends CheckpointUploader {
-  constructor(client: ArchiveClient, options: UploaderOptions = {}) {
-    super(client, new RecordKeeper(client), options);
+  constructor(client: ArchiveClient, options: UploaderOptions, evidence: HistoryEvidence) {
+    super(client, new RecordKeeper(client, evidence), options);
   }
 }
 
@@ -50,14 +42,16 @@ class RecordKeeper implements HistoryKeeper {
   readonly layout = 1;
   readonly delaysDeletion = false;
   readonly #client: ArchiveClient;
+  readonly #evidence: HistoryEvidence;
   #lastHistory: {
     readonly cluster: ClusterId;
     readonly history: OwnHistory;
     readonly recordKey: string;
   } | null = null;
 
-  constructor(client: ArchiveClient) {
+  constructor(client: ArchiveClient, evidence: HistoryEvidence) {
     this.#client = client;
+    this.#evidence = evidence;
   }
 
   /**
@@ -69,14 +63,14 @@ class RecordKeeper implements HistoryKeeper {
     onListed: (history: ListedHistory) => void,
     signal: AbortSignal,
   ): Promise<RecordedHistory> {
-    const { cluster, leadMs, stateBytes, evidence } = pending;
+    const { cluster, leadMs, stateBytes } = pending;
     const uploaded = { ...pointOf(pending), leadMs, bytes: stateBytes };
     const client = this.#client;
-    const listing = await listCluster(client, cluster, signal, this.#lastHistory?.history.listing);
+    const listing = await listCluster(client, cluster, signal);
     // `evidence` gives access to this node's committed entries, with which the archived objects are compared.
     // The result has groups of objects ("claims"): `adopted` are those that count as this history's, and
     // `foreign` are those that certainly belong to another history.
-    const history = await OwnHistory.of(listing, uploaded, evidence, signal);
+    const history = await OwnHistory.of(listing, uploaded, this.#evidence, signal);
     onListed(history);
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
     const known = new Map([uploaded, ...recorded].map((each) => [each.name, each]));
@@ -107,9 +101,10 @@ class RecordKeeper implements HistoryKeeper {
     return {
       history,
       keyFields: {},
-      supersededKeys: history.adopted.flatMap(({ record }) =>
-        record && record.key < key ? [record.key] : [],
-      ),
+      prune: async (stop) => {
+        for (const { record } of history.adopted)
+          if (record && record.key < key) await client.delete(record.key, stop).catch(() => {});
+      },
       foreignStates: history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []),
       delaysDeletion: false,
       sizeOf: (each) => known.get(shortName(each))?.bytes ?? 0,
@@ -136,4 +131,21 @@ class RecordKeeper implements HistoryKeeper {
     // A second writer that is already known adds objects all the time.
     return !keys.includes(recordKey) || (foreign.length === 0 && hasNews);
   }
+}
+
+function encodeRecord(
+  cluster: ClusterId,
+  { checkpoints, foreign }: Omit<HistoryRecord, 'key'>,
+  hasher: Hasher,
+): { readonly key: string; readonly object: Uint8Array } {
+  const writer = new ByteWriter().varint(checkpoints.length);
+  for (const { index, time, leadMs, bytes, name } of checkpoints)
+    writer.varint(index).varint(time).varint(leadMs).varint(bytes).raw(fromHex(name));
+  for (const name of foreign.toSorted()) writer.raw(fromHex(name));
+  const object = writer.finish();
+  return { key: recordKey(cluster, checkpoints.at(-1)?.index ?? 0, computeChecksum(object, hasher)), object };
+}
+
+function recordKey(cluster: ClusterId, index: number, hash: string): string {
+  return `${recordFolder(cluster)}${padIndex(index)}-${hash}`;
 }

@@ -1,6 +1,6 @@
-import { type ArchivedCheckpoint, byIndex, type LogPoint } from '../archive/layout.ts';
-import { type Segment, shortName } from '../archive/log-layout.ts';
-import type { HistoryEvidence } from '../upload/history-keeper.ts';
+import type { CommittedLog } from '@smalti/core';
+import { type ArchivedCheckpoint, byIndex, type LogPoint } from '../../src/archive/layout.ts';
+import { type Segment, shortName } from '../../src/archive/log-layout.ts';
 import {
   buildClaims,
   Claim,
@@ -9,8 +9,17 @@ import {
   Lineage,
   type NamedPoint,
   pointOf,
-} from './claims.ts';
-import { checkpointNamesOn, checkpointsOn, endsOf } from './paths.ts';
+} from '../../src/legacy/claims.ts';
+import { checkpointNamesOn, checkpointsOn, endsOf } from '../../src/legacy/paths.ts';
+
+/** The facts by which an uploader recognizes its own history in an archive. */
+export interface HistoryEvidence {
+  readonly log: CommittedLog;
+  /** Committed entries that the node remembers, although its log may have compacted them. */
+  readonly remembered: readonly LogPoint[];
+  /** Resolves once `log.commit` covers every entry that was committed before the call. */
+  readBarrier(signal: AbortSignal): Promise<unknown>;
+}
 
 /**
  * Divides a cluster's objects in archive layout 1 into those of the uploader's history and the others, so
@@ -69,7 +78,7 @@ export class OwnHistory {
         () => true,
         () => false,
       ));
-    const ahead = new Set(/* mark: ahead-claims */ claims.filter(isAhead));
+    const ahead = new Set(claims.filter(isAhead));
     const checked: LogPoint[] = [];
     const base = evidence?.log.base ?? 0;
     const indexes = [...claims.map(({ tip }) => tip), ...listing.checkpoints].map(({ index }) => index);
@@ -81,7 +90,7 @@ export class OwnHistory {
     const lineage = new Lineage(claims, new Claim({ checkpoints: [uploaded], entries }));
     const [foreign, undecided] = [[] as Claim[], [] as Claim[]];
     const isForeign = (claim: Claim): boolean =>
-      /* mark: is-foreign */ lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
+      lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
     const possible = claims.filter((each) => !isForeign(each));
     const confirm = (candidates: readonly Claim[]): void => {
       const confirmed = candidates.filter((each) => each.laterRivalsAmong(possible).length === 0);
@@ -119,10 +128,7 @@ export class OwnHistory {
       [...listing.checkpoints.map(pointOf), ...recorded].filter(isOwn).map(({ name }) => name),
     );
     for (const { states } of foreign) {
-      const past = states.slice(
-        0,
-        /* mark: common-past */ states.findLastIndex(({ name }) => known.has(name)) + 1,
-      );
+      const past = states.slice(0, states.findLastIndex(({ name }) => known.has(name)) + 1);
       if (past.length > 0) adopted.push(new Claim({ checkpoints: past }));
     }
     return new OwnHistory(listing, adopted, foreign, undecided);
@@ -140,7 +146,7 @@ export class OwnHistory {
     return (
       this.has(checkpoint) &&
       !this.#forkNames.has(shortName(checkpoint)) &&
-      checkpoint.index > /* mark: shared-index */ this.sharedIndex
+      checkpoint.index > this.sharedIndex
     );
   }
 
