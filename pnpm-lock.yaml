@@ -504,6 +504,9 @@ importers:
       '@smalti/core':
         specifier: workspace:*
         version: link:../core
+      '@smalti/core-internal':
+        specifier: workspace:*
+        version: link:../core-internal
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^

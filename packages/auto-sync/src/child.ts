@@ -1,5 +1,6 @@
 import type { AnyStateMachine, Codec, Logger, Settled, StateSync } from '@smalti/core';
-import { checkedCodec, forwardingTo, isThenable, prependHeader, synchronous } from '@smalti/core/internal';
+import { forwardingTo, isThenable, prependHeader, synchronous } from '@smalti/core/internal';
+import { checkedCodec } from '@smalti/core-internal';
 
 /** A child strategy, with any message and machine types. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types

@@ -1,7 +1,7 @@
 import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
 import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { InFlightMap, SESSION_IDLE_MS } from '@smalti/core-internal';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { abortedError, InFlightMap, SESSION_IDLE_MS } from '@smalti/core-internal';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
 import type { CrashBackoff } from './crash-backoff.ts';
 import type { Link } from './link.ts';

@@ -1,6 +1,7 @@
 import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@smalti/collections/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
-import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { type Answered, type CallSpec, Calls } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
 import { CrashBackoff } from './crash-backoff.ts';

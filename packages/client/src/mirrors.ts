@@ -8,7 +8,8 @@ import {
   toText,
 } from '@smalti/collections/backend';
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
-import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
 import { defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';

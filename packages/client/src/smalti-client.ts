@@ -11,8 +11,7 @@ import {
   readOptions,
 } from '@smalti/collections/backend';
 import { type Codec, onAbort, SmaltiError } from '@smalti/core';
-import { checkedCodec } from '@smalti/core/internal';
-import { givenInputOf } from '@smalti/core-internal';
+import { checkedCodec, givenInputOf } from '@smalti/core-internal';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
 import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';

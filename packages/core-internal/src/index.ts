@@ -8,9 +8,11 @@ export {
   isOptionsObject,
   type OptionNames,
 } from './calls/known-options.ts';
+export { abortedError, withSignal } from './calls/signals.ts';
 export type { Ancestry, AncestryPort, ClusterOrigin, Epoch } from './checkpoints/ancestry.ts';
 export { type CheckpointOutcome, decodeOutcome, encodeOutcome } from './checkpoints/outcome.ts';
 export { checkStoreSupports, storeCheckpointVersion } from './checkpoints/store-abilities.ts';
+export { walkRange } from './checkpoints/walk-range.ts';
 export { InFlightMap } from './client-sessions/in-flight-map.ts';
 export {
   CLIENT_SESSION_BYTES,
@@ -34,6 +36,7 @@ export {
 export { ERROR_CATALOGUE, type ErrorDescription } from './errors/error-catalogue.ts';
 export { type InputIssue, joinIssues, splitIssues } from './errors/input-issues.ts';
 export { awaitNextPart, withUnknownOutcome } from './errors/unknown-outcome.ts';
+export { decodeActivation, encodeActivation, isActivated } from './machines/activation.ts';
 export { HandlerSlice } from './machines/handler-slice.ts';
 export { loneHost, prepareAlone } from './machines/lone-service.ts';
 export {
@@ -91,6 +94,8 @@ export {
   type Watchdog,
 } from './machines/service-hooks.ts';
 export { describeTerminations, wasTerminated } from './machines/terminations.ts';
+export { checkDescriptor } from './plugins/check-descriptor.ts';
+export { checkedCodec, copyOf } from './plugins/checked-codec.ts';
 export { editDistance } from './text/edit-distance.ts';
 export { formatBytes } from './text/format-bytes.ts';
 export { parseIsoTime } from './text/iso-time.ts';

@@ -46,10 +46,11 @@ export {
   PluginMismatch,
 } from './contracts/descriptor.ts';
 export { type Discovery, MAX_DISCOVERED_ADDRESSES } from './contracts/discovery.ts';
+export type { ApplyContext } from './contracts/machine/apply-context.ts';
+export type { BatchingMachine } from './contracts/machine/batching-machine.ts';
 export type { CheckpointView, ItemChange, KeyPosition } from './contracts/machine/checkpoint-view.ts';
 export type { ItemCursor } from './contracts/machine/item-cursor.ts';
 export {
-  type ApplyContext,
   isSnapshotStateMachine,
   type Snapshot,
   type SnapshotItem,
@@ -57,6 +58,7 @@ export {
   type SnapshotStateMachine,
   type StateMachine,
 } from './contracts/machine/state-machine.ts';
+export type { CalendarMachine, TimedMachine } from './contracts/machine/timed-machine.ts';
 export {
   type GroupLog,
   type HardState,
@@ -118,6 +120,7 @@ export {
 } from './ports/disk.ts';
 export type { Hasher } from './ports/hasher.ts';
 export { type LogFields, type Logger, type Meter, silentLogger, silentMeter } from './ports/logger.ts';
+export type { Platform } from './ports/platform.ts';
 export type { Random } from './ports/random.ts';
 export {
   type Cursor,

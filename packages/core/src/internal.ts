@@ -3,7 +3,6 @@
  * any release.
  */
 
-export { abortedError, withSignal } from './building-blocks/abort.ts';
 export {
   ChunkKind,
   decodeChunk,
@@ -19,13 +18,7 @@ export {
   nameNewChunk,
   nameToBytes,
 } from './building-blocks/checkpoint/chunk-name.ts';
-export {
-  decodeFrontier,
-  fitFrontier,
-  isBeforeFrontier,
-  type KeyRange,
-  keysToConvert,
-} from './building-blocks/checkpoint/conversion.ts';
+export { decodeFrontier, isBeforeFrontier } from './building-blocks/checkpoint/conversion.ts';
 export {
   type CheckedChunk,
   checkChunk,
@@ -34,6 +27,8 @@ export {
   type NodeRef,
 } from './building-blocks/checkpoint/expected-chunk.ts';
 export {
+  hasKeyedNodes,
+  hasUnkeyedNodes,
   MAX_FRONTIER_BYTES,
   NEWEST_CHECKPOINT_VERSION,
   NODE_CHECKPOINT_FORMAT,
@@ -53,12 +48,10 @@ export {
 export { Outline, type Subtree } from './building-blocks/checkpoint/outline.ts';
 export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
 export { decodeSplitItem } from './building-blocks/checkpoint/split-item.ts';
-export { observeWalk, type WalkedLeaf, walkRange } from './building-blocks/checkpoint/walk.ts';
+export { observeWalk, type WalkedLeaf } from './building-blocks/checkpoint/walk.ts';
 export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';
 export { isOutOfSpace } from './building-blocks/storage/medium/medium-errors.ts';
 export {
-  checkedCodec,
-  copyOf,
   describeType,
   isBytes,
   isThenable,
@@ -89,16 +82,13 @@ export {
   MANIFEST,
 } from './building-blocks/validation/stored-shapes.ts';
 export { forwardingTo, lendTo } from './codec/buffer-pool.ts';
-export { decodeTrusted } from './codec/codec.ts';
+export { decodeTrusted, needsCopies } from './codec/codec.ts';
 export { crc32OfLatin1 } from './codec/crc32.ts';
 export { hasHeadroom, prependHeader } from './codec/headroom.ts';
-export { ownPieces } from './codec/own-bytes.ts';
-export { checkDescriptor } from './contracts/descriptor.ts';
-export { itemCursor } from './contracts/machine/item-cursor.ts';
 export { brand } from './errors/brand.ts';
 export { unreachable, violated } from './errors/invariant.ts';
 export { messageOf } from './errors/smalti-error.ts';
-export { decodeActivation, encodeActivation, isActivated, NEWEST_ACTIVATION } from './formats/activation.ts';
+export { NEWEST_ACTIVATION } from './formats/activation.ts';
 export {
   decodeConfiguration,
   encodeConfiguration,

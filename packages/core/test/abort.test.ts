@@ -1,7 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, it, vi } from 'vitest';
-import { onAbort, SmaltiError } from '../src/index.ts';
-import { abortedError } from '../src/internal.ts';
+import { onAbort } from '../src/index.ts';
 
 it('calls a listener once, with the reason of the first signal, and leaves no event listener', () => {
   const [first, second] = [new AbortController(), new AbortController()];
@@ -31,11 +30,4 @@ it('calls the other subscribers of a signal if one throws', () => {
   expect(others).toEqual([]);
   expect(notify).toThrow('faulty listener');
   expect(listener).toHaveBeenCalledOnce();
-});
-
-it('builds the error of an aborted call, also as a subclass', () => {
-  class OwnError extends SmaltiError {}
-  expect(abortedError()).toMatchObject({ code: 'ABORTED', outcome: 'none', retryable: false });
-  const error = abortedError({ outcome: 'unknown' }, OwnError);
-  expect([error.constructor, error.outcome]).toEqual([OwnError, 'unknown']);
 });

@@ -12,7 +12,7 @@ import {
   textCodec,
   toHex,
 } from '../src/index.ts';
-import { decodeTrusted, ownPieces, prependHeader } from '../src/internal.ts';
+import { decodeTrusted, prependHeader } from '../src/internal.ts';
 
 const safeInteger = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
@@ -218,17 +218,6 @@ describe('bytes copied for long retention', () => {
     const few = ownBytes(memory.subarray(10, 20));
     expect([few, few.buffer.byteLength]).toEqual([memory.subarray(10, 20), 10]);
     expect(ownBytes(Buffer.from(memory.buffer, 10, 10)).buffer.byteLength).toBe(10);
-  });
-
-  it('are copied together, or not at all', () => {
-    const large = [memory.subarray(0, 400), memory.subarray(600)];
-    expect(ownPieces(large)).toBe(large);
-    const some = [memory.subarray(3, 5), memory.subarray(0, 0), memory.subarray(100, 200)];
-    const kept = ownPieces(some);
-    expect(kept).toEqual(some);
-    expect(new Set(kept.map(({ buffer }) => buffer)).size).toBe(1);
-    expect(kept[0]?.buffer.byteLength).toBe(102);
-    expect(ownPieces([])).toEqual([]);
   });
 });
 

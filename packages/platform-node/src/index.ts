@@ -16,6 +16,6 @@ export {
   stderrLogger,
   toLogger,
 } from './logger.ts';
-export { type NodePlatform, type NodePlatformOptions, nodePlatform } from './platform.ts';
+export { type NodePlatformOptions, nodePlatform } from './platform.ts';
 export { nodeRandom } from './random.ts';
 export { NodeScheduler } from './scheduler.ts';

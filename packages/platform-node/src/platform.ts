@@ -1,15 +1,5 @@
 import { hostname } from 'node:os';
-import {
-  type Clock,
-  type Compressor,
-  type Disk,
-  type Hasher,
-  type Logger,
-  type Meter,
-  type Random,
-  type Scheduler,
-  silentMeter,
-} from '@smalti/core';
+import { type Meter, type Platform, silentMeter } from '@smalti/core';
 import { nodeClock } from './clock.ts';
 import { nodeCompressor } from './compressor.ts';
 import { openDisk } from './disk/node-disk.ts';
@@ -19,51 +9,6 @@ import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
 import { vmWatchdog } from './watchdog/watchdog.ts';
-
-/** The platform ports, which are the interfaces to the host. */
-export interface NodePlatform {
-  /** Provides timers, the monotonic time and the wall clock. */
-  readonly clock: Clock;
-  /** Defers work to the end of this event loop turn, or to the next turn. */
-  readonly scheduler: Scheduler;
-  /** Provides the randomness for ids, nonces and election timeouts. */
-  readonly random: Random;
-  /** Computes hashes and checksums. */
-  readonly hasher: Hasher;
-  /** Receives the node's log messages. */
-  readonly logger: Logger;
-  /** Receives the node's metrics. */
-  readonly meter: Meter;
-  /**
-   * The name of the host, which an archive shows as the writer of a history. Always set by
-   * {@link nodePlatform}.
-   */
-  readonly host?: string | undefined;
-  /** Always set by {@link nodePlatform}. */
-  readonly compressor?: Compressor;
-  /**
-   * Runs `work`. If `work` takes longer than `ms`, the watchdog terminates it and returns false. Always set
-   * by {@link nodePlatform}. With `onPromise`, it also reports each promise that `work` creates, and makes
-   * `process.exit` throw during `work`.
-   */
-  readonly watchdog?:
-    | ((ms: number, work: () => void, onPromise?: (promise: Promise<unknown>) => void) => boolean)
-    | undefined;
-  /**
-   * The used bytes and the limit of the heap, both without the young generation. Always set by
-   * {@link nodePlatform}.
-   */
-  readonly heap?:
-    | {
-        /** The bytes in use, without the young generation. */
-        readonly lasting: number;
-        /** The size to which `lasting` can grow, in bytes. */
-        readonly limit: number;
-      }
-    | undefined;
-  /** Opens a directory as a disk, and creates it if needed. Always set by {@link nodePlatform}. */
-  readonly openDisk?: ((directory: string) => Promise<Disk>) | undefined;
-}
 
 /** The options of {@link nodePlatform}. */
 export interface NodePlatformOptions {
@@ -83,7 +28,7 @@ export interface NodePlatformOptions {
  * Creates the platform ports (clock, scheduler and so on) for Node.js. Call it once per process, so that all
  * components share one scheduler and therefore the same event loop turns.
  */
-export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
+export function nodePlatform(options: NodePlatformOptions = {}): Platform {
   const { meter = silentMeter, backgroundShare } = options;
   const scheduler = new NodeScheduler();
   if (backgroundShare !== undefined) scheduler.pacer.setMinShare(backgroundShare);

@@ -1,3 +1,4 @@
+export type { Platform } from '@smalti/core';
 export { type ClientSessionId, type CommandId, toClientSessionId } from '@smalti/core-internal';
 export type { AdminOperation, AdminOperationOptions } from './api/admin-operations.ts';
 export type { CheckpointOptions, CheckpointOwner, PagingOptions } from './api/checkpoint-options.ts';
@@ -42,15 +43,7 @@ export type {
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './api/members.ts';
 export type { MembershipPolicy, MembershipView, MemberView } from './api/membership-policy.ts';
 export type { FreeMemory, GroupMemory, MemoryUse } from './api/memory.ts';
-export type {
-  CallOptions,
-  LeaseOptions,
-  Limits,
-  Platform,
-  ReadOptions,
-  Role,
-  Timing,
-} from './api/options.ts';
+export type { CallOptions, LeaseOptions, Limits, ReadOptions, Role, Timing } from './api/options.ts';
 export type {
   CheckpointStoreContext,
   LogStoreContext,

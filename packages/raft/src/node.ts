@@ -11,8 +11,12 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
-import { checkMachineDescriptor, diagnosticsOf, SERVICE_CONTRACT_VERSION } from '@smalti/core-internal';
+import {
+  abortedError,
+  checkMachineDescriptor,
+  diagnosticsOf,
+  SERVICE_CONTRACT_VERSION,
+} from '@smalti/core-internal';
 import {
   type CheckpointOptions,
   type CheckpointOwner,

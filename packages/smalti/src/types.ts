@@ -36,6 +36,7 @@ export type {
   Outcome,
   Pacer,
   PeerId,
+  Platform,
   PluginDescriptor,
   Preference,
   Random,
@@ -83,7 +84,7 @@ export type {
   OpenTelemetryTracer,
   TlsOptions,
 } from '@smalti/node';
-export type { LoggerLike, NodePlatform } from '@smalti/platform-node';
+export type { LoggerLike } from '@smalti/platform-node';
 export type {
   ActivationStatus,
   AdminOperation,
@@ -131,7 +132,6 @@ export type {
   NewMember,
   PagingStatus,
   PendingStatus,
-  Platform,
   Position,
   Reached,
   ReadOptions,

@@ -29,7 +29,7 @@ const PUBLIC_NAMES = new Set(
   SyncCloseContext SyncContext SyncCost SyncProgress SyncProvider SyncProviderContext SyncSession SyncSessionContext
   SyncTiming Term TermStart textCodec TicketClaims TicketGrants TicketValidator Timer toBootNonce toClusterId
   toGroupId toHex toIncarnation toIndex toNetworkId toPeerId toTerm Transport TransportGroup withJitter withoutCopies
-  writeSafeInteger
+  writeSafeInteger Platform BatchingMachine TimedMachine CalendarMachine
   `.match(/\w+/g),
 );
 

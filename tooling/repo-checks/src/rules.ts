@@ -121,7 +121,7 @@ export const zones: readonly Zone[] = [
     portsOnly: true,
     mayImport: [core, syncKit, '@smalti/log-replay', anyLibrary],
   },
-  { folder: 'packages/auto-sync/src', portsOnly: true, mayImport: [core] },
+  { folder: 'packages/auto-sync/src', portsOnly: true, mayImport: [core, coreInternal] },
 
   { folder: 'packages/backup/src', portsOnly: true, mayImport: [core, coreInternal] },
 

@@ -12,8 +12,8 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
-import { decodeActivation, Framer } from '@smalti/core/internal';
-import { decodeMachineVersion } from '@smalti/core-internal';
+import { Framer } from '@smalti/core/internal';
+import { decodeActivation, decodeMachineVersion } from '@smalti/core-internal';
 import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';

@@ -18,7 +18,8 @@ import {
   toIndex,
 } from '@smalti/core';
 import { type CheckpointRoot, openRoot, walkTree } from '@smalti/core/checkpoint';
-import { NODE_CHECKPOINT_FORMAT, walkRange } from '@smalti/core/internal';
+import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
+import { walkRange } from '@smalti/core-internal';
 import {
   ENTRY_KEY_RANGE,
   HIDDEN_PREFIX,

@@ -29,8 +29,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
-import { encodeActivation, Framer } from '@smalti/core/internal';
-import { encodeMachineVersion } from '@smalti/core-internal';
+import { Framer } from '@smalti/core/internal';
+import { encodeActivation, encodeMachineVersion } from '@smalti/core-internal';
 import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,

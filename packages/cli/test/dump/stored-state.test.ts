@@ -9,8 +9,8 @@ import {
   toTerm,
 } from '@smalti/core';
 import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
-import { type EntryDraft, encodeActivation, Framer } from '@smalti/core/internal';
-import { encodeMachineVersion, sessionKeyAt } from '@smalti/core-internal';
+import { type EntryDraft, Framer } from '@smalti/core/internal';
+import { encodeActivation, encodeMachineVersion, sessionKeyAt } from '@smalti/core-internal';
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { defineMachine, defineService, mapOf } from '@smalti/machine';
 import { Form, valueCodec } from '@smalti/machine/internal';

@@ -1,5 +1,5 @@
 import type { Clock } from '@smalti/core';
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import {
   CALENDAR_KEY,
   type Changes,

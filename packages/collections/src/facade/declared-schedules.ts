@@ -1,5 +1,5 @@
 import { type Codec, jsonCodec } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';

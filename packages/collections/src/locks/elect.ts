@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import { withSignal } from '@smalti/core/internal';
 import type { OptionNames } from '@smalti/core-internal';
+import { withSignal } from '@smalti/core-internal';
 import { isFinalError, subjectGuard } from '../calls/results.ts';
 import { abortEvent, continuous, waitForAny } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';

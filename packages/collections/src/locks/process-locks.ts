@@ -1,5 +1,5 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';

@@ -1,4 +1,4 @@
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import type { Backend, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { type Exchanged, textIn } from '../calls/results.ts';

@@ -1,5 +1,5 @@
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { type CallOptions, pickCallOptions } from '../calls/call-options.ts';
 import { isFinalError } from '../calls/results.ts';
 

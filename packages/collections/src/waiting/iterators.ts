@@ -1,6 +1,5 @@
 import { onAbort, SmaltiError } from '@smalti/core';
-import { abortedError, withSignal } from '@smalti/core/internal';
-import { ClosableIterator, type IteratorSource } from '@smalti/core-internal';
+import { abortedError, ClosableIterator, type IteratorSource, withSignal } from '@smalti/core-internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import { processFailure } from '../calls/results.ts';
 

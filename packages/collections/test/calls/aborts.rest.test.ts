@@ -9,7 +9,7 @@ import {
 } from '@smalti/config/aborts';
 import { Leaks } from '@smalti/config/leaks';
 import { THOROUGH } from '@smalti/config/thorough';
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import type { Collections, Held, Job, QueueSettings } from '../../src/index.ts';
 import { backend } from '../backend.ts';

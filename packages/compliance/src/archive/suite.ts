@@ -1,5 +1,5 @@
 import { type CheckpointArchive, compareBytes } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { bindCase } from '../suite/bind-case.ts';
 import { blame, check, failsWith, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';

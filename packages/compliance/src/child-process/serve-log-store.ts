@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { Disk, GroupId, LogStore, PeerId } from '@smalti/core';
-import { type NodePlatform, nodePlatform, openDisk } from '@smalti/platform-node';
+import type { Disk, GroupId, LogStore, PeerId, Platform } from '@smalti/core';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChildOptions, packError, RECORD_TARGET } from './protocol.ts';
 import { sendReply, serveStore } from './serve-store.ts';
 
@@ -14,7 +14,7 @@ export type OpenLogStore = (directory: string, node: PeerId, options: unknown) =
  * The object that a node passes to `plugins.logStore`. It includes the `node`, `scheduler` and `random` that
  * `storeOver` needs.
  */
-export interface ServedStoreContext extends NodePlatform {
+export interface ServedStoreContext extends Platform {
   readonly node: PeerId;
   /** The directory exists and belongs to this store alone, but a killed process may have used it before. */
   readonly directory: string;

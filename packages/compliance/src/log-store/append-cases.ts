@@ -1,5 +1,5 @@
 import { toIndex } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { check, failsWith, same } from '../suite/expect.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { commands, configurationEntry, hardState, NODE, testGroupId } from './entries.ts';

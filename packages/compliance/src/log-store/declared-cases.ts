@@ -1,4 +1,4 @@
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { check } from '../suite/expect.ts';
 import type { LogStoreCase } from './case-list.ts';
 

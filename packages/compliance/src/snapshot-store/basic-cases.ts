@@ -1,6 +1,6 @@
 import type { ChunkName } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { simHasher } from '@smalti/simulator';
 import { blame, check, failsWith, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';

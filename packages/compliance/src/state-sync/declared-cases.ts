@@ -1,4 +1,4 @@
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { check, failsWith } from '../suite/expect.ts';
 import type { SyncCase } from './case-list.ts';
 import { type ClusterOptions, copyStrategy } from './cluster.ts';

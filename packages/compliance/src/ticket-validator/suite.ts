@@ -1,5 +1,5 @@
 import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { bindCase } from '../suite/bind-case.ts';
 import { blame, check, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';

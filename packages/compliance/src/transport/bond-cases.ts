@@ -1,4 +1,4 @@
-import { checkDescriptor } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { check, same } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import type { TransportCase } from './case-list.ts';

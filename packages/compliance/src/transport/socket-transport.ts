@@ -3,15 +3,16 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Platform } from '@smalti/core';
 import { type BondLimits, silentLogger, type Transport } from '@smalti/core';
-import { type NodePlatform, nodePlatform } from '@smalti/platform-node';
+import { nodePlatform } from '@smalti/platform-node';
 import { ComplianceError } from '../suite/expect.ts';
 import { skip } from '../suite/skip.ts';
 import { type SocketHarness, START_AT, type TransportFactory } from './harness.ts';
 import { Listeners } from './listeners.ts';
 
 /** The object that a node passes to `plugins.transport`, and the limits that a case needs. */
-export interface SocketTransportContext extends NodePlatform {
+export interface SocketTransportContext extends Platform {
   /** The address to listen on. */
   readonly listen: string;
   /** The address that the transport must report as its own, if given. */

@@ -3,8 +3,8 @@
 
 import type { ApplyContext, Clock, Cursor, Logger, Random, Scheduler, SmaltiError } from '@smalti/core';
 import { CONTRACTS, type PluginDescriptor, PluginMismatch } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
 import type { SessionKey } from '../client-sessions/session-key.ts';
+import { checkDescriptor } from '../plugins/check-descriptor.ts';
 import type { DefinedCall } from './machine-hooks.ts';
 
 /**

@@ -5,7 +5,6 @@ import {
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
-import { itemCursor } from '@smalti/core/internal';
 import { LOSSLESS } from '@smalti/core-internal';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
 import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
@@ -24,6 +23,7 @@ import { currentSection, currentValue } from '../storage/items/value.ts';
 import { emptyState, type StateContent } from '../storage/state.ts';
 import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import { isDatabase, type KvContent } from './databases.ts';
+import { itemCursor } from './list-cursor.ts';
 
 /** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
 const COLLECTIONS_VERSION = 3;

@@ -9,8 +9,7 @@ import {
   RejectCommand,
   type Snapshot,
 } from '@smalti/core';
-import { isActivated } from '@smalti/core/internal';
-import { BEFORE_READ, DIAGNOSTICS, ServiceReason } from '@smalti/core-internal';
+import { BEFORE_READ, DIAGNOSTICS, isActivated, ServiceReason } from '@smalti/core-internal';
 import type { Handler, HandlerTable } from '../declaration/handler-table.ts';
 import type {
   CommandContext,

@@ -2,8 +2,13 @@
 // change what an ordinary query reads: it gets the state from the moment when it was queued. A live query,
 // which runs again whenever its data changes, gets the newest state, or the one that its asker has pinned.
 import { type Cursor, onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
-import { type Asker, type PinnedState, type QueryHooks, ServiceReason } from '@smalti/core-internal';
+import {
+  type Asker,
+  abortedError,
+  type PinnedState,
+  type QueryHooks,
+  ServiceReason,
+} from '@smalti/core-internal';
 import { requireCall } from '../calls/dispatch.ts';
 import { toError } from '../calls/failures.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';

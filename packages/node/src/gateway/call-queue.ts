@@ -1,5 +1,6 @@
 import { type Clock, type Outcome, onAbort, type SmaltiError, type Timer } from '@smalti/core';
-import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import {
   type Answer,
   type CallOptions,

@@ -1,5 +1,6 @@
 import type { AnyStateMachine, Codec } from '@smalti/core';
-import { checkedCodec, copyOf, isBytes, synchronous, wrongResult } from '@smalti/core/internal';
+import { isBytes, synchronous, wrongResult } from '@smalti/core/internal';
+import { checkedCodec, copyOf } from '@smalti/core-internal';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 

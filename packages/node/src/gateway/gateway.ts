@@ -7,7 +7,7 @@ import {
   type SmaltiError,
   type StateMachine,
 } from '@smalti/core';
-import { isActivated } from '@smalti/core/internal';
+import { isActivated } from '@smalti/core-internal';
 import {
   type Demands,
   downgrade,

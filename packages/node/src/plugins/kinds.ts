@@ -12,7 +12,8 @@ import type {
   TicketValidator,
   Transport,
 } from '@smalti/core';
-import { checkDescriptor, synchronous } from '@smalti/core/internal';
+import { synchronous } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import type {
   AnyStateSync,
   CheckpointStoreContext,

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { onAbort, SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { clearTimeout, setTimeout } from '@smalti/platform-node/internal';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';

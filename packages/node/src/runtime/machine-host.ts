@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type AnyStateMachine, onAbort, SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { KvMachine } from '@smalti/keyspace';
 import { type AnyCheckedMachine, CheckedMachine, type ClosePorts } from '@smalti/raft/internal';
 import { makeDirectory } from '../data-directory/create.ts';

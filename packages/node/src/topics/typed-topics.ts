@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { READ_BARRIER } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import type { TypedCalls } from '../gateway/typed-calls.ts';

@@ -9,7 +9,7 @@ import {
 } from '@smalti/config/aborts';
 import { Leaks } from '@smalti/config/leaks';
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import { type KvCommand, KvMachine, type KvQuery } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';

@@ -121,13 +121,16 @@ const WRAPPERS: Record<string, (members: object) => Any> = {
   },
   StateSync: (members) => autoSync([{ ...requiredOf(logReplay(), 'StateSync'), ...members }]),
   StateMachine: wrapMachine,
+  BatchingMachine: wrapMachine,
+  TimedMachine: wrapMachine,
+  CalendarMachine: wrapMachine,
   SnapshotStateMachine: wrapMachine,
   Snapshot: (members) => wrapMachine({ createSnapshot: () => members }).createSnapshot(1),
 };
 
 /** A node passes the objects of these contracts on as they are, or creates them itself. */
 const UNWRAPPED = [
-  ...['Clock', 'Hasher', 'Meter', 'Pacer', 'Scheduler'],
+  ...['Clock', 'Hasher', 'Meter', 'Pacer', 'Platform', 'Scheduler'],
   ...[
     'ApplyContext',
     'ArchiveObject',

@@ -11,8 +11,8 @@ import {
   type SnapshotStore,
 } from '@smalti/core';
 import { type CheckpointFormat, checkFormat, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
-import { checkDescriptor, missingMethod, NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
-import { checkOptionsObject } from '@smalti/core-internal';
+import { missingMethod, NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
+import { checkDescriptor, checkOptionsObject } from '@smalti/core-internal';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { CheckpointViews, type CheckpointViewsDeps } from '../paging/checkpoint-views.ts';
 import type { DivergedStateSaver } from './checkpoints.ts';

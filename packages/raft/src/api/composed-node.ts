@@ -1,7 +1,6 @@
-import type { Disk, LogStore, SnapshotStore, Transport } from '@smalti/core';
+import type { LogStore, Platform, SnapshotStore, Transport } from '@smalti/core';
 import type { CheckpointOptions } from './checkpoint-options.ts';
 import type { Group, JoinOptions, NodeOptions, SmaltiNode } from './group.ts';
-import type { Platform } from './options.ts';
 import type {
   CheckpointStoreContext,
   LogStoreContext,
@@ -34,13 +33,7 @@ export interface ComposeOptions extends Pick<NodeOptions, 'markEveryMs'> {
   /** The address at which peers reach this node. Default: the one at which it listens. */
   readonly advertise?: string;
   /** The ports to the host, such as `nodePlatform()`. Every factory receives them. */
-  readonly platform: NodeOptions['platform'] & {
-    /**
-     * Opens a directory as a disk, and creates it if needed. A platform without this port is refused with
-     * `BAD_OPTION`.
-     */
-    readonly openDisk?: ((directory: string) => Promise<Disk>) | undefined;
-  };
+  readonly platform: NodeOptions['platform'];
   /**
    * The factories of the node's plugins, as in the option `plugins` of `openSmalti`. To set a plugin's own
    * options, add them to the factory's argument: `(context) => wsTransport({ ...context, tls })`.

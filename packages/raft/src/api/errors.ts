@@ -11,9 +11,9 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { abortedError, brand } from '@smalti/core/internal';
+import { brand } from '@smalti/core/internal';
 import type { CommandId } from '@smalti/core-internal';
-import { splitIssues } from '@smalti/core-internal';
+import { abortedError, splitIssues } from '@smalti/core-internal';
 import { SKIPPED_REASON } from '../formats/skip.ts';
 
 /** An error from a call on a group. */

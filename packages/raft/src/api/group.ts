@@ -14,6 +14,7 @@ import type {
   Meter,
   NetworkId,
   PeerId,
+  Platform,
   Preference,
   SmaltiError,
   SnapshotStore,
@@ -29,7 +30,7 @@ import type { EventOptions, GroupEvent } from './events.ts';
 import type { Members } from './members.ts';
 import type { MembershipPolicy } from './membership-policy.ts';
 import type { GroupMemory } from './memory.ts';
-import type { CallOptions, Limits, Platform, ReadOptions, Timing } from './options.ts';
+import type { CallOptions, Limits, ReadOptions, Timing } from './options.ts';
 import type { CommandPreparer } from './preparer.ts';
 import type { GroupQuestions } from './questions.ts';
 import type { RestoreRecord } from './restore-record.ts';

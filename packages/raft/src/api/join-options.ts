@@ -10,7 +10,8 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
-import { checkDescriptor, isAddress, MAX_ADDRESS_BYTES, missingMethod } from '@smalti/core/internal';
+import { isAddress, MAX_ADDRESS_BYTES, missingMethod } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { deriveGroupId } from '../formats/group-id.ts';
 import type { GroupBackup, GroupNames, JoinOptions } from './group.ts';
 

@@ -1,5 +1,4 @@
-import type { Disk, GroupId, Incarnation, PeerId, Transport } from '@smalti/core';
-import type { Platform } from './options.ts';
+import type { Disk, GroupId, Incarnation, PeerId, Platform, Transport } from '@smalti/core';
 
 /** Where a store keeps its data. A store uses whichever of `directory`, `disk` and `file` suits it. */
 export interface StoreContext extends Platform {

@@ -1,8 +1,8 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
-import { ownPieces } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import { type Backlog, hasCapacity } from './backlog.ts';
 import { ForwardReplies, type RefusalCause } from './forward-replies.ts';
+import { ownPieces } from './own-pieces.ts';
 import type { Rounds } from './rounds/rounds.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */

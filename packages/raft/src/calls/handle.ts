@@ -1,6 +1,7 @@
+import type { Platform } from '@smalti/core';
 import { type Codec, type Cursor, type Outcome, SmaltiError, type StateMachine } from '@smalti/core';
-import { copyOf, DEFAULT_CALL_TIMEOUT_MS, isBytes } from '@smalti/core/internal';
-import { type Asker, GuardedQuery, type QueryHooks, type SenderHooks } from '@smalti/core-internal';
+import { DEFAULT_CALL_TIMEOUT_MS, isBytes } from '@smalti/core/internal';
+import { type Asker, copyOf, GuardedQuery, type QueryHooks, type SenderHooks } from '@smalti/core-internal';
 import { callError, handleClosedError, unsupportedByService } from '../api/errors.ts';
 import type {
   Answer,
@@ -14,7 +15,7 @@ import type {
   GroupHandle,
   ReadyOptions,
 } from '../api/group.ts';
-import type { CallOptions, Platform } from '../api/options.ts';
+import type { CallOptions } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { copyAnswer } from '../machine/result-copies.ts';

@@ -1,5 +1,6 @@
 import { type AnyStateMachine, type Codec, isSnapshotStateMachine, SmaltiError } from '@smalti/core';
-import { checkDescriptor, checkedCodec, missingMethod, synchronous } from '@smalti/core/internal';
+import { missingMethod, synchronous } from '@smalti/core/internal';
+import { checkDescriptor, checkedCodec } from '@smalti/core-internal';
 import type { AnyStateSync } from '../api/sync.ts';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';

@@ -1,7 +1,7 @@
+import type { Platform } from '@smalti/core';
 import { type Bond, type CompressionCodec, retainBuffer } from '@smalti/core';
 import { lendTo } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
-import type { Platform } from '../api/options.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import { MAX_INBOX_BYTES, MESSAGE_OVERHEAD_BYTES } from './bounds.ts';
 import { CompressionPolicy } from './compression/compression-policy.ts';

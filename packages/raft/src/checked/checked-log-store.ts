@@ -3,7 +3,6 @@ import { PluginMismatch } from '@smalti/core';
 import {
   BYTES,
   COUNT,
-  checkDescriptor,
   entryRangeShape,
   FLAG,
   fields,
@@ -16,6 +15,7 @@ import {
   synchronous,
   withShape,
 } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { bindMethod, callPlugin, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 

@@ -7,14 +7,8 @@ import type {
   StateMachine,
 } from '@smalti/core';
 import { type PluginDescriptor, PluginMismatch, SmaltiError } from '@smalti/core';
-import {
-  checkedCodec,
-  missingMethod,
-  NEWEST_ACTIVATION,
-  synchronous,
-  wrongResult,
-} from '@smalti/core/internal';
-import { diagnosticsOf, GuardedQuery } from '@smalti/core-internal';
+import { missingMethod, NEWEST_ACTIVATION, synchronous, wrongResult } from '@smalti/core/internal';
+import { checkedCodec, diagnosticsOf, GuardedQuery } from '@smalti/core-internal';
 import { CheckedSnapshot } from '../cutting/checked-snapshot.ts';
 import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import { type ClosePorts, warnOfSlowClose } from './slow-calls.ts';

@@ -4,7 +4,6 @@ import {
   ANYTHING,
   BYTES,
   COUNT,
-  checkDescriptor,
   FLAG,
   FUNCTION,
   fields,
@@ -15,6 +14,7 @@ import {
   withShape,
   wrongResult,
 } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
 import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';

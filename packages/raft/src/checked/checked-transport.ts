@@ -4,7 +4,6 @@ import {
   ANYTHING,
   BYTES,
   COUNT,
-  checkDescriptor,
   FUNCTION,
   fields,
   lendTo,
@@ -16,6 +15,7 @@ import {
   synchronous,
   withShape,
 } from '@smalti/core/internal';
+import { checkDescriptor } from '@smalti/core-internal';
 import { bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 import { limitClose } from './slow-calls.ts';
 

@@ -1,8 +1,16 @@
-import type { Configuration, Cursor, Entry, Index, MemberKey, SmaltiError, Term } from '@smalti/core';
+import type {
+  Configuration,
+  Cursor,
+  Entry,
+  Index,
+  MemberKey,
+  Platform,
+  SmaltiError,
+  Term,
+} from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
-import type { Platform } from '../api/options.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
 import type { CalendarLeadChange } from '../engine/time/calendar.ts';

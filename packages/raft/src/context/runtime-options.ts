@@ -6,6 +6,7 @@ import type {
   GroupLog,
   NetworkId,
   PeerId,
+  Platform,
   Preference,
   SmaltiError,
   StoreIdentity,
@@ -16,7 +17,7 @@ import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { LoadProgress } from '../api/checkpoints.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { MembershipPolicy } from '../api/membership-policy.ts';
-import type { Platform, Timing } from '../api/options.ts';
+import type { Timing } from '../api/options.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { RestoreRecord } from '../api/restore-record.ts';
 import type { AnyStateSync } from '../api/sync.ts';

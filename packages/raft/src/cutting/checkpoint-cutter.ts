@@ -12,7 +12,8 @@ import {
   TreeBuilder,
 } from '@smalti/core/checkpoint';
 import type { Subtree } from '@smalti/core/internal';
-import { isBeforeFrontier, type KeyRange, keysToConvert, nameNewChunk } from '@smalti/core/internal';
+import { isBeforeFrontier, nameNewChunk } from '@smalti/core/internal';
+import { type KeyRange, keysToConvert } from './conversion-ranges.ts';
 import { type ItemSource, readItemBatches, readItems } from './item-source.ts';
 import {
   borrowUnchangedItems,

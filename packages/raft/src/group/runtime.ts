@@ -1,3 +1,4 @@
+import type { Platform } from '@smalti/core';
 import {
   type Bond,
   type ClusterId,
@@ -23,7 +24,7 @@ import {
   stalledReason,
   strategyStartFailed,
 } from '../api/errors.ts';
-import type { Platform, Role } from '../api/options.ts';
+import type { Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
 import { Retry } from '../async/retry.ts';

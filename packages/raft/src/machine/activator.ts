@@ -1,12 +1,6 @@
 import { type Entry, EntryKind, type MemberKey, type PeerId, payloadOf, SmaltiError } from '@smalti/core';
-import {
-  decodeActivation,
-  encodeActivation,
-  keyOf,
-  memberId,
-  membersOf,
-  NEWEST_ACTIVATION,
-} from '@smalti/core/internal';
+import { keyOf, memberId, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { decodeActivation, encodeActivation } from '@smalti/core-internal';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { decodeGenesis } from '../formats/genesis.ts';

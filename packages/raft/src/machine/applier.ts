@@ -1,3 +1,4 @@
+import type { Platform } from '@smalti/core';
 import {
   type ApplyContext,
   type Clock,
@@ -16,7 +17,6 @@ import {
 import { decodeTrusted, FRAME_HEADER_BYTES, type Framer, isKnownKind, violated } from '@smalti/core/internal';
 import { TimeSlice } from '@smalti/core/steps';
 import { inputCheckOf, runDetached } from '@smalti/core-internal';
-import type { Platform } from '../api/options.ts';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { encodeResults, NO_RESULTS, UNWRITTEN_RESULTS } from '../client-sessions/session-reply.ts';
 import { SessionTable, type SessionVerdict } from '../client-sessions/session-table.ts';

@@ -1,6 +1,6 @@
+import type { Platform } from '@smalti/core';
 import { SmaltiError } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core-internal';
-import type { Platform } from '../api/options.ts';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 
 // These three sizes are shares of the heap's limit.

@@ -12,8 +12,7 @@ import {
   SmaltiError,
   sameCursor,
 } from '@smalti/core';
-import { decodeActivation } from '@smalti/core/internal';
-import { decodeOutcome } from '@smalti/core-internal';
+import { decodeActivation, decodeOutcome } from '@smalti/core-internal';
 import type { Consensus } from '../context/context.ts';
 import { recordOf } from '../engine/log/records.ts';
 import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '../formats/skip.ts';

@@ -1,4 +1,5 @@
-import { decodeFrontier, fitFrontier, keysToConvert } from '@smalti/core/internal';
+import { decodeFrontier } from '@smalti/core/internal';
+import { fitFrontier, keysToConvert } from '../cutting/conversion-ranges.ts';
 import type { StoredTree } from './stored-tree.ts';
 
 /** The growth of the state lengthens a step up to this factor. */

@@ -1,6 +1,6 @@
+import type { Platform } from '@smalti/core';
 import { type Disk, type LogStore, type PeerId, SmaltiError, type SnapshotStore } from '@smalti/core';
 import type { CheckpointOwner } from '../api/checkpoint-options.ts';
-import type { Platform } from '../api/options.ts';
 import type {
   CheckpointStoreContext,
   LogStoreContext,

@@ -2,9 +2,10 @@
  * Validates and calls the factories of plugins, for `composeNode` and for the `plugins` option of a
  * ready-made node.
  */
+
+import type { Platform } from '@smalti/core';
 import { type ContractName, type PluginDescriptor, SmaltiError, type Transport } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
-import type { Platform } from '../api/options.ts';
+import { checkDescriptor } from '@smalti/core-internal';
 import type { PluginFactory, TransportHub } from '../api/plugin-factories.ts';
 import type { AnyStateSync } from '../api/sync.ts';
 import { checkedLogStore } from '../checked/checked-log-store.ts';

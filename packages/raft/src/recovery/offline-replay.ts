@@ -1,7 +1,7 @@
+import type { Platform } from '@smalti/core';
 import { type AnyStateMachine, type Entry, SmaltiError, toIndex, toNetworkId, toTerm } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { Framer } from '@smalti/core/internal';
-import type { Platform } from '../api/options.ts';
 import { CheckedMachine } from '../checked/checked-machine.ts';
 import type { SessionTable } from '../client-sessions/session-table.ts';
 import { Applier } from '../machine/applier.ts';

@@ -1,10 +1,10 @@
 import { often } from '@smalti/config/thorough';
 import { type CheckpointView, fromHex, type SnapshotItem, type SnapshotSpan, toHex } from '@smalti/core';
 import { type CheckpointFormat, verifyCheckpoint } from '@smalti/core/checkpoint';
-import { fitFrontier, keysToConvert } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type CheckpointBase, CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
+import { fitFrontier, keysToConvert } from '../../src/cutting/conversion-ranges.ts';
 import { cutAll, header, runWalk, seededBytes, ViewStore } from './fixtures.ts';
 
 /** The formats before and after a conversion. */

@@ -1,5 +1,5 @@
 import type { SnapshotItem } from '@smalti/core';
-import { walkRange } from '@smalti/core/internal';
+import { walkRange } from '@smalti/core-internal';
 import { simHasher } from '@smalti/simulator';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -10,8 +10,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { DEFAULT_CHECKPOINT_FORMAT, decodeRoot, encodeRoot } from '@smalti/core/checkpoint';
-import { decodeActivation, encodeActivation } from '@smalti/core/internal';
-import { DIAGNOSTICS } from '@smalti/core-internal';
+import { DIAGNOSTICS, decodeActivation, encodeActivation } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import { CheckedMachine } from '../../src/checked/checked-machine.ts';
 import { decodeGenesis, encodeGenesis } from '../../src/formats/genesis.ts';

@@ -2,8 +2,8 @@
  * Most of these tests run Raft's side of a service with hand-written hooks, which can end a round anywhere.
  */
 import { type ApplyContext, noopMachine, type SyncProviderContext, textCodec } from '@smalti/core';
-import { checkDescriptor } from '@smalti/core/internal';
 import {
+  checkDescriptor,
   INPUT_CHECK,
   type RoundCall,
   SERVICE,

@@ -1,5 +1,5 @@
 import { onAbort } from '@smalti/core';
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import { formatJobId, type JobEventPage, type JobEventView } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';

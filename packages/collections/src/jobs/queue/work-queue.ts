@@ -1,4 +1,4 @@
-import { withSignal } from '@smalti/core/internal';
+import { withSignal } from '@smalti/core-internal';
 import { JOB_STATES } from '@smalti/keyspace/wire';
 import type { Backend } from '../../backend/state-view.ts';
 import {

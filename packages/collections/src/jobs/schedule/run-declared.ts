@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import { withSignal } from '@smalti/core/internal';
 import type { OptionNames } from '@smalti/core-internal';
+import { withSignal } from '@smalti/core-internal';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';

@@ -1,5 +1,5 @@
 import { onAbort, SmaltiError } from '@smalti/core';
-import { abortedError } from '@smalti/core/internal';
+import { abortedError } from '@smalti/core-internal';
 import {
   decodeTakenJobs,
   type ExpiredLease,

@@ -1,39 +1,15 @@
 import type { Codec } from '../../codec/codec.ts';
-import type { Cursor } from '../../vocabulary/cursor.ts';
-import type { GroupId, NetworkId } from '../../vocabulary/ids.ts';
 import type { PluginDescriptor } from '../descriptor.ts';
+import type { ApplyContext } from './apply-context.ts';
+import type { BatchingMachine } from './batching-machine.ts';
 import type { CheckpointView } from './checkpoint-view.ts';
 import type { ItemCursor } from './item-cursor.ts';
-
-/** The context of an applied entry. Every field is the same on every replica. */
-export interface ApplyContext {
-  /** The entry being applied. */
-  readonly at: Cursor;
-  /**
-   * The group time in milliseconds, from the entry's stamp. It never decreases, and it is the only clock that
-   * a state machine may use. Entries with equal times are ordered by index.
-   */
-  readonly time: number;
-  /** The group's id. */
-  readonly group: GroupId;
-  /** The network's id. */
-  readonly network: NetworkId;
-  /**
-   * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state
-   * machine must behave as that version does, even if its code supports a newer one.
-   */
-  readonly version: number;
-  /**
-   * The [activation](docs/reference/words.md#activation) that is in force at this entry: 6 once every member
-   * has run release 0.9.0 or newer, and 0 before. The runtime always sets it. To change the rules of your own
-   * machine, use `version`.
-   */
-  readonly activation?: number;
-}
+import type { CalendarMachine, TimedMachine } from './timed-machine.ts';
 
 /**
  * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and
- * makes all calls, one at a time.
+ * makes all calls, one at a time. The optional methods of {@link BatchingMachine}, {@link TimedMachine} and
+ * {@link CalendarMachine} add batches, deadlines and dates.
  *
  * Every method but `close` must be synchronous, and so must all methods of the codecs and the snapshots. A
  * method that returns a promise, or a result of the wrong shape, causes
@@ -74,7 +50,10 @@ export interface ApplyContext {
  * }
  * ```
  */
-export interface StateMachine<Command, Query, Result> {
+export interface StateMachine<Command, Query, Result>
+  extends BatchingMachine<Command, Result>,
+    TimedMachine,
+    CalendarMachine {
   /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor: PluginDescriptor;
   /**
@@ -132,93 +111,10 @@ export interface StateMachine<Command, Query, Result> {
   apply(command: Command, context: ApplyContext): Result;
 
   /**
-   * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for
-   * each, which may be a `RejectCommand`. If this method exists, the runtime calls it instead of `apply`.
-   * `contexts[i]` belongs to `commands[i]`. Every replica gets the same commands in one call, because the
-   * stored results could differ if replicas grouped the commands differently. To commit the commands of
-   * several callers at once, use `beginBatch` and `endBatch`.
-   */
-  applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
-
-  /**
-   * Called before entries that are applied together, for example to begin a database transaction. Until
-   * `endBatch`, the runtime calls only the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and
-   * `setCalendarLead`. Replicas divide the entries into batches differently, so results and the state must
-   * not depend on where a batch begins or ends. An error stops applying on this node.
-   *
-   * One batch can hold the commands of several callers. The runtime also uses batches when it replays the
-   * log. A read that the machine starts in `apply` runs after the command.
-   */
-  beginBatch?(): void;
-
-  /**
-   * Ends the batch that `beginBatch` began. The runtime calls it before a query, a snapshot or an install,
-   * before the runtime yields to the event loop, and after an error in the batch. An error stops applying on
-   * this node.
-   */
-  endBatch?(): void;
-
-  /**
    * Answers a query without changing the state. The runtime calls it between commands, on the node that
    * received the query. An error goes to the caller of the query and has no other effect.
    */
   query(query: Query): Result;
-
-  /**
-   * Returns the group time in milliseconds at which the state machine next needs a tick, or null. The leader
-   * calls it often, between commands, so keep it cheap.
-   *
-   * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before
-   * the next linearizable read. The leader commits another tick if the next deadline has passed too. The rate
-   * is limited to 40 ticks per second, not counting the ticks that reads require. An error stops applying on
-   * this node, as in `apply`.
-   *
-   * @param version the active state machine version. Use it if a newer version needs ticks that an older one
-   * does not.
-   */
-  nextDeadline?(version?: number): number | null;
-
-  /**
-   * Called when group time advances to `context.time` without a command: once per tick entry, in log order,
-   * on every replica. It must be deterministic, like `apply`. Commands also advance time, without a call to
-   * `tick`. Omit this method if the machine checks the time only in `apply`.
-   *
-   * @throws only on a bug. An error stops applying on this node, as in `apply`.
-   */
-  tick?(context: ApplyContext): void;
-
-  /**
-   * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms`
-   * further than real time, because a clock was wrong or the group was down. A state machine with leases
-   * extends them by `ms`, so that no wall clock can end a lease early. `ms` is an upper bound on the jump,
-   * and can even exceed the total time since the last command. The method must be deterministic, like
-   * `apply`.
-   *
-   * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state
-   * machine, raise `version`.
-   */
-  timeJumped?(ms: number, context: ApplyContext): void;
-
-  /**
-   * Returns the *calendar offset* (the "lead"), which is how far group time is ahead of calendar time. The
-   * result must be the value that `setCalendarLead` stored last, or 0 before its first call. Return null if
-   * the state machine does not use calendar time at `version`, the active version.
-   *
-   * Implement this method and `setCalendarLead` if the state machine handles dates. Group time never goes
-   * back, so it stays ahead of calendar time after the voters' clocks are set back. `context.time` minus the
-   * calendar offset is calendar time, which follows the clocks of a majority of the voters in both
-   * directions.
-   *
-   * The runtime calls this method often, between commands. It must be cheap, and must not throw.
-   */
-  calendarLead?(version: number): number | null;
-
-  /**
-   * Stores how far group time is ahead of calendar time, in milliseconds. It is called before the `tick` of
-   * an entry in which the leader has logged a new calendar offset. The offset is replicated state, so
-   * snapshots must include it.
-   */
-  setCalendarLead?(ms: number, context: ApplyContext): void;
 
   /**
    * Frees the state machine's resources when its group closes. The runtime calls it once, after it has

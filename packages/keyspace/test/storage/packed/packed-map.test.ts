@@ -1,7 +1,7 @@
 import type { SnapshotItem } from '@smalti/core';
-import { itemCursor } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it, vi } from 'vitest';
+import { itemCursor } from '../../../src/machine/list-cursor.ts';
 import { Block } from '../../../src/storage/packed/block.ts';
 import { PackedMap } from '../../../src/storage/packed/index.ts';
 import { expiryOf, type KvItem, LONG_TEXT_BYTES } from '../../../src/storage/values/item.ts';

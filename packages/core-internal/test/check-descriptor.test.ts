@@ -1,6 +1,6 @@
+import { noopMachine, type PluginDescriptor, PluginMismatch } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { noopMachine, type PluginDescriptor, PluginMismatch } from '../src/index.ts';
-import { checkDescriptor } from '../src/internal.ts';
+import { checkDescriptor } from '../src/plugins/check-descriptor.ts';
 
 const plugin: PluginDescriptor = {
   name: 'smalti-storage-tape',
