@@ -251,7 +251,7 @@ it('the only node of a group is refused before it activates, so that the last re
   const node = cluster.node('n1');
   const runRelease = async (): Promise<void> => {
     node.program = releasedProgram(LAST_RELEASE, scratch.path);
-    node.launch(['--archive', archive]);
+    node.launch(['--archive', archive, '--bootstrap']);
     await node.ready(WAIT_TIMEOUT_MS);
     await until('it writes layout 1', async () => (await archiveOf(node)).layout === 1, WAIT_TIMEOUT_MS);
     await node.stop();

@@ -84,9 +84,9 @@ function createWriters(client: ArchiveClient): ArchiverDeps['createWriter'] {
         get restorableIndex() {
           return log.restorableIndex;
         },
-        // A new uploader lists the archive.
+        // Only a new uploader finds the checkpoint that the log follows.
         refresh: () => {
-          log = new LogUploader(client, source);
+          if (log.restorableIndex === null) log = new LogUploader(client, source);
         },
         upload: (signal) => log.upload(signal),
         check: async () => [],

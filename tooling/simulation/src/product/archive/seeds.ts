@@ -181,14 +181,15 @@ async function forkAfterSwitch(
   await restoreOriginal(cluster);
 }
 
-/** Lets the cluster write its first backups in layout 1, as an older release would. */
-async function startInOldLayout(site: Site): Promise<void> {
+/** Lets the cluster write its first backups in layout 1, as an older release would. Returns their index. */
+async function startInOldLayout(site: Site): Promise<number> {
   const { world } = site.cluster;
   (site.cluster as Cluster).writesOldLayout = true;
   world.archiveOracle.mustKeepOldLayout = true;
   await site.start();
-  await site.backUp();
+  const index = await site.backUp();
   await world.sleep(world.random.between(0, 15_000));
+  return index;
 }
 
 /**
@@ -199,8 +200,9 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   const { cluster } = site;
   const { world } = cluster;
   const { random, archiveOracle } = world;
+  // A stalled upload can leave a gap between the older release's first checkpoints.
+  const oldIndex = hasHandover ? await startInOldLayout(site) : 0;
   if (hasHandover) {
-    await startInOldLayout(site);
     site.requestNewLayout();
     site.stop();
   }
@@ -229,7 +231,7 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   steps.clear();
   await crashes;
   const histories = await archiveOracle.audit();
-  const ranges = histories.flatMap((each) => each.ranges);
+  const ranges = histories.flatMap((each) => each.ranges).filter(({ to }) => to.index >= oldIndex);
   if (ranges.some(({ from }, i) => from.index > (ranges[i - 1]?.to.index ?? from.index) + 1))
     world.fail('backups-restore', `the switch has left a gap: ${JSON.stringify(ranges)}`);
 }
