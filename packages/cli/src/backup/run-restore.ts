@@ -78,7 +78,7 @@ interface RestoreJob {
  */
 export async function runRestore(
   settings: RestoreSettings,
-  { keys, doubt }: GroupKeys,
+  { keys, warning }: GroupKeys,
   output: Output,
   stdin?: Stdin,
   watchInterrupts?: () => AbortSignal,
@@ -86,7 +86,7 @@ export async function runRestore(
   const { file, data, json } = settings;
   await checkHoldFlag(settings);
   await refuseUsed(data);
-  if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
+  if (warning !== null) output.error(`${settings.keyFile}: ${warning}\n`);
   const warn = (message: string): void => output.error(`warning: ${message}\n`);
   const source = (await ArchiveSource.open(settings, warn)) ?? (await BackupFile.openInput(file, stdin));
   const name = source instanceof ArchiveSource ? source.location : file;

@@ -61,7 +61,7 @@ export async function runNodeProcess(
   const reporter = new StartupReporter(logger, statusLine);
   const signals = new NodeSignals();
   for (const warning of warnings) logger.warn(warning);
-  if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
+  if (keys.warning !== null) logger.warn(keys.warning, { file: settings.keyFile });
   if (keys.exposed)
     logger.warn('other users on this machine can read the key file', { file: settings.keyFile });
   let node: NodeRuntime<AnyStateMachine> | null;

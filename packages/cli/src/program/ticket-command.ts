@@ -85,7 +85,7 @@ function readSigningKey(
 ): ReturnType<typeof signingKeyIn> {
   const flag = '--ticket-key-file';
   const parse = (where: string, text: string) =>
-    checked(where, file, () => signingKeyIn(text, (doubt) => warn(`${where}: ${doubt}`)));
+    checked(where, file, () => signingKeyIn(text, (warning) => warn(`${where}: ${warning}`)));
   if (file !== undefined) return parse(flag, decodeText(readNamedFile(flag, file, 'check the path')));
   const text = process.env[KEY_VARIABLE];
   if (text) return parse(KEY_VARIABLE, text);

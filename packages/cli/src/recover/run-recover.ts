@@ -34,12 +34,12 @@ export type Prompt = ((question: string) => Promise<string>) | null;
  */
 export async function runRecover(
   settings: RecoverSettings,
-  { keys, comments = [], doubt }: GroupKeys,
+  { keys, comments = [], warning }: GroupKeys,
   output: Output,
   ask: Prompt,
 ): Promise<number> {
   const { data, into, json } = settings;
-  if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
+  if (warning !== null) output.error(`${settings.keyFile}: ${warning}\n`);
   if (into !== null) {
     await refuseNestedDirectories(data, into.data);
     await refuseUsed(into.data);

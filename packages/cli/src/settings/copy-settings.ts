@@ -89,8 +89,8 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
 }
 
 /**
- * Returns the database in the path or the query, or null for all. A doubtful one is refused, because a guess
- * could overwrite another.
+ * Returns the database in the path or the query, or null for all. An ambiguous one is refused, because a
+ * guess could overwrite another.
  */
 function parseDatabase({ pathname, searchParams }: URL): number | null {
   const given = [...searchParams].flatMap(([name, value]) => (DATABASE_PARAMETER.test(name) ? [value] : []));

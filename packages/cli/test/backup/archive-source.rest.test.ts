@@ -135,7 +135,7 @@ describe('the checkpoint that a command reads from an archive', () => {
           configured: { cluster: OLD_CLUSTER, data: undefined, isChecked: false, isLocationGiven: false },
           ...flags,
         },
-        { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null },
+        { keys: [Buffer.from('the key of the new group')], exposed: false, warning: null },
         { out: () => {}, error: () => {} },
       );
     const [older, newer] = ['d4'.repeat(16), 'e5'.repeat(16)];

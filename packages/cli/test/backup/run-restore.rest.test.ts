@@ -43,7 +43,7 @@ import { type Actions, runProgram } from '../../src/program/program.ts';
 import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
 import { rewriting } from '../rewriting-stores.ts';
 
-const KEYS = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
+const KEYS = { keys: [Buffer.from('the key of the new group')], exposed: false, warning: null };
 const platform = nodePlatform();
 let dir: string;
 let settings: RestoreSettings;

@@ -157,7 +157,7 @@ describe('smalti restore of a dump', () => {
     rmSync(folder, { recursive: true });
   });
 
-  const keys = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
+  const keys = { keys: [Buffer.from('the key of the new group')], exposed: false, warning: null };
   const node = { id: 'n1', listen: '', address: '', network: 'smalti', keyFile: 'key' };
   const restoreSettings = () => ({
     ...node,

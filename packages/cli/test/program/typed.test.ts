@@ -100,9 +100,9 @@ describe('a key file', () => {
       utf8(`${key}\r${'l'.repeat(32)}\r`),
       /CR line endings, which do not separate keys/,
     ],
-  ])('warns if an identical-looking file would be a different key: %s', (_, content, doubt) => {
-    expect(readKeyFile(file(content)).doubt).toMatch(doubt);
-    expect(readKeyFile(file(utf8(`${key}\r\n`))).doubt).toBe(null);
+  ])('warns if an identical-looking file would be a different key: %s', (_, content, warning) => {
+    expect(readKeyFile(file(content)).warning).toMatch(warning);
+    expect(readKeyFile(file(utf8(`${key}\r\n`))).warning).toBe(null);
   });
 
   it('is refused with the reason if it never held a valid key', () => {

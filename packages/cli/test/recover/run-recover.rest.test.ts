@@ -50,7 +50,7 @@ import { runRecover } from '../../src/recover/run-recover.ts';
 import type { RecoverSettings } from '../../src/settings/backup-settings.ts';
 import { convertToRewriting, keptBeside, rewriting, snapshotFiles } from '../rewriting-stores.ts';
 
-const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, doubt: null };
+const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, warning: null };
 const CLUSTER = toClusterId('c3'.repeat(16));
 const CONFIRMATION = 'lose all after entry 20';
 const platform = nodePlatform({ logger: silentLogger });

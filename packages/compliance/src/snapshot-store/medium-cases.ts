@@ -147,7 +147,7 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
   const known = new Map<number, Checkpoint>();
   /** The checkpoints that must exist, and those that may or may not exist. */
   const certain = new Set<number>();
-  const doubtful = new Set<number>();
+  const uncertain = new Set<number>();
   const errors: Error[] = [];
   /** Submits a change that must succeed. */
   const submitChecked = (submit: (done: StoreCallback) => void, completed: () => void): void =>
@@ -161,12 +161,12 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
         `after a crash, the store has a checkpoint at ${anchor.index} that was never committed`,
       );
       check(
-        certain.has(anchor.index) || doubtful.has(anchor.index),
+        certain.has(anchor.index) || uncertain.has(anchor.index),
         `the dropped checkpoint at ${anchor.index} is back after a crash: make a removal durable before it completes`,
       );
       certain.add(anchor.index);
     }
-    doubtful.clear();
+    uncertain.clear();
     await blame(
       'a crash loses committed data: sync each write before it completes, and write a manifest after its chunks',
       async () => {
@@ -184,22 +184,22 @@ async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Pr
         );
       }
       const at = index;
-      doubtful.add(at);
+      uncertain.add(at);
       submitChecked(
         (done) => store.commit(next.manifest, done),
         () => {
           certain.add(at);
-          doubtful.delete(at);
+          uncertain.delete(at);
         },
       );
       const old = [...certain][0];
       if (old !== undefined && random.chance(0.4)) {
         certain.delete(old);
-        doubtful.add(old);
+        uncertain.add(old);
         const { anchor } = (known.get(old) as Checkpoint).manifest;
         submitChecked(
           (done) => store.drop(anchor, done),
-          () => doubtful.delete(old),
+          () => uncertain.delete(old),
         );
       }
       await fixture.harness.pass(random.below(60));

@@ -59,9 +59,9 @@ async function startMember<Machine extends AnyStateMachine>(
   let settings = await readSettings();
   const groupKeys = parseKeys(options);
   await refuseWeakKey(groupKeys, settings);
-  const { keys, comments = [], doubt } = groupKeys;
+  const { keys, comments = [], warning } = groupKeys;
   const { signal, meter, tracer } = options;
-  if (doubt !== null) logger.warn(doubt);
+  if (warning !== null) logger.warn(warning);
   // Each of these options may also be null or false, which means absent.
   const [abort, telemetry] = [signal || undefined, { meter: meter || null, tracer: tracer || null }];
   // Replaying the log at startup fills the change feed, so a watch can resume after a restart.

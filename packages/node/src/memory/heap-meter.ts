@@ -1,6 +1,9 @@
 import type { Heap } from '@smalti/platform-node/internal';
 
-/** A rise of the heap beside the state is doubted if it exceeds this, and this share of the free memory. */
+/**
+ * A rise of the heap beside the state is measured again if it exceeds this, and this share of the free
+ * memory.
+ */
 const MIN_RISE_BYTES = 1024 * 1024;
 const MIN_RISE_SHARE = 1 / 8;
 /** A rise counts as lasting after this long, in milliseconds. No script may run that long. */

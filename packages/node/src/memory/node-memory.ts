@@ -38,8 +38,8 @@ const WARN_EVERY_MS = 60_000;
 const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
 /**
- * To speed up writes during checkpoints, the state may use this fraction of the heap, up to a fixed number of
- * bytes.
+ * The state machine may use this share of the heap limit, up to a fixed size, as spare memory that speeds up
+ * writes during a checkpoint.
  */
 const SPARE_SHARE = 1 / 16;
 const MAX_SPARE_BYTES = 40 * MIB;
@@ -66,8 +66,16 @@ export interface NodeMemoryDeps {
 }
 
 /**
- * Measures this node's memory against three limits (the heap, the state and the whole process), reports the
- * tightest to the group, and provides the gateway with the free memory of the voters.
+ * Measures this node's memory, so that the group refuses writes before any voter crashes for lack of it.
+ *
+ * Three sizes each have a limit: the V8 heap, the state, and the whole process. The node reports the
+ * *tightest* of them, the one with the fewest free bytes, to the group. From the reports of all voters, the
+ * gateway learns whether the group is:
+ *
+ * - *short* of memory: a voter has at most {@link UNSHARED_FRACTION} of its limit left, which ticket holders
+ *   may not use;
+ * - *full*: a voter has reached its limit. Writes that grow the state are refused, except for a few kinds
+ *   that may use a small *reserve* beyond the limit, so that locks and workers keep running.
  */
 export class NodeMemory implements KvMemory {
   readonly #deps: NodeMemoryDeps;
@@ -80,7 +88,8 @@ export class NodeMemory implements KvMemory {
   #onReport: (() => void) | undefined;
   #timer: Timer;
   #nextGcAt = 0;
-  #futileCollections = 0;
+  /** The number of garbage collections that were requested since the heap or the process became full. */
+  #gcAttempts = 0;
   #stateBytesAtGc = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** The node reports again as soon as the size of its state leaves this range. */
@@ -92,7 +101,8 @@ export class NodeMemory implements KvMemory {
   #lastReport: FreeMemory | null = null;
   #reportedStateBytes = 0;
   #stateBytesAtTick = 0;
-  readonly #growthByOperations = new GrowthMeter();
+  /** The growth of the state while the group is full, without that by transactions. */
+  readonly #singleOperationGrowth = new GrowthMeter();
   readonly #growthWhileFull = new GrowthMeter();
   readonly #growthWhileShort = new GrowthMeter();
   #cachedBacklog: { readonly at: number; readonly backlog: Backlog | null } | null = null;
@@ -119,7 +129,7 @@ export class NodeMemory implements KvMemory {
     this.#group = group;
     this.#report();
     // The stream throws when the group fails, which the node reports itself.
-    this.#followState(group).catch(() => {});
+    this.#reportAfterApplies(group).catch(() => {});
   }
 
   /**
@@ -128,8 +138,8 @@ export class NodeMemory implements KvMemory {
    */
   get use(): MemoryUse {
     const uses = this.#usagePerLimit();
-    const [heap, state, whole] = uses;
-    if (tightestOf(uses) === whole) return whole;
+    const [heap, state, wholeProcess] = uses;
+    if (tightestOf(uses) === wholeProcess) return wholeProcess;
     return heap.used / heap.limit >= state.used / state.limit ? heap : state;
   }
 
@@ -154,27 +164,27 @@ export class NodeMemory implements KvMemory {
   }
 
   get grownWhileFull(): number {
-    this.#noteGrowth();
-    return this.#growthByOperations.bytes;
+    this.#measureGrowth();
+    return this.#singleOperationGrowth.bytes;
   }
 
   get grownInAll(): { readonly whileFull: number; readonly whileShort: number } {
-    this.#noteGrowth();
+    this.#measureGrowth();
     return { whileFull: this.#growthWhileFull.bytes, whileShort: this.#growthWhileShort.bytes };
   }
 
-  #noteGrowth(): void {
+  #measureGrowth(): void {
     const { memory, writtenBytes, gainedBytes } = this.#deps.state;
-    // Writes that were admitted before the memory was full still arrive afterwards, above all on a follower,
-    // and must not use up the reserve.
+    // Ordinary writes are left out. Those that were admitted before the group was full are still applied
+    // afterwards, especially on a follower, and must not use up the reserve.
     const size = memory - writtenBytes;
     const isFull = (this.#group?.memory.full.length ?? 0) > 0;
     const tightest = this.tightest;
     const isShort = isFull || (tightest !== null && tightest.bytes <= tightest.limit * UNSHARED_FRACTION);
     const isOnline = isShort && (this.#deps.isOnline?.() ?? true);
-    this.#growthByOperations.note(size - gainedBytes, isFull, isOnline);
-    this.#growthWhileFull.note(size, isFull, isOnline);
-    this.#growthWhileShort.note(size, isShort, isOnline);
+    this.#singleOperationGrowth.update(size - gainedBytes, isFull, isOnline);
+    this.#growthWhileFull.update(size, isFull, isOnline);
+    this.#growthWhileShort.update(size, isShort, isOnline);
   }
 
   setLimit(bytes: number | null): void {
@@ -209,14 +219,14 @@ export class NodeMemory implements KvMemory {
   }
 
   /**
-   * Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its
-   * own.
+   * Returns the use of each of the three limits. The state needs a limit of its own, because it keeps its
+   * short strings, and those of more than a megabyte, outside the heap.
    */
-  #usagePerLimit(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
+  #usagePerLimit(): readonly [heap: MemoryUse, state: MemoryUse, wholeProcess: MemoryUse] {
     const { clock, heap, state } = this.#deps;
     return [
-      // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a
-      // rise lasts.
+      // The configured limit ignores a sudden rise of the heap until that has lasted. V8's limit cannot,
+      // because exceeding it crashes the process.
       tightestOf([
         toMemoryUse(this.#heapMeter.settled(clock.now()), this.#heapLimit),
         toMemoryUse(this.#heapMeter.needed, heap.limit * USABLE_SHARE),
@@ -230,20 +240,21 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Writes that enter at other nodes can fill this node's memory between two periodic checks. */
-  async #followState(group: GroupOf<AnyStateMachine>): Promise<void> {
+  async #reportAfterApplies(group: GroupOf<AnyStateMachine>): Promise<void> {
     for await (const _ of group.when.advances('applied', { signal: this.#closeController.signal }))
       this.#reportIfChanged();
   }
 
   #scheduleTick(): Timer {
     return this.#deps.clock.setTimer(REPORT_EVERY_MS, () => {
-      // A voter that has not reported for a whole interval had no change to report.
+      // A voter that sent no new report for a whole interval had no change to report. So its last report
+      // covers the size of the state at the previous tick.
       this.#reportedStateBytes = Math.max(this.#reportedStateBytes, this.#stateBytesAtTick);
       this.#stateBytesAtTick = this.#deps.state.memory;
       this.#heapMeter.capEstimate();
       this.#report();
-      this.#noteGrowth();
-      this.#collectIfFull();
+      this.#measureGrowth();
+      this.#collectGarbageIfFull();
       if (this.#heapMeter.wantsRecheck(this.#deps.clock.now())) this.#deps.heap.collect();
       this.#timer = this.#scheduleTick();
     });
@@ -253,17 +264,17 @@ export class NodeMemory implements KvMemory {
    * The node may be out of memory only because of uncollected garbage, and V8 rarely collects while writes
    * are refused.
    */
-  #collectIfFull(): void {
+  #collectGarbageIfFull(): void {
     const { clock, heap } = this.#deps;
     const now = clock.now();
-    const [inHeap, , whole] = this.#usagePerLimit();
-    if (inHeap.used < inHeap.limit && whole.used < whole.limit) {
-      this.#futileCollections = 0;
+    const [inHeap, , wholeProcess] = this.#usagePerLimit();
+    if (inHeap.used < inHeap.limit && wholeProcess.used < wholeProcess.limit) {
+      this.#gcAttempts = 0;
       this.#nextGcAt = now;
     } else if (now >= this.#nextGcAt) {
       heap.collect();
       this.#stateBytesAtGc = this.#deps.state.memory;
-      this.#nextGcAt = now + backoffMs(MIN_GC_INTERVAL_MS, this.#futileCollections++, MAX_GC_INTERVAL_MS);
+      this.#nextGcAt = now + backoffMs(MIN_GC_INTERVAL_MS, this.#gcAttempts++, MAX_GC_INTERVAL_MS);
     }
   }
 
@@ -273,15 +284,15 @@ export class NodeMemory implements KvMemory {
   }
 
   /**
-   * Returns the tightest use. If the group might ignore that one as crowded, a limit that the state has
-   * filled takes precedence.
+   * Returns the tightest use. But the group may ignore a *crowded* voter, whose memory is filled by its
+   * application and not by the state. So a limit that the state itself has filled is reported first.
    */
   #useToReport(): MemoryUse {
     const { state, knowsStateSize } = this.#deps;
     const size = knowsStateSize?.() ? { state: Math.max(0, Math.round(state.memory)) } : {};
     const uses = this.#usagePerLimit().map((use) => ({ ...use, ...size }));
-    const filled = uses.filter((use) => use.used >= use.limit && !isCrowded(use));
-    return tightestOf(filled.length > 0 ? filled : uses);
+    const filledByState = uses.filter((use) => use.used >= use.limit && !isCrowded(use));
+    return tightestOf(filledByState.length > 0 ? filledByState : uses);
   }
 
   #report(): void {
@@ -289,17 +300,17 @@ export class NodeMemory implements KvMemory {
     const use = this.#useToReport();
     const { memory } = this.#deps.state;
     const free = use.limit - use.used;
-    const step = use.limit * REPORT_CHANGE_SHARE;
+    const changeBytes = use.limit * REPORT_CHANGE_SHARE;
     // Crossing the limit is always reported, in either direction.
-    this.#reportAboveBytes = memory + (free > 0 ? Math.min(step, free) : step);
-    this.#reportBelowBytes = memory - (free > 0 ? step : Math.min(step, 1 - free));
+    this.#reportAboveBytes = memory + (free > 0 ? Math.min(changeBytes, free) : changeBytes);
+    this.#reportBelowBytes = memory - (free > 0 ? changeBytes : Math.min(changeBytes, 1 - free));
     this.#group?.memory.report(use);
     this.#onReport?.();
     if (free > 0) return;
     this.#warn(use);
     // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection
     // early.
-    if (memory <= this.#stateBytesAtGc - step) this.#nextGcAt = 0;
+    if (memory <= this.#stateBytesAtGc - changeBytes) this.#nextGcAt = 0;
   }
 
   #warn(use: MemoryUse): void {
@@ -321,15 +332,16 @@ export class NodeMemory implements KvMemory {
 }
 
 /**
- * Measures how far a size has grown beyond its smallest value during a shortage. The reserve is measured in
- * this way, and not from the limit. A limit that was lowered, or a heap that the program itself fills, would
- * otherwise stop locks and workers.
+ * Measures how far the state has grown beyond its smallest size during a shortage of memory, which is the
+ * used part of the reserve. It is not measured from the limit. Otherwise a lowered limit, or a heap that the
+ * application fills, would use up the reserve at once, and stop locks and workers.
  */
 class GrowthMeter {
   bytes = 0;
   #smallestBytes: number | null = null;
 
-  note(size: number, isShortage: boolean, isOnline: boolean): void {
+  /** Records the current size. The measurement ends with the shortage. */
+  update(size: number, isShortage: boolean, isOnline: boolean): void {
     if (!isShortage) this.#smallestBytes = null;
     else if (this.#smallestBytes !== null) this.#smallestBytes = Math.min(this.#smallestBytes, size);
     // A node that replays its log or catches up grows, although the group's state does not.

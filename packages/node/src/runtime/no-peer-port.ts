@@ -16,7 +16,7 @@ export const PORTLESS_ID = 'local';
 export const PORTLESS_KEY: Uint8Array = new TextEncoder().encode('smalti: a group without a port');
 
 /** The keys of a program that supplies none. */
-export const NO_KEY: GroupKeys = { keys: [PORTLESS_KEY], exposed: false, doubt: null };
+export const NO_KEY: GroupKeys = { keys: [PORTLESS_KEY], exposed: false, warning: null };
 
 /**
  * A placeholder for this node's address in `peers`, which must not be empty. It is never recorded or dialled.

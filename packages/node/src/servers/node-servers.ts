@@ -196,8 +196,8 @@ async function createAccess(settings: ServedSettings, files: ReloadedFiles, logg
     const flag = settingName(settings, 'passwordFile');
     await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {
       access.accept(decodePasswords(file, bytes, flag));
-      for (const doubt of secretWarnings(decodeText(bytes), 'password'))
-        logger.warn(`${flag}: ${doubt}`, { file });
+      for (const warning of secretWarnings(decodeText(bytes), 'password'))
+        logger.warn(`${flag}: ${warning}`, { file });
     });
   }
   return access;
@@ -223,7 +223,7 @@ async function createTicketValidator(
     const flag = settingName(settings, 'ticketKeyFile');
     await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {
       checked(flag, file, () =>
-        validator.accept(decodeText(bytes), (doubt) => logger.warn(`${flag}: ${doubt}`, { file })),
+        validator.accept(decodeText(bytes), (warning) => logger.warn(`${flag}: ${warning}`, { file })),
       );
     });
     return validator;
@@ -231,7 +231,7 @@ async function createTicketValidator(
   if (ticketKey === undefined) return keySet === undefined ? null : validator;
   const where = settingName(settings, 'ticketKey');
   return checked(where, undefined, () =>
-    validator.accept(ticketKey, (doubt) => logger.warn(`${where}: ${doubt}`)),
+    validator.accept(ticketKey, (warning) => logger.warn(`${where}: ${warning}`)),
   );
 }
 

@@ -49,10 +49,10 @@ export function whyNotLocalPath(location: string): string | null {
     return existsSync(location)
       ? `${rule}. A local folder of this name exists; to use it, give a path that starts with ./`
       : rule;
-  // Only a doubtful location is looked up. A hung network mount would block the call, and with it the start
+  // Only a suspect location is looked up. A hung network mount would block the call, and with it the start
   // of the node.
-  const doubt = locationWarning(location, bare);
-  return doubt === null || existsSync(location) ? null : doubt;
+  const warning = locationWarning(location, bare);
+  return warning === null || existsSync(location) ? null : warning;
 }
 
 function locationWarning(location: string, bare: string): string | null {

@@ -28,7 +28,7 @@ export interface GroupKeys {
    * A warning about a suspect key, for example a key that could look identical in another file yet have
    * different bytes; otherwise null.
    */
-  readonly doubt: string | null;
+  readonly warning: string | null;
   /** Describes a key that a stranger can guess. Only an existing group may use such a key. */
   readonly weakness?: string | null;
 }
@@ -75,13 +75,13 @@ export function readKeyFile(file: string): GroupKeys {
   }
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
-  const doubt = keyWarning(texts) ?? misreadLinesWarning(content);
+  const warning = keyWarning(texts) ?? misreadLinesWarning(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
   return {
     keys,
     comments: comments.map(latin1Bytes),
     exposed,
-    doubt,
+    warning,
     weakness: describeWeakLine(content, 'key'),
   };
 }
@@ -108,13 +108,13 @@ export function parseKeyOption(key: string | Uint8Array): GroupKeys {
   const lines = isKeyFile ? withUnescaped(secrets).map(latin1Bytes) : [];
   // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
-  const doubt = isKeyFile ? misreadLinesWarning(text) : unsplitLinesWarning(text);
+  const warning = isKeyFile ? misreadLinesWarning(text) : unsplitLinesWarning(text);
   const weakness = isKeyFile ? describeWeakLine(text, 'key') : null;
   return {
     keys: keys.slice(0, MAX_KEYS),
     comments: comments.map(latin1Bytes),
     exposed: false,
-    doubt,
+    warning,
     weakness,
   };
 }
@@ -125,9 +125,9 @@ function latin1Bytes(line: string): Uint8Array {
 
 function misreadLinesWarning(text: string): string | null {
   const weakness = describeWeakLine(text, 'key');
-  const doubts = weakness === null ? secretWarnings(text, 'key') : [weakness];
-  if (doubts.length === 0) return null;
-  return `the group key: ${doubts.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
+  const warnings = weakness === null ? secretWarnings(text, 'key') : [weakness];
+  if (warnings.length === 0) return null;
+  return `the group key: ${warnings.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
 }
 
 /** Binary keys and PEM keys are meant to be used whole. */

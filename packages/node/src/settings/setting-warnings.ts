@@ -21,7 +21,7 @@ const SECRET_AND_FILE_SETTINGS = [
 export function settingWarnings(source: SettingsSource, adminToken: string | null): string[] {
   const isGiven = (key: SettingKey): boolean => source.raw(key) !== undefined;
   const aboutSecret = (key: SettingKey, text: string): string[] =>
-    secretWarnings(text, 'password').map((doubt) => `${source.where(key)}: ${doubt}`);
+    secretWarnings(text, 'password').map((warning) => `${source.where(key)}: ${warning}`);
   // The admin commands read the token from the same variable, so it often repeats the file.
   const repeatsToken = (key: SettingKey): boolean =>
     key === 'adminToken' && String(source.raw(key)).trim() === adminToken;

@@ -26,7 +26,7 @@ type KeyHalf = 'public' | 'private';
  * Receives the description of a part of a text that is ignored, or probably misread. The description never
  * shows a key.
  */
-export type Warn = (doubt: string) => void;
+export type Warn = (warning: string) => void;
 
 /**
  * The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing.
@@ -223,7 +223,7 @@ function parseSecrets(text: string, warn?: Warn): TicketKey[] {
   });
   const weakness = describeWeakLine(text, 'key');
   if (weakness !== null) throw new RangeError(weakness);
-  if (warn !== undefined) for (const doubt of secretWarnings(text, 'key')) warn(doubt);
+  if (warn !== undefined) for (const warning of secretWarnings(text, 'key')) warn(warning);
   return keys;
 }
 

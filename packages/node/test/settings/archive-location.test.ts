@@ -64,7 +64,7 @@ it.each<[RegExp, readonly unknown[]]>([
   }
 });
 
-it('looks up only a doubtful path, because a hung mount would block the start', async () => {
+it('looks up only a suspect path, because a hung mount would block the start', async () => {
   const exists = vi.spyOn(fs, 'existsSync').mockReturnValue(true);
   syncBuiltinESMExports();
   onTestFinished(() => {

@@ -50,6 +50,6 @@ it('keeps a password that starts with # in an array, or behind a backslash', () 
 
 it('warns if the only key reads like a comment', () => {
   const content = '# paste the key here\n';
-  for (const { doubt } of [readKeyFile(writeSecret(content)), parseKeyOption(content)])
-    expect(doubt).toMatch(/looks like a comment/);
+  for (const { warning } of [readKeyFile(writeSecret(content)), parseKeyOption(content)])
+    expect(warning).toMatch(/looks like a comment/);
 });

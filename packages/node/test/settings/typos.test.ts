@@ -97,9 +97,9 @@ describe('a node starts with a warning', () => {
   });
 
   it('for a misread group key', () => {
-    expect(readKeyFile(file(`${SECRET}\n${SECRET.slice(40)}`)).doubt).toContain('wrapped');
-    expect(parseKeyOption(`"${SECRET}"`).doubt).toContain('quotation marks');
-    expect(parseKeyOption(`${SECRET}\nshort`).doubt).toContain('used as one key');
+    expect(readKeyFile(file(`${SECRET}\n${SECRET.slice(40)}`)).warning).toContain('wrapped');
+    expect(parseKeyOption(`"${SECRET}"`).warning).toContain('quotation marks');
+    expect(parseKeyOption(`${SECRET}\nshort`).warning).toContain('used as one key');
   });
 
   it('for a password that a file replaces, and keeps it when the file becomes invalid', async () => {

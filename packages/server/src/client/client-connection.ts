@@ -90,8 +90,8 @@ export class ClientConnection implements Outbox {
   #endReason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
-  /** The size of the last step of the stores, which does not count against {@link MAX_UNSENT_BYTES}. */
-  #stepBytes = 0;
+  /** The size of the last update of the stores, which does not count against {@link MAX_UNSENT_BYTES}. */
+  #updateBytes = 0;
   #isFlushDue = false;
   #isRenewingTicket = false;
   /** The last frame, without the parts that a keep-alive frame must not repeat. */
@@ -203,7 +203,7 @@ export class ClientConnection implements Outbox {
   }
 
   send(reply: OutgoingReply, bytes = 0): void {
-    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES + this.#stepBytes) {
+    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES + this.#updateBytes) {
       this.end(new SmaltiError('OVERLOADED', `more than ${MAX_UNSENT_BYTES} bytes of replies are unread`));
       return;
     }
@@ -222,9 +222,9 @@ export class ClientConnection implements Outbox {
 
   sendTogether(send: () => void): void {
     const bytesBefore = this.#replyBytes;
-    this.#stepBytes = Number.POSITIVE_INFINITY;
+    this.#updateBytes = Number.POSITIVE_INFINITY;
     send();
-    this.#stepBytes = this.#replyBytes - bytesBefore;
+    this.#updateBytes = this.#replyBytes - bytesBefore;
   }
 
   wake(): void {

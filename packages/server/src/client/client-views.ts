@@ -45,7 +45,7 @@ import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import { LiveQueries } from './live-queries.ts';
 import type { LiveDeps } from './live-runs.ts';
-import { StoreSteps } from './store-steps.ts';
+import { StoreUpdates } from './store-updates.ts';
 
 /**
  * The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone
@@ -120,7 +120,7 @@ export class ClientViews {
   /** True if the last {@link poll} has sent only a part of a collection. */
   hasMore = false;
   /** Null until the client of a service asks for a store. */
-  stores: StoreSteps | null = null;
+  stores: StoreUpdates | null = null;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
@@ -327,11 +327,11 @@ export class ClientViews {
   }
 
   /** Returns null unless the machine is a service. */
-  #ensureStores(): StoreSteps | null {
+  #ensureStores(): StoreUpdates | null {
     const { clock, service } = this.#context;
     this.stores ??=
       this.#liveDeps &&
-      new StoreSteps({
+      new StoreUpdates({
         ...this.#liveDeps,
         clock,
         rights: this.#rights,

@@ -1,5 +1,5 @@
 // This file has the types and helpers that a client's iterators (`live-queries.ts`) and stores
-// (`store-steps.ts`) share.
+// (`store-updates.ts`) share.
 import { createHash } from 'node:crypto';
 import { SmaltiError } from '@smalti/core';
 import type { QueryHooks, ReadSetShare } from '@smalti/core-internal';

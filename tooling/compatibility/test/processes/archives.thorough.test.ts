@@ -145,7 +145,7 @@ async function restoreKeys(
   const node = { data, id: 'n1', listen: '', address: '', network: 'smalti', keyFile };
   await runRestore(
     { file, ...node, to: { index }, json: true },
-    { ...keys, doubt: null },
+    { ...keys, warning: null },
     { out: () => {}, error: expect.fail },
   );
   const restored = await openSmalti({

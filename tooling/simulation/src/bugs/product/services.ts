@@ -3,7 +3,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { CLIENTS, forced } from './forced-plan.ts';
 
 const LINK_FILE = 'packages/client/src/link.ts';
-const STEPS_FILE = 'packages/server/src/client/store-steps.ts';
+const UPDATES_FILE = 'packages/server/src/client/store-updates.ts';
 
 function withService(faults: string[], service: Partial<ServiceShape>, shape: Partial<Shape> = {}) {
   return forced([], faults, { ...shape, service: { isPaged: false, origin: 'new', ...service } });
@@ -212,20 +212,20 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(withPages, /^pages-agree.*never one state/, {
-    'step-reads-newest-state': {
-      what: 'The runs of a step read the newest state, so a write between them tears the page',
+    'update-reads-newest-state': {
+      what: 'The runs of an update read the newest state, so a write between them tears the page',
       seed: 156,
       maxSeeds: 200,
-      marks: { 'step-pin': 'undefined' },
+      marks: { 'update-pin': 'undefined' },
     },
-    'step-leaves-in-parts': {
-      what: 'A step takes only as many stale stores as may run at once',
-      marks: { 'step-stores': 'new Set([...this.#stale].slice(0, 16))' },
+    'update-leaves-in-parts': {
+      what: 'An update takes only as many stale stores as may run at once',
+      marks: { 'update-stores': 'new Set([...this.#stale].slice(0, 16))' },
       also: [
         {
-          file: STEPS_FILE,
+          file: UPDATES_FILE,
           find: 'this.#stale.clear();',
-          replace: 'for (const each of this.#step.waiting) this.#stale.delete(each);',
+          replace: 'for (const each of this.#update.waiting) this.#stale.delete(each);',
         },
       ],
     },
@@ -238,7 +238,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(withPages, /^pages-show-own-writes.*is late/, {
     'every-reply-is-late': {
-      what: 'No step releases the reply to a command, so each waits for a second',
+      what: 'No update releases the reply to a command, so each waits for a second',
       marks: { 'holds-reply': 'stores.holdReply(Infinity, () => reply(send))' },
     },
   }),

@@ -1,6 +1,6 @@
 // This file serves the stores of one connection, so that a page never shows a combination of results that did
-// not exist. The stores move in *steps*: the stale ones run on one pinned state, and their results leave in
-// one frame. The others need no run, because no write has touched their read sets.
+// not exist. The stores change in *updates*: the stale ones run on one pinned state, and their results leave
+// in one frame. The others need no run, because no write has touched their read sets.
 import { type Clock, RejectCommand, type SmaltiError, type Timer } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
 import {
@@ -29,11 +29,11 @@ import type { ServiceOutcome } from './service-queries.ts';
 /** The reply to a command waits at most this long for the stores, so that a slow query blocks no caller. */
 const MAX_HOLD_MS = 1_000;
 /**
- * A ticket holder's step may keep an old state for this long without starting a run, or if memory is short.
+ * A ticket holder's update may keep an old state for this long without starting a run, or if memory is short.
  */
 const MAX_PIN_MS = 30_000;
 
-export interface StoreStepsDeps extends LiveDeps {
+export interface StoreUpdatesDeps extends LiveDeps {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly rights: { readonly hasTicket: boolean };
   isShortOfMemory(): boolean;
@@ -54,14 +54,14 @@ interface Store {
   owedCredits: number;
 }
 
-interface Step {
+interface Update {
   readonly state: PinnedState;
   /** The ordinal of the first new store that was left out, or infinity. */
   readonly firstNewOrdinal: number;
   /** These stores have yet to start their runs. */
   readonly waiting: Set<Store>;
   runsInFlight: number;
-  /** The time at which the step or its latest run started. */
+  /** The time at which the update or its latest run started. */
   progressAt: number;
   /** The results and errors that have changed. Their stores stay open. */
   readonly changes: Map<Store, Change>;
@@ -81,19 +81,21 @@ interface HeldReply {
   readonly release: () => void;
 }
 
-/** Runs the steps of one connection's stores, and holds the replies to its commands until they are shown. */
-export class StoreSteps {
+/**
+ * Runs the updates of one connection's stores, and holds the replies to its commands until they are shown.
+ */
+export class StoreUpdates {
   /** The number of requests for stores that wait for the ticket holder's time. They count as new stores. */
   deferredCount = 0;
-  readonly #deps: StoreStepsDeps;
+  readonly #deps: StoreUpdatesDeps;
   readonly #share: ReadSetShare;
   /** These stores have not passed a read barrier. After a reconnect, they still show their old results. */
   readonly #new = new Set<Store>();
-  /** These stores run in the next step. */
+  /** These stores run in the next update. */
   readonly #stale = new Set<Store>();
   readonly #heldReplies = new Fifo<HeldReply>();
   #holdTimer: Timer | null = null;
-  #step: Step | null = null;
+  #update: Update | null = null;
   #pinTimer: Timer | null = null;
   #openedCount = 0;
   /** The sum over all stores. */
@@ -101,25 +103,25 @@ export class StoreSteps {
   #isAtBarrier = false;
   #hasPassedBarrier = false;
   #isClosed = false;
-  /** No step may read a state before this log index. */
+  /** No update may read a state before this log index. */
   #minIndex = 0;
 
-  constructor(deps: StoreStepsDeps) {
+  constructor(deps: StoreUpdatesDeps) {
     this.#deps = deps;
     this.#share = readSetShareOf(deps.tenant);
   }
 
-  /** The size of the results that wait for the end of their step. */
+  /** The size of the results that wait for the end of their update. */
   get heldBytes(): number {
-    return this.#step?.bytes ?? 0;
+    return this.#update?.bytes ?? 0;
   }
 
   /** True if a run waits for nothing but the ticket holder's share of time or of snapshots. */
   get isWaiting(): boolean {
-    const step = this.#step;
+    const update = this.#update;
     // Congestion delays only the start. Otherwise a client that stops reading could keep an old state for
     // ever.
-    if (step !== null) return step.waiting.size > 0 && step.runsInFlight < MAX_RUNS_IN_FLIGHT;
+    if (update !== null) return update.waiting.size > 0 && update.runsInFlight < MAX_RUNS_IN_FLIGHT;
     const reply = this.#heldReplies.at(0);
     const isWanted =
       this.#owedCredits === 0 || (reply !== undefined && reply.storeCount <= this.#firstNewOrdinal);
@@ -133,8 +135,8 @@ export class StoreSteps {
   }
 
   /**
-   * Old states count as used memory, so a ticket holder may keep only one while memory is short. A step waits
-   * for its turn, because a claim could evict the connections of ordinary pages.
+   * Old states count as used memory, so a ticket holder may keep only one while memory is short. An update
+   * waits for its turn, because a claim could evict the connections of ordinary pages.
    */
   get #mayPin(): boolean {
     const { tenant, isShortOfMemory } = this.#deps;
@@ -182,16 +184,17 @@ export class StoreSteps {
   /** Must be called while a frame is being assembled, and the state is not changing. */
   poll(): void {
     const { tenant, outbox } = this.#deps;
-    // A client sends all its stores at once when it reconnects. They must pass one barrier, to share a step.
+    // A client sends all its stores at once when it reconnects. They must pass one barrier, to share an
+    // update.
     const mayPass = !this.#isAtBarrier && (this.#hasPassedBarrier || this.deferredCount === 0);
     if (this.#new.size > 0 && /* mark: store-barrier */ mayPass)
       this.#passBarrier().catch((error: unknown) => outbox.end(toCallError(error)));
-    if (this.#step?.runsInFlight === 0 && this.#step.waiting.size === 0) this.#sendStep(this.#step);
-    if (this.#step === null && this.#stale.size === 0 && this.#heldReplies.size > 0)
+    if (this.#update?.runsInFlight === 0 && this.#update.waiting.size === 0) this.#sendUpdate(this.#update);
+    if (this.#update === null && this.#stale.size === 0 && this.#heldReplies.size > 0)
       this.#releaseThrough(this.#appliedIndex, this.#firstNewOrdinal);
     while (this.isWaiting && tenant.hasTime) {
-      if (this.#step !== null) this.#startRun(this.#step);
-      else if (this.#mayPin) this.#startStep();
+      if (this.#update !== null) this.#startRun(this.#update);
+      else if (this.#mayPin) this.#startUpdate();
       else break;
     }
     this.#watchPin();
@@ -201,24 +204,24 @@ export class StoreSteps {
   /** Must be called when the connection has ended, after its stores were closed. */
   close(): void {
     this.#isClosed = true;
-    this.#endStep();
+    this.#endUpdate();
     this.#releaseThrough(Number.POSITIVE_INFINITY);
   }
 
   #closeStore(store: Store): void {
-    const step = this.#step;
+    const update = this.#update;
     store.closing.abort();
     store.tracked.close();
     this.#new.delete(store);
     this.#stale.delete(store);
     this.#addOwedCredits(store, -store.owedCredits);
-    if (step !== null) {
-      step.waiting.delete(store);
-      step.bytes -= sizeOf(step.changes.get(store));
-      step.changes.delete(store);
+    if (update !== null) {
+      update.waiting.delete(store);
+      update.bytes -= sizeOf(update.changes.get(store));
+      update.changes.delete(store);
     }
-    // The step, the next one or a reply may have waited only for this store.
-    if (step !== null || this.isWaiting || this.#heldReplies.size > 0) this.#deps.outbox.wake();
+    // The update, the next one or a reply may have waited only for this store.
+    if (update !== null || this.isWaiting || this.#heldReplies.size > 0) this.#deps.outbox.wake();
   }
 
   #addOwedCredits(store: Store, count: number): void {
@@ -237,13 +240,13 @@ export class StoreSteps {
     this.#deps.outbox.wake();
   }
 
-  #startStep(): void {
+  #startUpdate(): void {
     const state = this.#deps.service.pin();
     this.#deps.tenant.add('snapshots', 1);
-    this.#step = {
+    this.#update = {
       state,
       firstNewOrdinal: this.#firstNewOrdinal,
-      waiting: /* mark: step-stores */ new Set(this.#stale),
+      waiting: /* mark: update-stores */ new Set(this.#stale),
       runsInFlight: 0,
       progressAt: this.#deps.clock.now(),
       changes: new Map(),
@@ -255,68 +258,69 @@ export class StoreSteps {
     else this.#minIndex = state.at.index;
   }
 
-  #endStep(): void {
-    if (this.#step === null) return;
-    this.#step.state.release();
-    this.#step = null;
+  #endUpdate(): void {
+    if (this.#update === null) return;
+    this.#update.state.release();
+    this.#update = null;
     this.#deps.tenant.add('snapshots', -1);
     this.#pinTimer?.cancel();
     this.#pinTimer = null;
   }
 
   /**
-   * Ends the connection of a ticket holder whose step keeps an old state, if the step has stalled or memory
-   * is short. A step that is only slow continues, because it would be just as slow after a reconnect.
+   * Ends the connection of a ticket holder whose update keeps an old state, if the update has stalled or
+   * memory is short. An update that is only slow continues, because it would be just as slow after a
+   * reconnect.
    */
   #watchPin(): void {
     const { clock, tenant, outbox, isShortOfMemory } = this.#deps;
-    const step = this.#step;
-    if (step === null || step.waiting.size === 0 || !tenant.isLimited) return;
-    const idleMs = (): number => clock.now() - step.progressAt;
+    const update = this.#update;
+    if (update === null || update.waiting.size === 0 || !tenant.isLimited) return;
+    const idleMs = (): number => clock.now() - update.progressAt;
     // The timer fires at each multiple of the limit since the last progress.
     this.#pinTimer ??= clock.setTimer(Math.ceil(MAX_PIN_MS - (idleMs() % MAX_PIN_MS)), () => {
       this.#pinTimer = null;
-      const keepsOldState = step.waiting.size > 0 && this.#appliedIndex > step.state.at.index;
+      const keepsOldState = update.waiting.size > 0 && this.#appliedIndex > update.state.at.index;
       if (keepsOldState && idleMs() >= MAX_PIN_MS)
-        outbox.end(stalledStepError(this.isWaiting && tenant.isInDebt));
+        outbox.end(stalledUpdateError(this.isWaiting && tenant.isInDebt));
       else if (keepsOldState && isShortOfMemory()) outbox.end(shortOfMemoryError());
       else this.#watchPin();
     });
   }
 
-  #startRun(step: Step): void {
+  #startRun(update: Update): void {
     const { service, tenant, outbox, source, clock } = this.#deps;
-    const store = step.waiting.values().next().value as Store;
+    const store = update.waiting.values().next().value as Store;
     const { signal } = store.closing;
-    step.waiting.delete(store);
-    step.runsInFlight++;
-    step.progressAt = clock.now();
+    update.waiting.delete(store);
+    update.runsInFlight++;
+    update.progressAt = clock.now();
     service.ask(
       store.tracked.query,
       (outcome, ms) => {
-        step.runsInFlight--;
+        update.runsInFlight--;
         tenant.spend(ms);
-        if (!signal.aborted) tenant.timed(() => this.#finishRun(step, store, outcome));
+        if (!signal.aborted) tenant.timed(() => this.#finishRun(update, store, outcome));
         outbox.wake();
       },
-      { source, signal, state: /* mark: step-pin */ step.state },
+      { source, signal, state: /* mark: update-pin */ update.state },
     );
   }
 
-  #finishRun(step: Step, store: Store, outcome: ServiceOutcome): void {
+  #finishRun(update: Update, store: Store, outcome: ServiceOutcome): void {
     const change = 'result' in outcome ? valueCodec.encode(outcome.result) : toCallError(outcome.error);
     const ending = endingOf(store, change);
     if (ending !== null) {
       this.#deps.cancel(store.id);
       if (ending === change && isNodeFault(ending)) this.#deps.outbox.end(ending);
-      else step.endings.set(store.id, ending);
+      else update.endings.set(store.id, ending);
       return;
     }
     const digest = this.#digestOf(change);
     if (digest === store.digest) return;
     store.digest = digest;
-    step.changes.set(store, change);
-    step.bytes += sizeOf(change);
+    update.changes.set(store, change);
+    update.bytes += sizeOf(change);
   }
 
   /** The text of an exception is left out for a ticket holder, who must not learn that it has changed. */
@@ -326,9 +330,9 @@ export class StoreSteps {
     return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
   }
 
-  #sendStep({ state, firstNewOrdinal, changes, endings }: Step): void {
+  #sendUpdate({ state, firstNewOrdinal, changes, endings }: Update): void {
     const { outbox } = this.#deps;
-    this.#endStep();
+    this.#endUpdate();
     if (this.#appliedIndex < state.at.index) {
       outbox.end(repairError());
       return;
@@ -377,7 +381,7 @@ function endingOf({ tracked }: Store, change: Change): SmaltiError | null {
   return change.details?.reason === ServiceReason.notRun ? null : change;
 }
 
-function stalledStepError(isShareUsedUp: boolean): SmaltiError {
+function stalledUpdateError(isShareUsedUp: boolean): SmaltiError {
   const cause = isShareUsedUp
     ? "the ticket's subject has used up its share of this node's time: open fewer stores, or make their queries cheaper"
     : 'this node is busy: try again later';

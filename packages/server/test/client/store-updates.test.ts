@@ -151,7 +151,7 @@ function exhaustTime(): () => void {
   return () => hasTime.mockRestore();
 }
 
-describe('a step', () => {
+describe('an update', () => {
   it('sends its results and errors in one frame, and leaves out what has not changed', async () => {
     const page = await connect();
     await page.show('a', 'b', 'c', 'd', 'e');
@@ -183,7 +183,7 @@ describe('a step', () => {
     expect(await sortedFrames()).toEqual([keys.map((key) => `${key}=2`)]);
   });
 
-  it('waits for all credits, but an iterator neither waits for a step nor delays one', async () => {
+  it('waits for all credits, but an iterator neither waits for an update nor delays one', async () => {
     const page = await connect();
     page.open('a', 'b');
     page.iterate('a');
@@ -196,7 +196,7 @@ describe('a step', () => {
     expect(await page.settle()).toEqual([['a=1', 'b=1']]);
   });
 
-  it('drops a store that closes meanwhile, and leaves one that opens to the next step', async () => {
+  it('drops a store that closes meanwhile, and leaves one that opens to the next update', async () => {
     const page = await connect();
     await page.show('a', 'b', 'c');
     page.pause();
@@ -320,7 +320,7 @@ describe('a step', () => {
     },
   );
 
-  /** Returns a ticket holder's page whose first step has an old state, and has started a run after 20 s. */
+  /** Returns a ticket holder's page whose first update has an old state, and has started a run after 20 s. */
   async function slowPage() {
     const page = await connect(TICKET);
     page.pause();
@@ -403,7 +403,7 @@ describe('a step', () => {
 });
 
 describe('the reply to a command', () => {
-  it('follows a step that shows the command, which waits for no credit', async () => {
+  it('follows an update that shows the command, which waits for no credit', async () => {
     const page = await connect();
     page.open('a');
     await page.settle();
@@ -416,7 +416,7 @@ describe('the reply to a command', () => {
     expect(await page.settle()).toEqual([]);
   });
 
-  it('needs no step if no store is stale, and no pin without stores', async () => {
+  it('needs no update if no store is stale, and no pin without stores', async () => {
     const page = await connect();
     const pin = vi.spyOn(page.hooks, 'pin');
     page.iterate('a');
@@ -429,7 +429,7 @@ describe('the reply to a command', () => {
     expect(await page.settle()).toEqual([['set']]);
   });
 
-  it('is not released by a step that began before the command', async () => {
+  it('is not released by an update that began before the command', async () => {
     const page = await connect();
     await page.show('a', 'b');
     page.pause();
@@ -470,7 +470,7 @@ describe('the reply to a command', () => {
     expect(await page.settle()).toEqual([]);
   });
 
-  it("waits for a store whose request waits for the ticket holder's time, as does the first step", async () => {
+  it("waits for a store whose request waits for the ticket holder's time, as does the first update", async () => {
     const page = await connect(TICKET);
     const hasTime = vi.spyOn(Tenant.prototype, 'hasTime', 'get');
     onTestFinished(() => hasTime.mockRestore());
