@@ -66,7 +66,7 @@ export const LEAK_BUGS: readonly Bug[] = [
     },
     'stopped-worker-counts': {
       what: 'A node counts a worker that has stopped',
-      file: 'packages/node/src/peer-queries/worker-counts.ts',
+      file: 'packages/node/src/service/worker-counts.ts',
       find: 'if (--queue.observations === 0) this.#queues.delete(digest);',
       replace: '',
       symptom: /^nothing-is-left:.* a worker of/,
