@@ -16,7 +16,9 @@ function read(folder, pattern) {
   return names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
 }
 
-const files = [...read(staticFolder, /\.(html|css|svg)$/), ...read(join(compiled, 'browser'), /\.js$/),
+const files = [
+  ...read(staticFolder, /\.(html|css|svg)$/),
+  ...read(join(compiled, 'browser'), /\.js$/),
   // This module replaces the browser folder's re-export of the same name.
   ...read(join(compiled, '../../../core-internal/dist/text'), /^format-bytes\.js$/),
 ];
