@@ -231,7 +231,7 @@ describe('the advice after a restore', () => {
     };
     await runRestore(
       { file: directory, ...node, network: 'smalti', json: false, ...flags },
-      { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null },
+      { keys: [Buffer.from('the key of the new group')], exposed: false, warning: null },
       { out: (part) => (text += part), error: (part) => (text += part) },
     );
     return text;
