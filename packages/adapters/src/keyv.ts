@@ -84,8 +84,7 @@ abstract class KeyvStore extends EventEmitter {
     this.#errorListenerCount = this.listenerCount('error');
     this.isBeingAdopted = false;
     if (keyvs > 1 && (namespace || '') !== (this.#namespace || '')) {
-      // The map is that of the last namespace, as in release 0.3.0, so entries that were written already
-      // would be lost.
+      // The map is that of the last namespace, so entries that were written already would be lost.
       if (!this.hasPrefixedKeys || this.#hasWritten) throw this.#sharingError([this.#namespace, namespace]);
       this.#sharingNamespaces.add(this.#namespace).add(namespace);
     }

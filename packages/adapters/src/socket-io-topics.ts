@@ -2,7 +2,7 @@
  * The topics between Socket.IO servers.
  *
  * A namespace normally listens to topics of its own: `<name>#<namespace>`, and `<name>#<namespace>#<uid>` for
- * responses. Release 0.3.0 knows only these. A client has a limited number of subscriptions, so its further
+ * responses. A client has a limited number of subscriptions, so its further
  * namespaces listen together to `<name>#/,shared` and `<name>#/,shared#<id>`. Their uids end in `@<id>`,
  * which shows the other servers where to send copies and responses.
  */
@@ -18,7 +18,7 @@ export interface Envelope {
   readonly type: MessageType | 'absent';
   readonly nsp: string;
   readonly uid: string;
-  /** Servers of release 0.3.0 omit this. */
+  /** A server of release 0.8.0 reports an error if a message lacks this field. */
   readonly sharesTopics?: true;
 }
 

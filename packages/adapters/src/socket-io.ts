@@ -205,7 +205,6 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   #discovery = new Discovery();
   /** True once a server, which may be this one, is known to receive this namespace on the shared topic. */
   #hasSharedListeners: boolean;
-  #hasReportedOldServer = false;
   #isClosed = false;
   /** True from a local `broadcastWithAck` until Socket.IO calls `serverCount` for it. */
   #isCountingLocally = false;
@@ -251,7 +250,6 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
 
   receive(message: Envelope): void {
     this.#hasSharedListeners ||= listensToSharedTopic(message.uid);
-    if (message.sharesTopics === undefined) this.#reportOldServer();
     this.onMessage(message as ClusterMessage);
     this.#checkDiscovery();
   }
@@ -418,16 +416,6 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
       this.#discovery.subscribers === null && !this.#isClosed
         ? failure('it could not publish to Smalti in time')
         : null,
-    );
-  }
-
-  #reportOldServer(): void {
-    // Every server has the main namespace, so one report is enough.
-    if (this.nsp.name !== '/' || this.#hasReportedOldServer) return;
-    if (this.#context.shared.get(this.nsp.server)?.isClosed !== false) return;
-    this.#hasReportedOldServer = true;
-    this.#report(
-      `has found a server of release 0.3.0, which cannot reach the namespaces beyond maxOwnTopics (${this.#context.maxOwnTopics}); raise that option until all servers are upgraded`,
     );
   }
 }

@@ -11,7 +11,7 @@ type Queries = { list(state: unknown, filter?: object): string[] };
 const LOADING = { data: undefined, error: undefined, isLoading: true };
 const ROWS = { data: ['a'], error: undefined, isLoading: false };
 const ANSWER = { answer: { results: [valueCodec.encode(['a'])] } };
-/** A node of release 0.6.0 ends the subscription with this reply. */
+/** This reply ends a subscription. */
 const FAILURE = {
   failure: toWireFailure(new SmaltiError('REJECTED', 'broken', { cause: new RejectCommand('exception') })),
 };

@@ -138,7 +138,7 @@ it('tells apart short strings that differ only in the middle', () => {
   expect(decodePlain(encodePlain(value))).toEqual(value);
 });
 
-it('reads the report of a stall as release 0.6.0 writes it, and assumes none from older nodes', () => {
+it('reads the report of a stall', () => {
   expect(decodeNodeFrame(Uint8Array.of(0x20, 1, 0x48, 1))).toMatchObject({ online: true, stalled: true });
   expect(decodeNodeFrame(Uint8Array.of(0x20, 1))).toMatchObject({ online: true, stalled: false });
 });

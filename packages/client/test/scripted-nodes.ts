@@ -42,7 +42,7 @@ export class ScriptedNodes {
   isSilent = false;
   roundTripMs = 2;
   ticketLifeMs = 0;
-  /** The subject that the nodes report. Nodes up to release 0.6.0 report none. */
+  /** The subject that the nodes report. */
   principal = '';
   /** How long a node validates the ticket of a renewal. It refuses other renewals during that time. */
   validationMs = 0;

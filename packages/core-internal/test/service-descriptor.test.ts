@@ -8,18 +8,12 @@ describe('the descriptor of a service', () => {
     contractVersion,
     [SERVICE]: true,
   });
-  const check = (contractVersion: number) => () =>
-    checkMachineDescriptor(service(contractVersion), SERVICE_CONTRACT_VERSION);
+  const check = (contractVersion: number) => () => checkMachineDescriptor(service(contractVersion));
 
   it('is accepted from the same release', () => expect(check(SERVICE_CONTRACT_VERSION)).not.toThrow());
 
   it('is refused from another release, naming the package to upgrade', () => {
     expect(check(SERVICE_CONTRACT_VERSION - 1)).toThrow(/upgrade .*@smalti\/machine/);
     expect(check(SERVICE_CONTRACT_VERSION + 1)).toThrow(/upgrade .*@smalti\/raft/);
-  });
-
-  it('must be of release 0.6.0 for the packages of that release, which name no version', () => {
-    expect(() => checkMachineDescriptor(service(2))).not.toThrow();
-    expect(() => checkMachineDescriptor(service(SERVICE_CONTRACT_VERSION))).toThrow(/another release/);
   });
 });

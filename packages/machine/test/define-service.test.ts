@@ -515,12 +515,12 @@ describe('a call from outside', () => {
       expect(new ServiceReplica(releases[leader]).round(receive(receiver, input))).toEqual([result]);
     });
 
-    it('refuses the input that release 0.6.0 forwards', () => {
+    it('refuses an input that is flagged as empty, but is not', () => {
       const sent = service.codecs.commands.decode(encodeCall(raw('echo', 'a'), 0x0a));
       expect(new ServiceReplica(releases.plain).round(sent)).toEqual(['invalid-input']);
     });
 
-    it('sends an input without the flag for which release 0.6.0 would drop it', () => {
+    it('sends an input without the flag of an empty one', () => {
       const bytes = service.codecs.commands.encode(receive('checked', 1) as never);
       expect(hex(bytes)).toBe('000001 046563686f 26 03616e6e 0401'.replaceAll(' ', ''));
     });

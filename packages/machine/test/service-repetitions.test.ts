@@ -242,13 +242,6 @@ describe('the controls', () => {
     await planner.scheduled.runNow(task.key);
     expect(planner.tasks[0]).toMatchObject({ key: task.key, attempts: 4 });
   });
-
-  it('report a leader that does not know them', async () => {
-    const answer = async () => ({ result: false });
-    await expect(scheduledTasks({ execute: answer, query: answer }).hold()).rejects.toMatchObject({
-      code: 'VERSION_MISMATCH',
-    });
-  });
 });
 
 describe('the stored rows', () => {

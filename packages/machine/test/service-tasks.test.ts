@@ -112,7 +112,7 @@ describe('the built-in calls', () => {
     `);
   });
 
-  it('count the claims without a result in the index, behind the elements that release 0.6.0 reads', () => {
+  it('count the claims without a result in the index, as its last element', () => {
     const leader = new Leader();
     const task = leader.plan('a', 0, 'mail');
     const indexed = () => {

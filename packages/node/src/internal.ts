@@ -67,11 +67,9 @@ export { hostOf, isWildcard, whyUnreachable } from './network/reachability.ts';
 export { ClusterOverview } from './overview/cluster-overview.ts';
 export {
   ARCHIVE_REPORT,
-  type ArchiveOfNode,
   archiveReport,
   askForBackups,
   BACKUPS_FAIL,
-  backupReport,
   backupTrouble,
 } from './peer-queries/backup-report.ts';
 export { askForWorkers, type ClusterWorkers } from './peer-queries/cluster-workers.ts';

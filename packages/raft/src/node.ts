@@ -11,12 +11,7 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
-import {
-  abortedError,
-  checkMachineDescriptor,
-  diagnosticsOf,
-  SERVICE_CONTRACT_VERSION,
-} from '@smalti/core-internal';
+import { abortedError, checkMachineDescriptor, diagnosticsOf } from '@smalti/core-internal';
 import {
   type CheckpointOptions,
   type CheckpointOwner,
@@ -196,7 +191,7 @@ export class Node implements SmaltiNode {
   ): Promise<Group<Command, Query, Result>> {
     if (this.#fault !== null) throw this.#fault;
     if (this.#closePromise !== null) throw nodeClosedError();
-    checkMachineDescriptor(join.machine.descriptor, SERVICE_CONTRACT_VERSION);
+    checkMachineDescriptor(join.machine.descriptor);
     checkVersions(join.machine);
     const machine = CheckedMachine.of(join.machine);
     machine.checkMethods();
@@ -342,7 +337,6 @@ export class Node implements SmaltiNode {
         checkBootstrap: (signal) => backup.checkBootstrap(signal).then(() => hooks.checkBootstrap?.(signal)),
       }),
       sync: join.sync,
-      namedBy: signatures.strategies,
       keys: acceptedKeys(join.keys),
       groups,
       configuredPeers: named,

@@ -130,8 +130,8 @@ const EXAMPLES = {
   'sync-offers': {
     type: 'sync-offers',
     offers: [
-      { strategy: 'log-replay', min: 1, max: 2 },
-      { strategy: 'other', min: 3, max: 4 },
+      { strategy: 'log-replay', min: 1, max: 2, signature: 'smalti/log-replay/1' },
+      { strategy: 'other', min: 3, max: 4, signature: '' },
     ],
     ask: true,
   },
@@ -424,7 +424,9 @@ describe('group messages', () => {
     expect(() => decodeMessage(table)).toThrow(`at most ${MAX_TERM_ROWS}`);
     const uneven = encodeRaw({ catchUp: { rowFirsts: [1, 2], rowTerms: [1] } });
     expect(() => decodeMessage(uneven)).toThrow('a table of 2 indices and 1 terms');
-    const offers = rows.slice(0, MAX_OFFERS + 1).map((i) => ({ strategy: `s${i}`, min: 1, max: 1 }));
+    const offers = rows
+      .slice(0, MAX_OFFERS + 1)
+      .map((i) => ({ strategy: `s${i}`, min: 1, max: 1, signature: 's' }));
     expect(() => decodeMessage(encode(1, { type: 'sync-offers', offers, ask: false }))).toThrow(
       `at most ${MAX_OFFERS}`,
     );

@@ -1,9 +1,4 @@
-import {
-  type ArchiveOfNode,
-  type ArchiveReport,
-  type BackupReport,
-  backupReport,
-} from '@smalti/node/internal';
+import type { BackupReport } from '@smalti/node/internal';
 import type { Body } from '../requests/http-request.ts';
 import { printable, showDuration } from '../terminal/format.ts';
 
@@ -33,18 +28,8 @@ function summarizeBackups(statuses: readonly Body[]): BackupReport | null {
   const sorted = statuses.toSorted(
     (a, b) => Number(b.term) - Number(a.term) || Number(b.role === 'leader') - Number(a.role === 'leader'),
   );
-  const reports = [
-    ...sorted.map(({ backups }) => (backups ?? null) as BackupReport | null),
-    // Nodes of release 0.3.0 report only their own archive.
-    backupReport((sorted[0]?.leader ?? null) as string | null, sorted.map(parseNodeArchive)),
-  ].filter((report) => report !== null);
+  const reports = sorted.flatMap(({ backups }) => (backups == null ? [] : [backups as BackupReport]));
   return reports.find(({ state }) => state !== 'unknown') ?? reports[0] ?? null;
-}
-
-function parseNodeArchive({ id, voter, archive = null }: Body): ArchiveOfNode {
-  const report =
-    archive === null ? null : ({ warnings: [], ...(archive as Body) } as unknown as ArchiveReport);
-  return { id: String(id), isVoter: voter === true, archive: report };
 }
 
 function stateLine({ state, location, ageMs, reason }: BackupReport): string {

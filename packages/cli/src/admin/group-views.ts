@@ -5,7 +5,7 @@ import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts'
 import { cell, NONE, printable, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { showIndexes } from './index-views.ts';
-import { isReachable, memberWarnings } from './member-warnings.ts';
+import { memberWarnings } from './member-warnings.ts';
 import { showTaskHold, showUnhandledTasks } from './task-views.ts';
 
 /** Formats the members as the queried node sees them. */
@@ -14,7 +14,7 @@ export function showMembers(body: Body): string {
   const rows = members.map((member) => [
     cell(member.id),
     member.id === body.leader && member.role === 'voter' ? 'leader' : cell(member.role),
-    REACHABLE_LABELS[String(isReachable(member, body))] ?? NONE,
+    REACHABLE_LABELS[String(member.heard)] ?? NONE,
     cell(member.preference),
     cell(member.match),
     cell(member.address),
@@ -58,10 +58,6 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
   const bodies = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
   const best = bestInformedStatus(bodies);
-  // A leader of release 0.6.0 reports no hold.
-  const hold = bestInformedStatus(bodies.filter((body) => 'taskHold' in body))?.taskHold as
-    | TaskHold
-    | undefined;
   // A leader of release 0.7.0 reports neither indexes nor tasks without a handler.
   const indexed = bestInformedStatus(bodies.filter(({ indexes }) => indexes != null));
   const unhandled = bestInformedStatus(bodies.filter(({ unhandledTasks }) => unhandledTasks != null));
@@ -73,7 +69,7 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
     (best === undefined ? '' : memberWarnings(best) + showActivationDelay(best)) +
     showIndexes(indexed?.indexes as IndexReport[] | undefined, cell(indexed?.id)) +
     showUnhandledTasks(unhandled?.unhandledTasks as UnhandledTasks[] | undefined) +
-    showTaskHold(hold)
+    showTaskHold(best?.taskHold as TaskHold | undefined)
   );
 }
 
@@ -111,8 +107,7 @@ function formatState({ online, trouble, checkpoints }: Body): string {
 }
 
 /**
- * Formats the memory, the disk and the plugins of the nodes. Nodes of older releases do not report all of
- * them.
+ * Formats the memory, the disk and the plugins of the nodes.
  */
 function showResources(statuses: readonly Body[]): string {
   if (statuses.length === 0) return '';

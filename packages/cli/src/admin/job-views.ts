@@ -157,11 +157,11 @@ function showBatches({ batches }: BatchListing): string {
 
 export function formatQueueState({ paused, pausedUntil }: QueueSummary): string {
   if (!paused) return 'active';
-  return pausedUntil == null ? 'paused' : `paused until ${timeCell(pausedUntil)}`;
+  return pausedUntil === null ? 'paused' : `paused until ${timeCell(pausedUntil)}`;
 }
 
 function formatWorkers({ workers, mayHaveMoreWorkers }: QueueSummary): string {
-  return workers == null ? '?' : `${workers}${mayHaveMoreWorkers ? '+' : ''}`;
+  return workers === null ? '?' : `${workers}${mayHaveMoreWorkers ? '+' : ''}`;
 }
 
 /** Returns a line with the limits that are set, under the names of their options. */
@@ -190,12 +190,12 @@ function showLimit(value: NonNullable<QueueLimitsView[keyof QueueLimitsView]>): 
 const OPTIONAL_COLUMNS: Readonly<Record<string, (job: JobSummary) => string | undefined>> = {
   BATCH: ({ batch }) => batch?.name,
   'WAITS FOR': ({ after }) => after?.name,
-  'START BY': ({ startBy }) => (startBy == null ? undefined : timeCell(startBy)),
+  'START BY': ({ startBy }) => (startBy === null ? undefined : timeCell(startBy)),
 };
 
 function showJobs({ jobs, queue }: JobListing, state: string): string {
   const isDead = state === 'dead';
-  const hasErrors = isDead || jobs.some(({ errors = [] }) => errors.length > 0);
+  const hasErrors = isDead || jobs.some(({ errors }) => errors.length > 0);
   const isRunning = state === 'running';
   const optional = Object.entries(OPTIONAL_COLUMNS).filter(([, cell]) => jobs.some(cell));
   const rows = jobs.map((job) => [
@@ -204,7 +204,7 @@ function showJobs({ jobs, queue }: JobListing, state: string): string {
     String(job.attempts),
     ...optional.map(([, cell]) => truncateCell(cell(job) ?? NONE)),
     truncateCell(formatExcerpt(job.data ?? job.result)),
-    ...(hasErrors ? [truncateCell(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
+    ...(hasErrors ? [truncateCell(job.reason ?? job.errors.at(-1)?.reason ?? NONE)] : []),
     ...(isRunning ? [formatJobState(job)] : []),
   ]);
   const head = [
@@ -243,14 +243,14 @@ function showJob(job: JobSummary): string {
     'waits for': after ? `batch ${after.name} (run ${after.run})${condition}` : null,
     created: timeCell(job.createdAt),
     due: job.dueAt === null ? null : timeCell(job.dueAt),
-    'start by': startBy == null ? null : timeCell(startBy),
+    'start by': startBy === null ? null : timeCell(startBy),
     ended: job.endedAt === null ? null : timeCell(job.endedAt),
     data: job.data && formatExcerpt(job.data),
     progress: job.progress && formatExcerpt(job.progress),
     result: job.result && formatExcerpt(job.result),
     error: job.reason,
   };
-  const errors = (job.errors ?? []).map(({ attempt, at, reason }) => [String(attempt), timeCell(at), reason]);
+  const errors = job.errors.map(({ attempt, at, reason }) => [String(attempt), timeCell(at), reason]);
   return [
     showFields(fields),
     ...(errors.length === 0 ? [] : [formatTable('errors', ['ATTEMPT', 'FAILED', 'EARLIER ERROR'], errors)]),
@@ -275,7 +275,7 @@ function showSchedules({ schedules }: ScheduleListing): string {
     ...scheduleCells(each),
     String(each.queue.dead),
     each.overdue ? 'overdue: no process runs it' : formatQueueState(each.queue),
-    each.runs?.[0]?.outcome ?? NONE,
+    each.runs[0]?.outcome ?? NONE,
   ]);
   return formatTable('schedules', [...SCHEDULE_COLUMNS, 'DEAD', 'STATE', 'LAST RUN'], rows);
 }
@@ -284,7 +284,7 @@ function showStoredSchedules({ schedules, queue }: StoredScheduleListing): strin
   const rows = schedules.map((each) => [
     ...scheduleCells(each),
     each.paused ? 'schedule paused' : each.overdue ? 'overdue' : formatQueueState(queue),
-    each.runs?.[0]?.outcome ?? NONE,
+    each.runs[0]?.outcome ?? NONE,
     truncateCell(formatExcerpt(each.data)),
   ]);
   const subject = `stored schedules in queue ${printable(queue.name)}`;
@@ -294,7 +294,7 @@ function showStoredSchedules({ schedules, queue }: StoredScheduleListing): strin
 function showSchedule(
   schedule: ScheduleFacts & { readonly data?: Excerpt; readonly paused?: boolean },
 ): string {
-  const { name, expression, timeZone, overlap = null, nextAt, overdue, data, runs = [] } = schedule;
+  const { name, expression, timeZone, overlap, nextAt, overdue, data, runs } = schedule;
   const fields = {
     schedule: name,
     state: schedule.paused ? 'paused' : null,

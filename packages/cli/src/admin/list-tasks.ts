@@ -45,7 +45,7 @@ export async function listTasks(
     notify('The inputs are too large to list all tasks: select fewer with --name, --state or --prefix.');
   else if (next !== null && !settings.json) notify('There are more tasks: raise --limit to see them.');
   if (!settings.json && settings.token !== null && tasks.some((task) => !('input' in task)))
-    notify('Inputs are missing: the node has another admin token, or runs release 0.7.0 or older.');
+    notify('Inputs are missing: the node has another admin token, or runs release 0.7.0.');
   return ExitCode.done;
 }
 

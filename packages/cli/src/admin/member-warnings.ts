@@ -2,17 +2,6 @@ import { asList, type Body } from '../requests/http-request.ts';
 import { cell } from '../terminal/format.ts';
 
 /**
- * Returns whether the reporting node considers the member reachable; null if the response has no such
- * information.
- */
-export function isReachable(member: Body, { id }: Body): boolean | null {
-  if (typeof member.heard === 'boolean') return member.heard;
-  // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false
-  // for the reporting node itself.
-  return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
-}
-
-/**
  * Returns a line for each membership problem: stalled members, voters that are down, and ids that two running
  * nodes share.
  */
@@ -20,8 +9,7 @@ export function memberWarnings(body: Body): string {
   const members = asList(body.members);
   const twice = members.flatMap((member, i) => {
     const other = members.find(({ id }, j) => id === member.id && j > i);
-    const run =
-      other !== undefined && isReachable(member, body) === true && isReachable(other, body) === true;
+    const run = other !== undefined && member.heard === true && other.heard === true;
     return run ? [duplicateIdLine(member, other)] : [];
   });
   const stalled = members
@@ -36,7 +24,7 @@ export function memberWarnings(body: Body): string {
 
 function describeDownVoters(body: Body): string[] {
   const voters = asList(body.members).filter(({ role }) => role === 'voter');
-  const down = voters.filter((voter) => isReachable(voter, body) === false || voter.stalled === true);
+  const down = voters.filter((voter) => voter.heard === false || voter.stalled === true);
   if (down.length === 0) return [];
   const up = voters.length - down.length;
   const spare = up - Math.floor(voters.length / 2) - 1;

@@ -13,7 +13,7 @@ export type QueueWarnings =
   | { readonly queues: readonly QueueSummary[]; readonly hasMore: boolean }
   | { readonly failure: Failure };
 
-/** Returns null if the node has no such listing, because it runs an older release or a custom machine. */
+/** Returns null if the node has no such listing, because it runs a custom machine. */
 export async function fetchQueueWarnings(
   address: string,
   settings: AdminSettings,

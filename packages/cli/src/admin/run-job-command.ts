@@ -65,15 +65,15 @@ async function list(
     const message = `batch ${command.batch} not found: it may have expired; smalti batches lists the names`;
     throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
   }
-  if (command.name === 'schedules' && command.schedule !== null) {
-    // A node of release 0.3.0 ignores the parameter, and lists all schedules.
-    const schedules = (listing as ScheduleListing).schedules.filter(({ name }) => name === command.schedule);
-    listing = { ...listing, schedules } as ScheduleListing;
+  if (
+    command.name === 'schedules' &&
+    command.schedule !== null &&
+    !(listing as ScheduleListing).schedules.length
+  ) {
     const place =
       command.queue === null ? '; for a stored schedule, add --queue' : ` in queue ${command.queue}`;
     const message = `schedule ${command.schedule} not found${place}`;
-    if (schedules.length === 0)
-      throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
+    throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
   }
   if (settings.json) output.out(jsonText(listing));
   else {

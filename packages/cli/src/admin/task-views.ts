@@ -12,7 +12,7 @@ export function showTasks({ tasks, taskHold, unhandledTasks }: TaskListing, filt
     mayBeRunning ? `${state}, may be running` : state,
     timeCell(dueAt),
     String(attempts),
-    nextAt == null ? NONE : timeCell(nextAt),
+    nextAt === null ? NONE : timeCell(nextAt),
     error ?? NONE,
     ...(hasInputs ? [String(input ?? NONE)] : []),
   ]);

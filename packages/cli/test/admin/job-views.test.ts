@@ -2,7 +2,15 @@ import { expect, it } from 'vitest';
 import { showChange, showListing } from '../../src/admin/job-views.ts';
 
 function limitsLine(limits: object) {
-  const queue = { name: 'mails', rateLimit: null, keyConcurrency: 1, ...limits };
+  const queue = {
+    name: 'mails',
+    rateLimit: null,
+    keyConcurrency: 1,
+    queueConcurrency: null,
+    keyRateLimit: null,
+    keepDead: null,
+    ...limits,
+  };
   const listing = { jobs: [], queue };
   return /^limits: .*/m.exec(showListing({ name: 'jobs', id: null } as never, listing as never))?.[0];
 }
@@ -21,8 +29,7 @@ it('a listing of jobs ends with the limits that are set, under the names of thei
   expect(limitsLine({ keepDead: { maxAgeMs: null, maxJobs: 1 } })).toBe('limits: keepDead 1 job');
 });
 
-it('a listing of jobs has no line of limits if they are null, or absent as on a node of release 0.3.0', () => {
-  expect(limitsLine({ queueConcurrency: null, keyRateLimit: null, keepDead: null })).toBeUndefined();
+it('a listing of jobs has no line of limits if they are null', () => {
   expect(limitsLine({})).toBeUndefined();
 });
 

@@ -1,6 +1,6 @@
 import { type AnyStateMachine, type Codec, isSnapshotStateMachine } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
-import { checkMachineDescriptor, SERVICE_CONTRACT_VERSION, versionsOf } from '@smalti/core-internal';
+import { checkMachineDescriptor, versionsOf } from '@smalti/core-internal';
 import { CheckedMachine } from '@smalti/raft/internal';
 import { SimRandom } from '@smalti/simulator';
 import {
@@ -28,7 +28,7 @@ export const basicCases: readonly MachineCase[] = [
   {
     id: 'descriptor',
     title: 'is a state machine of the contract version that this core supports',
-    run: (factory) => checkMachineDescriptor(factory.create().descriptor, SERVICE_CONTRACT_VERSION),
+    run: (factory) => checkMachineDescriptor(factory.create().descriptor),
   },
   {
     id: 'declared',

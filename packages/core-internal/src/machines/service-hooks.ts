@@ -292,8 +292,8 @@ type TaskFacts = ServiceStats['failedTasks'][number] & {
   readonly id: string;
   readonly state: 'pending' | 'failed';
   readonly dueAt: number;
-  readonly nextAt?: number | null;
-  readonly hasOpenAttempt?: boolean;
+  readonly nextAt: number | null;
+  readonly hasOpenAttempt: boolean;
   readonly input: unknown;
 };
 
@@ -315,7 +315,7 @@ export interface SelectedTasks {
   /**
    * Retries the failed tasks, or cancels the tasks, in one entry. It leaves the next occurrence of a
    * repetition.
-   * @throws SmaltiError `VERSION_MISMATCH` if the leader runs release 0.7.0 or older.
+   * @throws SmaltiError `VERSION_MISMATCH` if the leader runs release 0.7.0.
    */
   change(verb: 'retry' | 'cancel', after: string | null): Promise<{ changed: number; next: string | null }>;
 }
@@ -513,26 +513,24 @@ export function isMarkedAsService(part: object | undefined): boolean {
 
 /**
  * Checks the descriptor of a state machine, which may be a service. `checkDescriptor` must keep refusing the
- * contract version of a service: older Raft packages, which would run no handler, call that function in this
- * package.
+ * contract version of a service: a runtime that calls only that function would run no handler.
  *
- * @param serviceVersion the caller's {@link SERVICE_CONTRACT_VERSION}. The packages of release 0.6.0 omit it.
  * @throws PluginMismatch
  */
-export function checkMachineDescriptor(descriptor: PluginDescriptor | undefined, serviceVersion = 2): void {
+export function checkMachineDescriptor(descriptor: PluginDescriptor | undefined): void {
   const contractVersion = CONTRACTS['state-machine'];
   if (descriptor === undefined || !isMarkedAsService(descriptor))
     checkDescriptor(descriptor, 'state-machine');
-  else if (descriptor.contractVersion !== serviceVersion) throw serviceMismatch(descriptor, serviceVersion);
+  else if (descriptor.contractVersion !== SERVICE_CONTRACT_VERSION) throw serviceMismatch(descriptor);
   else checkDescriptor({ ...descriptor, contractVersion }, 'state-machine');
 }
 
-function serviceMismatch(descriptor: PluginDescriptor, serviceVersion: number): PluginMismatch {
+function serviceMismatch(descriptor: PluginDescriptor): PluginMismatch {
   const { name, contractVersion } = descriptor;
   const advice =
-    contractVersion < serviceVersion
+    contractVersion < SERVICE_CONTRACT_VERSION
       ? 'upgrade the package that defines it (smalti or @smalti/machine)'
       : 'upgrade the package that runs it (such as smalti or @smalti/raft)';
-  const text = `the service ${name} comes from another release of Smalti: it has contract version ${contractVersion}, but version ${serviceVersion} is needed; ${advice}`;
+  const text = `the service ${name} comes from another release of Smalti: it has contract version ${contractVersion}, but version ${SERVICE_CONTRACT_VERSION} is needed; ${advice}`;
   return new PluginMismatch('PLUGIN_MISMATCH', text, { details: { descriptor, wanted: 'state-machine' } });
 }

@@ -221,13 +221,10 @@ export interface ScheduledTask {
   readonly state: 'pending' | 'failed';
   /** The group time before which the task does not run. */
   readonly dueAt: number;
-  /** The group time of the next attempt, or null for a failed task. A node of release 0.6.0 omits it. */
-  readonly nextAt?: number | null;
-  /**
-   * True if an attempt has started and has no result: it is running, or was lost with its leader. A node of
-   * release 0.6.0 omits it.
-   */
-  readonly hasOpenAttempt?: boolean;
+  /** The group time of the next attempt, or null for a failed task. */
+  readonly nextAt: number | null;
+  /** True if an attempt has started and has no result: it is running, or was lost with its leader. */
+  readonly hasOpenAttempt: boolean;
   /** The number of attempts so far. `retry` resets it to 0. */
   readonly attempts: number;
   /**
@@ -265,7 +262,6 @@ export interface ScheduledTasks {
 
 /**
  * Members manage the tasks of a service through this interface, which is {@link ServiceMember.scheduled}.
- * `cancel`, `runNow`, `hold` and `release` throw `VERSION_MISMATCH` while a node of release 0.6.0 leads.
  */
 export interface TaskControls extends ScheduledTasks {
   /**

@@ -6,15 +6,16 @@ import { writeBytes } from '../values/value-codec.ts';
 
 /** The forms of a service follow two zero bytes, which `defineMachine` reads as an empty name and refuses. */
 export const Form = { call: 1, writes: 2, rejection: 3 } as const;
-/** The node that receives a call sets these flags. Release 0.6.0 ignores those above `resent`. */
+/** The node that receives a call sets these flags. */
 export const CallFlag = {
   /** The caller's schema has already transformed the input. */
   schemaOutput: 1,
   outside: 2,
   limited: 4,
   /**
-   * The input of an HTTP request or a ticket holder stands for no input if the handler has no schema. Release
-   * 0.6.0 sets this flag for every body, and its leader then replaces any input with `undefined`.
+   * The input of an HTTP request or a ticket holder stands for no input if the handler has no schema. It
+   * counts only if the input is empty, because the calls that release 0.6.0 has logged have it for every
+   * body.
    */
   emptyInput: 8,
   resent: 16,

@@ -194,7 +194,7 @@ export class Catalog {
   #withNew({ map, fields, isUnique, mapPrefix }: Layout & { isUnique: boolean }, store: AnyStore): Catalog {
     let id = this.lastId + 1;
     const garbage = [...this.garbage];
-    // Release 0.7.0 loads the entries of a dump, even if an operator has deleted its catalog.
+    // A state that release 0.7.0 has loaded from a dump without its catalog still has the entries.
     for (; countKeys(store, entryPrefixOf(id)) > 0; id++) garbage.push(id);
     const phase = countKeys(store, mapPrefix) === 0 ? 'ready' : 'building';
     const indexes = [...this.indexes, { id, map, fields, isUnique, phase } as const];

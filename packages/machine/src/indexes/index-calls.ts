@@ -11,7 +11,7 @@ import type { IndexingWriteSet } from './indexing-write-set.ts';
 
 export const INDEX_CALL = `${HIDDEN_PREFIX}index` as const;
 
-/** A leader of release 0.7.0 or 0.6.0 takes the first input for a task, finds none, and returns false. */
+/** A leader of release 0.7.0 takes the first input for a task, finds none, and returns false. */
 const NO_TASK = { key: '', id: '' };
 
 type Request = [verb: 'step'] | [verb: 'drop' | 'drop-unique', definition: Definition];

@@ -80,10 +80,7 @@ export function encodeTaskCall(...[name, ...input]: TaskCall): ServiceCall {
   return serviceCall(name, inputCodec.encode(input), 0, '');
 }
 
-/**
- * Returns null for the call of a handler. Every call from a client has flags, even if an older node has
- * received it.
- */
+/** Returns null for the call of a handler. Every call from a client has flags. */
 export function decodeTaskCall({ name, input, flags }: ServiceCall): TaskCall | null {
   if (flags !== 0 || !name.startsWith(HIDDEN_PREFIX)) return null;
   return [name, ...(inputCodec.decode(input) as unknown[])] as TaskCall;
@@ -273,14 +270,9 @@ async function sendControl(
   verb: ControlVerb,
   key: string,
 ): Promise<boolean> {
-  const result = (await group.execute(encodeTaskCall('@control', NO_TASK, verb, checkKey(key)))).result as
-    | ControlResult
-    | false;
+  const call = encodeTaskCall('@control', NO_TASK, verb, checkKey(key));
+  const result = (await group.execute(call)).result as ControlResult;
   if (result === 'done' || result === 'missing') return result === 'done';
-  if (result === false) {
-    const text = `cannot ${verb} tasks, because the leader runs release 0.6.0: upgrade all members first`;
-    throw new SmaltiError('VERSION_MISMATCH', text, { outcome: 'not-applied' });
-  }
   const text = `cannot ${verb} the task ${JSON.stringify(key)}, because ${CONTROL_REFUSALS[result]}`;
   throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', cause: new RejectCommand(result, text) });
 }

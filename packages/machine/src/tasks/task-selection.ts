@@ -91,7 +91,7 @@ export const selectTasks: TaskHooks['selectTasks'] = (group, { name, state, pref
     async change(verb, after) {
       const { result } = await group.execute(encodeTaskCall('@bulk', NO_TASK, verb, filter, after));
       if (result !== false) return result as Batch;
-      const text = `cannot ${verb} several tasks at once, because the leader runs release 0.7.0 or older: upgrade all members first`;
+      const text = `cannot ${verb} several tasks at once, because the leader runs release 0.7.0: upgrade all members first`;
       throw new SmaltiError('VERSION_MISMATCH', text, { outcome: 'not-applied' });
     },
   };

@@ -41,8 +41,8 @@ export interface PendingTask extends TaskRef {
 }
 
 /**
- * The index has this value for a pending task. Release 0.6.0 ignores the third element, and does not write
- * it.
+ * The index has this value for a pending task. The values that release 0.6.0 has stored lack the third
+ * element.
  */
 type DueValue = [id: string, attempts: number, openClaims?: number];
 

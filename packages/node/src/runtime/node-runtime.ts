@@ -6,12 +6,7 @@ import {
   type SnapshotStore,
   silentMeter,
 } from '@smalti/core';
-import {
-  checkMachineDescriptor,
-  runDetached,
-  SERVICE_CONTRACT_VERSION,
-  serviceOf,
-} from '@smalti/core-internal';
+import { checkMachineDescriptor, runDetached, serviceOf } from '@smalti/core-internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
@@ -269,7 +264,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
           });
           await awaitAbortedStarts(settings, signal);
         }
-        checkMachineDescriptor(node.machine.descriptor, SERVICE_CONTRACT_VERSION);
+        checkMachineDescriptor(node.machine.descriptor);
         if (!deps.withoutMetrics)
           node.metrics = new (await import('../metrics/node-metrics.ts')).NodeMetrics(
             node as NodeService as KvService,

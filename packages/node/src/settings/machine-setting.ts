@@ -4,12 +4,7 @@
  */
 import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
 import { isThenable } from '@smalti/core/internal';
-import {
-  checkMachineDescriptor,
-  isMarkedAsService,
-  SERVICE_CONTRACT_VERSION,
-  versionsOf,
-} from '@smalti/core-internal';
+import { checkMachineDescriptor, isMarkedAsService, versionsOf } from '@smalti/core-internal';
 import { KvMachine } from '@smalti/keyspace';
 import { CheckedMachine, type ClosePorts, machineError } from '@smalti/raft/internal';
 import {
@@ -89,7 +84,7 @@ export async function openMachine(
     const flaw = findFlaw(machine);
     if (flaw !== null)
       throw new PluginMismatch('PLUGIN_MISMATCH', `${method} must return a new StateMachine: ${flaw}`);
-    checkMachineDescriptor(machine.descriptor, SERVICE_CONTRACT_VERSION);
+    checkMachineDescriptor(machine.descriptor);
     const [declared, found] = [describe(opener), describe(machine)];
     if (declared === found) return machine;
     const text = `${method} returned a machine with ${found}, but the option machine declares ${declared}: make them equal`;

@@ -169,7 +169,7 @@ function checkTickets(source: SettingsSource): void {
  * @param where names the URL's setting in the error.
  * @throws UsageError that names the missing setting.
  */
-export function requireTicketClaims(
+function requireTicketClaims(
   settings: Pick<AllSettings, 'origin' | (typeof TICKET_CLAIM_SETTINGS)[number]>,
   where: string,
 ): void {

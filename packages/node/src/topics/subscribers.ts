@@ -16,8 +16,7 @@ export interface TopicDelivery {
   /** The pattern of the subscription, if it has one. */
   readonly pattern: string | null;
   /**
-   * Only the direct messages of release 0.5.0 and later have an id. Logged ones need none, because a client
-   * never moves back in the log.
+   * Only direct messages have an id. Logged ones need none, because a client never moves back in the log.
    */
   readonly id: TopicMessageId | undefined;
 }

@@ -26,8 +26,8 @@ export interface ClusterView {
   readonly isService?: boolean;
   readonly taskHold?: TaskHold | null;
   readonly unhandledTasks?: readonly UnhandledTasks[] | null;
-  /** Null or absent if no node is known to have an archive. */
-  readonly backups?: BackupReport | null;
+  /** Null if no node is known to have an archive. */
+  readonly backups: BackupReport | null;
   /** Null unless `smalti start` runs this node. */
   readonly rehearsal: DemoView | null;
 }
@@ -88,7 +88,7 @@ export interface NodeReport {
   /** The node's configured HTTP address, as `host:port`. */
   readonly http: string;
   /** The node's Redis address, as `host:port`; empty if it serves none. */
-  readonly resp?: string;
+  readonly resp: string;
   readonly isSecure: boolean;
   /** The uptime of the process. */
   readonly upMs: number;
@@ -98,22 +98,19 @@ export interface NodeReport {
   /** How long the node has known the current leader. */
   readonly ledMs: number | null;
   readonly online: boolean;
-  /** The node's stall, if it has one. Releases up to 0.5.0 do not report it. */
-  readonly stall?: { readonly waitsFor: string } | null;
+  /** The node's stall, if it has one. */
+  readonly stall: { readonly waitsFor: string } | null;
   /** The reason why the node is degraded. */
   readonly trouble: string | null;
   readonly committed: number;
   readonly applied: number;
-  /**
-   * The number of writes that this process has applied. It is absent for a custom machine, and in releases up
-   * to 0.5.0.
-   */
+  /** The number of writes that this process has applied. It is absent for a custom machine. */
   readonly writes?: number;
   readonly log: { readonly first: number; readonly last: number; readonly bytes: number };
   /** The number of keys in the keyspace; 0 for a custom machine. */
   readonly keys: number;
   readonly memory: { readonly used: number; readonly limit: number } | null;
-  readonly disk?: DiskUse | null;
+  readonly disk: DiskUse | null;
   readonly commands: CommandReport | null;
   /** The round-trip time to each other node, by its id. */
   readonly roundTrips: Readonly<Record<string, number>>;
@@ -123,12 +120,12 @@ export interface NodeReport {
   /** The strategy of the last catch-up since the node started, and the bytes that it fetched. */
   readonly lastCatchUp?: { readonly strategy: string; readonly bytes: number };
   readonly checkpoints: CheckpointReport | null;
-  /** Null if the node has no archive; absent if it runs release 0.3.0 or older. */
-  readonly archive?: ArchiveReport | null;
+  /** Null if the node has no archive. */
+  readonly archive: ArchiveReport | null;
   /** The recent events, oldest first. */
   readonly events: readonly EventReport[];
   /** The plugins that the node uses. */
-  readonly plugins?: readonly { readonly kind: string; readonly name: string; readonly version: string }[];
+  readonly plugins: readonly { readonly kind: string; readonly name: string; readonly version: string }[];
 }
 
 /** The size of a node's data directory, and the free and total space of its file system, in bytes. */

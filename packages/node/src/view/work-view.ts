@@ -1,6 +1,6 @@
 /**
  * The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules`, `/tasks` and `/locks`.
- * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970.
+ * Times are calendar time, in milliseconds since 1970.
  * Texts come from users.
  */
 
@@ -40,13 +40,13 @@ export interface QueueSummary extends Named, QueueLimitsView {
   readonly bytes: number;
   readonly paused: boolean;
   /** The end of a timed pause. */
-  readonly pausedUntil?: number | null;
+  readonly pausedUntil: number | null;
   /** The number of stored schedules that feed the queue. */
-  readonly schedules?: number;
+  readonly schedules: number;
   /** The running `work()` calls in the whole cluster; null if the number is unknown. */
-  readonly workers?: number | null;
+  readonly workers: number | null;
   /** True if a member did not report, so that the queue may have more workers. */
-  readonly mayHaveMoreWorkers?: boolean;
+  readonly mayHaveMoreWorkers: boolean;
 }
 
 export interface QueueListing extends Listing {
@@ -84,25 +84,22 @@ export interface JobSummary {
   /** The stack of a dead job's last error, followed by those of its causes. */
   readonly stack: string | null;
   /** The last failed attempts that were followed by a retry, oldest first. */
-  readonly errors?: readonly { readonly attempt: number; readonly at: number; readonly reason: string }[];
+  readonly errors: readonly { readonly attempt: number; readonly at: number; readonly reason: string }[];
   /** True for a running job that was cancelled, until its attempt ends. */
-  readonly cancelling?: boolean;
-  /**
-   * The batch of which a live or dead job is a member. Nodes up to release 0.4.0 leave out this field and the
-   * next two.
-   */
-  readonly batch?: NamedBatch | null;
+  readonly cancelling: boolean;
+  /** The batch of which a live or dead job is a member. */
+  readonly batch: NamedBatch | null;
   /** The batch for which a delayed job waits, or for which a dead job would wait after a retry. */
-  readonly after?: NamedBatch | null;
+  readonly after: NamedBatch | null;
   /** The job dies unless it starts before this time. */
-  readonly startBy?: number | null;
+  readonly startBy: number | null;
 }
 
 export interface JobListing extends Listing {
   readonly queue: QueueSummary;
   readonly jobs: readonly JobSummary[];
   /** The declared schedule that feeds the queue. */
-  readonly schedule?: ScheduleFacts | null;
+  readonly schedule: ScheduleFacts | null;
   /**
    * As the parameter `before` of a change, this id spares the jobs that are put, or die, after this listing.
    */
@@ -158,9 +155,9 @@ export interface ScheduleFacts extends Named {
    */
   readonly overdue: boolean;
   /** `queue`, `skip` or `latest`. */
-  readonly overlap?: string;
+  readonly overlap: string;
   /** The last outcomes, newest first. */
-  readonly runs?: readonly RunSummary[];
+  readonly runs: readonly RunSummary[];
 }
 
 export interface ScheduleSummary extends ScheduleFacts {
@@ -170,8 +167,8 @@ export interface ScheduleSummary extends ScheduleFacts {
 
 /** A stored schedule, whose `name` is its id. */
 export interface StoredScheduleSummary extends ScheduleFacts {
-  /** True while the schedule itself is paused; `nextAt` is then null. Nodes of release 0.4.0 leave it out. */
-  readonly paused?: boolean;
+  /** True while the schedule itself is paused; `nextAt` is then null. */
+  readonly paused: boolean;
   /** The data of each job. */
   readonly data: Excerpt;
 }
@@ -199,7 +196,7 @@ export interface LockListing extends Listing {
 }
 
 export interface TaskListing extends Listing {
-  readonly taskHold?: TaskHold | null;
+  readonly taskHold: TaskHold | null;
   readonly unhandledTasks?: readonly UnhandledTasks[] | null;
   readonly tasks: readonly {
     readonly key: string;
@@ -210,15 +207,12 @@ export interface TaskListing extends Listing {
     readonly state: 'pending' | 'failed';
     /** The group time for which the task was scheduled. */
     readonly dueAt: number;
-    /**
-     * The group time of the next attempt, or null for a failed task. Release 0.6.0 lacks this field and the
-     * next.
-     */
-    readonly nextAt?: number | null | undefined;
+    /** The group time of the next attempt, or null for a failed task. */
+    readonly nextAt: number | null;
     /**
      * True while an attempt has no result, and its lease lasts. It is running, or was lost with its leader.
      */
-    readonly mayBeRunning?: boolean | undefined;
+    readonly mayBeRunning: boolean;
     /** This field marks the next occurrence of a repeating task, which a change of many tasks leaves. */
     readonly isNextOccurrence?: true;
     readonly attempts: number;

@@ -66,7 +66,7 @@ describe('a log store plugin without a lock of its own', () => {
       if (when === 'while') lockAsAnotherContainer(NODE_LOCK);
       return memoryStore(context);
     });
-    // A node of release 0.6.0 holds only this lock.
+    // A store holds only this lock.
     if (when === 'before') lockAsAnotherContainer(NODE_LOCK);
     await expect(openLog(factory)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
     expect([existsSync(checkpoints), readRecord()]).toEqual([true, record]);
@@ -143,7 +143,7 @@ describe('a log store plugin without a lock of its own', () => {
     await close();
   });
 
-  it('runs with only files that release 0.6.0 recognizes after a crash', async () => {
+  it('keeps one holder file for its two locks', async () => {
     const close = await openLog(memoryStore);
     const names = readdirSync(data).filter((name) => !name.startsWith('.smalti-lock'));
     expect(names.sort()).toEqual([NODE_LOCK, NODE_FILES.storeRecord]);

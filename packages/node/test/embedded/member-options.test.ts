@@ -157,7 +157,7 @@ describe('a key that was read from a file', () => {
   });
 });
 
-it('the type of paging accepts strings, and can be passed on to a group, as in 0.5.0', () => {
+it('the type of paging accepts strings, and can be passed on to a group', () => {
   type Paging = Exclude<MemberOptions['paging'], boolean | undefined>;
   expectTypeOf<Paging>().toExtend<PagingOptions>();
   expectTypeOf<{ cacheBytes: string; overlayBytes: null }>().toExtend<Paging>();

@@ -24,8 +24,7 @@ import { isSocketHeld, lockSocket } from './socket-lock.ts';
 export const LOCK_FILE_PREFIX = '.smalti-';
 const UNKNOWN_HOLDER = 'an unidentified process';
 /**
- * A node takes a lock with this suffix beside the lock without it, whose holder file serves both. Release
- * 0.6.0 would mistake a second holder file for a plugin's data if a crash left it behind.
+ * A node takes a lock with this suffix beside the lock without it, whose holder file serves both.
  */
 const COMPANION_SUFFIX = '-smalti-node';
 

@@ -80,7 +80,7 @@ export class AncestryInLog {
     );
     const isElectionTick =
       beginsTerm && kind === EntryKind.tick && payloadOf(entry).length === ELECTION_TICK_BYTES;
-    // A leader of an older release logs no random bytes. No epoch could identify its entries, so all end.
+    // Releases up to 0.6.0 logged no random bytes. No epoch could identify such a term's entries, so all end.
     if (beginsTerm && !isElectionTick && record?.type !== 'term')
       this.#applyChange(index, (state) => ({ ...state, epochs: [] }));
     if (record !== null) this.#applyRecord(entry, record);

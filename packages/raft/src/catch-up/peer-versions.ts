@@ -19,11 +19,6 @@ interface PeerOffers {
 /** The strategies of this node. */
 export interface OwnStrategies {
   readonly offers: readonly SyncOffer[];
-  /**
-   * The names of the strategies that the group id is derived from. A peer that runs release 0.2.0 or older
-   * has exactly these strategies.
-   */
-  readonly inGroupId: ReadonlySet<string>;
   /** The names of the strategies that declare `installs`. */
   readonly installing: ReadonlySet<string>;
 }
@@ -107,33 +102,24 @@ export class PeerVersions {
 
   /**
    * Returns true while any peer's offers (supported strategies) are missing, and requests the missing offers.
-   * Returns false if this node has only strategies that every node has.
+   * Returns false if this node has only one strategy, because the offers then decide nothing.
    */
   awaitsOffers(): boolean {
-    if (this.#ownStrategies.offers.every(({ strategy }) => this.#ownStrategies.inGroupId.has(strategy)))
-      return false;
+    if (this.#ownStrategies.offers.length === 1) return false;
     const unknown = [...this.#peerOffers].filter(([, { offers }]) => offers === null);
     for (const [peer, known] of unknown) this.#requestOffers(peer, known);
     return unknown.length > 0;
   }
 
-  /**
-   * Returns true if the peer's strategy of this name has the same signature. Earlier releases send messages
-   * without comparing signatures.
-   */
-  sharesSignature(peer: PeerId, own: SyncOffer): boolean {
-    return this.#matchesSignature(own, this.#peerOffers.get(peer)?.offers?.get(own.strategy)?.signature);
-  }
-
-  #matchesSignature(own: SyncOffer, signature: string | undefined): boolean {
-    return signature === undefined
-      ? this.#ownStrategies.inGroupId.has(own.strategy)
-      : signature === own.signature;
+  /** Returns true if the peer has offered a strategy of this name with another signature. */
+  hasOtherSignature(peer: PeerId, own: SyncOffer): boolean {
+    const theirs = this.#peerOffers.get(peer)?.offers?.get(own.strategy);
+    return theirs !== undefined && theirs.signature !== own.signature;
   }
 
   #findMatchingOffer({ offers }: PeerOffers, own: SyncOffer): SyncOffer | undefined {
     const theirs = offers?.get(own.strategy);
-    return theirs !== undefined && this.#matchesSignature(own, theirs.signature) ? theirs : undefined;
+    return theirs?.signature === own.signature ? theirs : undefined;
   }
 
   #highestVersion(known: PeerOffers, own: SyncOffer): number | null {

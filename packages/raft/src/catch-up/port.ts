@@ -86,8 +86,7 @@ export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
   readonly max: number;
-  /** Releases up to 0.2.0 send no signature. */
-  readonly signature?: string | undefined;
+  readonly signature: string;
 }
 
 /**

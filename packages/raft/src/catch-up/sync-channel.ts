@@ -61,8 +61,7 @@ export class SyncChannel {
   }
 
   /**
-   * Receives the codecs that the peer accepts. It offers none while it wants no compression, or if it runs a
-   * release up to 0.3.0.
+   * Receives the codecs that the peer accepts. It offers none while it wants no compression.
    */
   setPeerCodecs(codecs = ''): void {
     if (codecs === '') this.#compressionPolicy.recordDeclined();

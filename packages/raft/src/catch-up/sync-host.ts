@@ -24,8 +24,6 @@ export interface SyncHostOptions {
    * `bytesDone` grows, or that it stores missing data. Default 30,000.
    */
   readonly stallMs?: number;
-  /** The signatures that the group id is derived from. Default: those of all strategies. */
-  readonly namedBy?: readonly string[];
 }
 
 /** The default of `stallMs`, in milliseconds. */
@@ -83,12 +81,9 @@ export class SyncHost {
     this.#warnings = new LimitedWarnings(port.platform.clock, port.platform.logger);
     const withCodecs = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
     const offers = Object.freeze(withCodecs.map(({ codecs }) => codecs.offer));
-    const namesOf = (select: (strategy: AnyStateSync) => boolean) =>
-      new Set(strategies.filter(select).map(({ name }) => name));
     this.#peerVersions = new PeerVersions(port, this.#warnings, {
       offers,
-      inGroupId: namesOf(({ signature }) => options.namedBy?.includes(signature) ?? true),
-      installing: namesOf(({ installs }) => installs === true),
+      installing: new Set(strategies.filter(({ installs }) => installs === true).map(({ name }) => name)),
     });
     this.#needsWholeLog = strategies.every(({ installs }) => installs === false);
     const host: HostContext = {
@@ -169,7 +164,7 @@ export class SyncHost {
       this.#dropMessage(sender, sender, `is for strategy ${name}, which this node does not have`);
       return;
     }
-    if (!this.#peerVersions.sharesSignature(sender, provider.offer)) {
+    if (this.#peerVersions.hasOtherSignature(sender, provider.offer)) {
       this.#dropMessage(
         sender,
         `${sender} ${strategy}`,

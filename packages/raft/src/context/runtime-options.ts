@@ -38,8 +38,6 @@ export interface RuntimeOptions {
   readonly closeBackup?: (() => Promise<void>) | undefined;
   readonly preparer?: CommandPreparer<unknown> | undefined;
   readonly sync: readonly AnyStateSync[];
-  /** The signatures of the strategies that the group id is derived from. */
-  readonly namedBy: readonly string[];
   readonly keys: readonly Uint8Array[];
   /** The candidate group ids: the `group` option first, then those derived from the keys. */
   readonly groups: readonly GroupId[];

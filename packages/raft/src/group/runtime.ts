@@ -500,7 +500,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     }
     this.replica = replica;
     try {
-      this.sync = new SyncHost(options.sync, createSyncPort(this, replica), { namedBy: options.namedBy });
+      this.sync = new SyncHost(options.sync, createSyncPort(this, replica));
     } catch (error) {
       this.fail(strategyStartFailed(error));
       return;

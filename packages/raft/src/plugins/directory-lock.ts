@@ -20,8 +20,7 @@ interface Closable {
  *
  * - `STORE_PATHS.lock` is the lock by which every release and command recognizes a running node. A store may
  *   take it too, so it must be free while the store opens.
- * - `STORE_PATHS.privateLock` is taken by no store, so only one of two starting nodes gets it. It is also the
- *   only lock that stops a node of 0.7.0 whose store is already opening.
+ * - `STORE_PATHS.privateLock` is taken by no store, so only one of two starting nodes gets it.
  */
 export class DirectoryLock {
   readonly #disk: Disk;

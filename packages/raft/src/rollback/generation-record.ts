@@ -36,8 +36,8 @@ export interface GenerationRecord {
    */
   readonly genesisFrames: readonly Uint8Array[];
   /**
-   * The inputs from which the group ids were derived. An earlier release drops this field when it rewrites
-   * the record, so a group may have no inputs.
+   * The inputs from which the group ids were derived. A record that release 0.2.0 or older has written
+   * lacks this field, so a group may have no inputs.
    */
   readonly groupIdInputs?: readonly GroupIdInputs[];
 }

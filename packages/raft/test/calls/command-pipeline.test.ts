@@ -496,7 +496,7 @@ describe('the hook before the append', () => {
     expect(own.size).toBe(4);
   });
 
-  it('refuses a forward and all later ones until it is accepted, if the follower ignores the reason as 0.5.0 does', () => {
+  it('refuses a forward and all later ones until it is accepted, if the follower gets no reason', () => {
     const refuses = { nines: true };
     const { replies, send, arrive, proposals, proceed, log } = createHarness({}, looks(refuses));
     for (const value of [1, 9, 3]) {

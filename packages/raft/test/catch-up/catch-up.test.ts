@@ -181,7 +181,7 @@ describe('a session that fails', () => {
     const bad = new ScriptedStrategy('bad', throwing(method));
     const good = new ScriptedStrategy('good');
     const world = new World([bad, good]);
-    world.bond('n2', [{ strategy: 'bad', min: 1, max: 1 }]);
+    world.bond('n2', [{ strategy: 'bad', min: 1, max: 1, signature: 'test/bad/1' }]);
     world.open();
     await world.run();
     const encode = (text: string): Uint8Array => new TextEncoder().encode(text);

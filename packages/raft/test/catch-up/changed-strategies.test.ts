@@ -11,13 +11,11 @@ const offer = (strategy: string, signature = `test/${strategy}/1`) => ({
   max: 1,
   signature,
 });
-/** A sync strategy offer as an older release sends it, without a signature. */
-const releasedOffer = (strategy: string) => ({ strategy, min: 1, max: 1 });
 
-/** A node that prefers the sync strategy `added`, in a group whose id is derived from the strategy `base`. */
+/** A node that prefers the sync strategy `added` to the strategy `base`. */
 function setup() {
   const [added, base] = [new ScriptedStrategy('added'), new ScriptedStrategy('base')];
-  return { added, base, world: new World([added, base], { namedBy: [base.signature] }) };
+  return { added, base, world: new World([added, base]) };
 }
 
 describe('a strategy that not every node has', () => {
@@ -34,7 +32,6 @@ describe('a strategy that not every node has', () => {
   it.each([
     ['no peer has it', [offer('base')]],
     ["the peer's has another signature", [offer('added', 'test/added/2'), offer('base')]],
-    ['the peer is of a release that cannot have it', [releasedOffer('added'), releasedOffer('base')]],
   ])('does not delay catching up if %s', async (_, offers) => {
     const { world, added, base } = setup();
     world.bond('n2', offers);
@@ -80,7 +77,7 @@ describe('a session of a strategy that the leader does not serve', () => {
   /** Opens a session of `added`, which only the follower n3 serves. The election timeout is 100 ms. */
   async function opened(base = new ScriptedStrategy('base')) {
     const added = new ScriptedStrategy('added');
-    const world = new World([added, base], { namedBy: [base.signature] });
+    const world = new World([added, base]);
     world.bond('n2', [offer('base')]);
     world.bond('n3', [offer('added'), offer('base')]);
     world.open();
@@ -121,7 +118,7 @@ describe('a session of a strategy that the leader does not serve', () => {
   it('returns to a strategy of the leader that failed before it', async () => {
     const poll = () => ({ failed: new SmaltiError('CANNOT_SYNC', 'a passing fault') });
     const base = new ScriptedStrategy('base', { session: { poll } });
-    const world = new World([new ScriptedStrategy('added'), base], { namedBy: [base.signature] });
+    const world = new World([new ScriptedStrategy('added'), base]);
     world.bond('n2', [offer('base')]);
     world.open();
     await world.run(199);

@@ -162,7 +162,7 @@ describe('a context', () => {
         },
       });
       const world = new World([sync]);
-      world.bond('n2', [{ strategy: 'replay', min: 1, max: 1 }]);
+      world.bond('n2', [{ strategy: 'replay', min: 1, max: 1, signature: 'test/replay/1' }]);
       world.open();
       await world.run();
       if (by === 'engine') world.host.sessionOver(1, 'replication');

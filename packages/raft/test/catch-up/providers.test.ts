@@ -150,7 +150,7 @@ describe('a provider', () => {
         provider: { committed: () => {}, safeToPrunePrefix: () => 2 as Index },
       });
       const world = new World([bad, good]);
-      world.bond('n2');
+      world.bond('n2', []);
       world.open();
       await world.run();
       const bytes = new TextEncoder().encode('1:hello');

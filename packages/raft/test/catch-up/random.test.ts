@@ -164,7 +164,7 @@ async function runStep(
     bytes: new TextEncoder().encode(text),
   });
   const events: Record<string, () => unknown> = {
-    bond: () => world.bond('n2', [{ strategy: 'a', min: 1, max: 1 }]),
+    bond: () => world.bond('n2', [{ strategy: 'a', min: 1, max: 1, signature: 'test/a/1' }]),
     unbond: () => world.unbond('n2'),
     writable: () => host.writable(from),
     open: () => world.open(TERMS),

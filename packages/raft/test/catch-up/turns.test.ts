@@ -365,7 +365,7 @@ describe('calls into strategies', () => {
     const first = new ScriptedStrategy('a', script, stack);
     const second = new ScriptedStrategy('b', script, stack);
     const world: World = new World([first, second]);
-    world.bond('n2');
+    world.bond('n2', []);
     const engineSession = world.open();
     Object.assign(engineSession, {
       // An engine that emits many events within one call.

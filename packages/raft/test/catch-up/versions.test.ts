@@ -4,7 +4,9 @@ import { ScriptedStrategy } from './support/strategy.ts';
 import { catchErrorCode, peer, World } from './support/world.ts';
 
 const RANGE = { min: 2, max: 4 };
-const createOffer = (min: number, max: number, strategy = 'replay') => [{ strategy, min, max }];
+const createOffer = (min: number, max: number, strategy = 'replay') => [
+  { strategy, min, max, signature: `test/${strategy}/1` },
+];
 
 function setup(): {
   world: World;
@@ -166,7 +168,7 @@ describe('an incoming message', () => {
         session: { receive: (text, sender) => got.push(`${name} session ${text} of ${sender}`) },
       });
     const world = new World([take('first'), take('second')]);
-    world.bond('n2');
+    world.bond('n2', []);
     world.host.received(peer('n2'), message(1, '1:early', 'first'));
     await world.run();
     world.open();

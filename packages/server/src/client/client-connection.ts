@@ -15,8 +15,7 @@ import {
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace';
-import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal';
-import type { GroupStatus } from '@smalti/raft';
+import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -461,10 +460,7 @@ export class ClientConnection implements Outbox {
       applied: status.applied.index,
       time: group.time ?? 0,
       leadMs: usesKeyspace(service) ? service.machine.leadMs : 0,
-      // Clients up to release 0.5.0 know only this field, and reconnect for as long as it is false.
-      online:
-        whyNotServing(service.online, status.stall) === null ||
-        (service.online && !hasHealthyPeer(group.status())),
+      online: service.online,
       stalled: status.stall != null,
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,
@@ -481,10 +477,6 @@ export class ClientConnection implements Outbox {
     this.#state = 'closed';
     this.#socket.close();
   }
-}
-
-function hasHealthyPeer({ id, members }: GroupStatus): boolean {
-  return members.some((member) => member.id !== id && member.heard && member.stalled !== true);
 }
 
 function isForStore({ observe, keepOpen }: Request): boolean {

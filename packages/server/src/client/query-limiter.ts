@@ -12,10 +12,7 @@ import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { AnyCheckedMachine, GroupInternals } from '@smalti/raft/internal';
 
-/**
- * Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they
- * could rely on.
- */
+/** A node answers no other client while a query runs, so a query may take only this long by default. */
 const DEFAULT_QUERY_LIMIT_MS = 2_000;
 /**
  * The watchdog fires this long after the limit, so that a query that reads a map ends with an ordinary

@@ -5,10 +5,10 @@ import { member, outcomeOf, RawClient, set, testEndpoint, useMember } from './te
 useMember();
 
 function connectWithStatus(changes: () => object): Promise<RawClient> {
-  const status = () => ({ ...member.group.status(), ...changes() });
+  const status = () => ({ ...member.group.briefStatus(), ...changes() });
   const group = new Proxy(member.group, {
     get(target, name) {
-      const value = name === 'status' ? status : Reflect.get(target, name);
+      const value = name === 'briefStatus' ? status : Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });
@@ -24,17 +24,10 @@ it('a node reports in each frame whether its state has diverged', async () => {
   expect(client.diverged).toBe(false);
 });
 
-it.each([
-  ['healthy', false, { heard: true }],
-  ['stalled', true, { heard: true, stalled: true }],
-  ['unreachable', true, { heard: false }],
-])(
-  'a stalled node whose peer is %s reports online: %s, which released clients follow',
-  async (_, online, peer) => {
-    const client = await connectWithStatus(() => ({ stall: DISK_STALL, members: [{ id: 'peer', ...peer }] }));
-    expect(client.health).toEqual({ online, stalled: true });
-  },
-);
+it('a stalled node reports its stall', async () => {
+  const client = await connectWithStatus(() => ({ stall: DISK_STALL }));
+  expect(client.health).toEqual({ online: true, stalled: true });
+});
 
 it('a healthy node answers calls without building its whole status', async () => {
   const client = await RawClient.connect();

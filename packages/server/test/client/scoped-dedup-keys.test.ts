@@ -38,7 +38,7 @@ it.each([
   onTestFinished(() => rights.close());
   await rights.authenticate({ ticket: ticketFor({ put: ['exports'] }), password: '' } as never, '127.0.0.1');
   const status = { ...member.group.status(), activation: { inForce, newest: 6 } };
-  vi.spyOn(endpoint, 'group', 'get').mockReturnValueOnce({ status: () => status } as never);
+  vi.spyOn(endpoint, 'group', 'get').mockReturnValueOnce({ briefStatus: () => status } as never);
   expect(dedupKeysOf(rights.scoped(find))).toEqual(isScoped ? keysFor(find) : ['export']);
 });
 
@@ -50,9 +50,11 @@ it.each([
 ])(
   'a client with %s, at the activation %i, of a node that is online (%s): %s',
   async (given, inForce, isOnline, outcome) => {
+    const status = () => ({ ...member.group.status(), activation: { inForce, newest: 6 } });
     const group = {
       handle: member.group.handle.bind(member.group),
-      status: () => ({ ...member.group.status(), activation: { inForce, newest: 6 } }),
+      status,
+      briefStatus: status,
       when: {
         reaches: async () => {},
         online: () => (isOnline ? Promise.resolve() : Promise.reject(new Error('timed out'))),

@@ -208,7 +208,7 @@ describe('the commands on queues, schedules and locks', () => {
     });
   });
 
-  it('skip a node of an older release, or name it as the problem', async () => {
+  it('skip a node that lacks the route, or name it as the problem', async () => {
     await using old = createServer((_, response) => response.writeHead(404).end('{"code":"NOT_FOUND"}'));
     await new Promise<void>((resolve) => old.listen(0, '127.0.0.1', resolve));
     const address = `127.0.0.1:${(old.address() as AddressInfo).port}`;

@@ -140,15 +140,6 @@ describe('smalti status on the backups', () => {
     follow(null);
     expect(await lines()).toEqual([expect.stringMatching(/is unknown: there is no leader/)]);
   });
-
-  it('reads the status of a leader of release 0.3.0', async () => {
-    service.archive = { status: archiveStatus() };
-    follow('n2');
-    const archive = { location: 's3://b/p', ageMs: FAILING.ageMs, error: FAILING.error };
-    const body = JSON.stringify({ id: 'n2', role: 'leader', leader: 'n2', term: 2, archive });
-    const old = await startForeignServer(`HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
-    expect(await lines({ http: [nodeAddress, old] })).toEqual([FAILURE_LINES[0]]);
-  });
 });
 
 describe('operator output shows', () => {
@@ -200,14 +191,6 @@ describe('operator output shows', () => {
     const { out } = await run({ name: 'status' });
     expect(out).toContain('n3 is stalled');
     expect(out).toContain(line);
-  });
-
-  it('the connections of a node of release 0.1.0, which reports nothing else', async () => {
-    const member = { role: 'voter', incarnation: 'ab', address: 'x:1' };
-    const bonded = { n1: false, n2: true, n3: false };
-    group.extraStatus.members = Object.entries(bonded).map(([id, each]) => ({ ...member, id, bonded: each }));
-    const { out } = await run({ name: 'members' });
-    expect(out).toMatch(/^n1 +leader +yes .*\nn2 +voter +yes .*\nn3 +voter +no /m);
   });
 
   it('that two nodes run under one id, and what to do', async () => {

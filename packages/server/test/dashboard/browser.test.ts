@@ -23,6 +23,7 @@ const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
     term: 4,
     http: '127.0.0.1:8001',
     events: [],
+    stall: null,
     catchUp: null,
     committed: 0,
     ...more,
@@ -45,6 +46,7 @@ const createView = (members: readonly MemberView[], more: Partial<ClusterView> =
     term: 4,
     members,
     strangers: [],
+    backups: null,
     rehearsal: null,
     ...more,
   };

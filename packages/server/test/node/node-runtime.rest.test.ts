@@ -96,14 +96,6 @@ async function get(
 }
 
 describe('NodeRuntime, alone in its group', () => {
-  it.each([
-    [{ ticketAudience: 'a' }, '--ticket-issuer'],
-    [{ ticketIssuer: 'a' }, '--ticket-audience'],
-  ])('refuses a JWKS URL with only %j in settings that the program has built', async (given, missing) => {
-    const settings = { ...given, passwords: ['a password'], ticketJwksUrl: 'https://127.0.0.1:1/' };
-    await expect(start(settings)).rejects.toThrow(`--ticket-jwks-url: needs ${missing}`);
-  });
-
   it('restarts and takes writes while no call to its archive returns', async () => {
     const failCalls: ((error: Error) => void)[] = [];
     const hang = vi.fn(() => new Promise<never>((_, reject) => failCalls.push(reject)));

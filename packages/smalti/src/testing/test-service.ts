@@ -7,7 +7,6 @@ import {
   diagnosticsOf,
   loneHost,
   prepareAlone,
-  SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
   ServiceReason,
   serviceOf,
@@ -114,7 +113,7 @@ export class TestService<Commands, Queries> {
     this.now = Number(now);
     this.#simulation = new Simulation({ seed, wallStart: this.now });
     this.#machine = service();
-    checkMachineDescriptor(this.#machine.descriptor, SERVICE_CONTRACT_VERSION);
+    checkMachineDescriptor(this.#machine.descriptor);
     this.#hooks = serviceOf(this.#machine) as ServiceHooks;
     const { ports } = this.#simulation.node('service');
     const realClock = nodePlatform().clock;

@@ -376,14 +376,13 @@ describe('the Socket.IO adapter with many namespaces', () => {
     expect(await count).toBe(2);
   });
 
-  it('keeps the topics of release 0.3.0, and reports such a server if it cannot reach every namespace', async () => {
+  it('keeps the names of its topics and the format of its messages', async () => {
     const name = randomUUID();
-    const { io, errors } = serverOn(client, { name, maxOwnTopics: 2 });
+    const { io } = serverOn(client, { name, maxOwnTopics: 2 });
     io.of('/chat').on('ask', (answer) => answer('yes'));
     await io.of('/further').fetchSockets();
     const topic = (path: string) => first.topic(`${name}#${path}`, { codec: textCodec });
     using responses = await topic('/chat#old').subscribe();
-    await topic('/').publish('null\n{"type":2,"uid":"old","nsp":"/"}\n');
     await topic('/chat').publish(
       'null\n{"type":9,"data":{"requestId":"r","packet":["ask"]},"uid":"old","nsp":"/chat"}\n',
     );
@@ -392,7 +391,6 @@ describe('the Socket.IO adapter with many namespaces', () => {
       type: 10,
       data: { requestId: 'r', packet: 'yes' },
     });
-    await expect.poll(() => errors, WITHIN).toEqual([expect.stringContaining('a server of release 0.3.0')]);
   });
 });
 

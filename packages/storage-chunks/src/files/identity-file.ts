@@ -80,7 +80,7 @@ export function directoryChecks(
       return owner;
     },
     checkUnmade: (names) => {
-      // An earlier release that empties the directory leaves the index files, which opening removes.
+      // A directory that an earlier release has emptied still has its index files, which opening removes.
       const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE && packOfIndex(name) === null);
       if (others.some(isCheckpointFile)) throw damageError(location, 'missing', repair);
       if (others.length > 0)

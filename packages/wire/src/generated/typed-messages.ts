@@ -451,7 +451,7 @@ export interface Greeting {
    * already belongs to a cluster, or has no configured peers.
    */
   readonly founders: readonly string[];
-  /** The signature of the sender's state machine. Releases up to 0.2.0 leave it empty. */
+  /** The signature of the sender's state machine. */
   readonly machine?: string | undefined;
   /** Since version 3: true if the sender's data directory does not outlive its process. */
   readonly ephemeral?: boolean | undefined;
@@ -470,11 +470,11 @@ export interface Presence {
   readonly permitted: boolean;
   /** With `discovered`: true if the sender never votes. */
   readonly observer: boolean;
-  /** True if the sender has entries to store or to apply, and finishes none. Releases up to 0.5.0 neither send nor read it. */
+  /** True if the sender has entries to store or to apply, and finishes none. */
   readonly stalled?: boolean | undefined;
   /** While the sender's leader is stalled: the sender's applied index, by which that leader chooses a successor. Otherwise 0. */
   readonly applied?: Index | undefined;
-  /** With `stalled`: true if the sender is starting, and has no state yet. Releases up to 0.7.0 neither send nor read it. */
+  /** With `stalled`: true if the sender is starting, and has no state yet. */
   readonly loading?: boolean | undefined;
 }
 
@@ -506,7 +506,7 @@ function readTopicCount(raw: smalti.group.v1.TopicCount): TopicCount {
 export interface TopicMessage {
   readonly topic: string;
   readonly payload: Uint8Array;
-  /** The id of the message, which is the same for all receivers. Releases up to 0.4.0 neither send nor read it. */
+  /** The id of the message, which is the same for all receivers. */
   readonly origin?: number | undefined;
   readonly number?: number | undefined;
 }
@@ -547,7 +547,7 @@ export interface Memory {
    * not receive those reports directly.
    */
   readonly full: readonly MemberKey[];
-  /** The size of the sender's state, or 0 if it is unknown. Releases up to 0.7.0 neither send nor read it. */
+  /** The size of the sender's state, or 0 if it is unknown. */
   readonly state?: number | undefined;
 }
 
@@ -661,7 +661,7 @@ export interface MemberRequest {
   /** The transfer target as `id@incarnation`, or empty for the best candidate. */
   readonly to: string | null;
   /**
-   * True if the sender is asking to add itself. Without this flag, which older releases omit, the request counts as an
+   * True if the sender is asking to add itself. Without this flag, the request counts as an
    * operator's.
    */
   readonly own?: boolean | undefined;
@@ -777,7 +777,7 @@ export interface Forward {
   readonly envelopes: readonly Uint8Array[];
   /**
    * True if the sender runs a service, and keeps the commands of each handle in order across client sessions. The leader may then let one
-   * session overtake another. Releases up to 0.6.0 do not set it.
+   * session overtake another.
    */
   readonly barriers?: boolean | undefined;
 }
@@ -787,9 +787,9 @@ export interface ForwardReply {
   readonly id: number;
   /** Index of the first envelope's entry in the sender's term; 0 if all were refused. */
   readonly first: Index;
-  /** True if they were refused for lack of capacity, so a retry may succeed. Older releases do not set it. */
+  /** True if they were refused for lack of capacity, so a retry may succeed. */
   readonly full?: boolean | undefined;
-  /** The position, from 1, of an envelope that the sender will never accept, and the reason. Releases up to 0.5.0 set neither. */
+  /** The position, from 1, of an envelope that the sender will never accept, and the reason. */
   readonly rejected?: number | undefined;
   readonly reason?: string | undefined;
 }
@@ -850,7 +850,7 @@ export interface SyncOffers {
   readonly offers: readonly SyncOffer[];
   /** True if the receiver should reply with its own offers. */
   readonly ask: boolean;
-  /** The codecs that the sender can decompress, separated by spaces. Releases up to 0.3.0 leave it empty, and ignore it. */
+  /** The codecs that the sender can decompress, separated by spaces. */
   readonly codecs?: string | undefined;
 }
 
@@ -858,12 +858,11 @@ export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
   readonly max: number;
-  /** Releases up to 0.2.0 leave it empty: they have exactly the strategies that the group id is derived from. */
-  readonly signature?: string | undefined;
+  readonly signature: string;
 }
 
 function readSyncOffer(raw: smalti.group.v1.SyncOffer): SyncOffer {
-  return { strategy: raw.strategy, min: raw.min, max: raw.max, signature: raw.signature || undefined };
+  return { strategy: raw.strategy, min: raw.min, max: raw.max, signature: raw.signature };
 }
 
 /** The genesis entry (index 1), for a node that does not have it yet. */

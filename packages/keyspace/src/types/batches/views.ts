@@ -48,8 +48,7 @@ export interface BatchView extends RunReference {
   /** The number of jobs that wait for the run. */
   readonly held: number;
   readonly hasEnded: boolean;
-  /** A node of release 0.5.0 omits this field. */
-  readonly isCancelled?: boolean;
+  readonly isCancelled: boolean;
   /** The estimated memory of the lists of members and held jobs, with the results. */
   readonly bytes: number;
 }

@@ -8,9 +8,8 @@ export interface FailedAttemptView {
 }
 
 /**
- * The facts about a job that state machine version 5 added. They are stored beside the job's record, because
- * clients of release 0.3.0 parse that record themselves. A job keeps its notes until it is neither live nor
- * dead.
+ * The facts about a job that state machine version 5 added. They are stored beside the job's record. A job
+ * keeps its notes until it is neither live nor dead.
  */
 export interface JobNotes {
   /**
@@ -23,8 +22,7 @@ export interface JobNotes {
   /** The last failures, oldest first. */
   readonly errors: readonly FailedAttemptView[];
   /**
-   * The recorded steps, from version 6: see {@link decodeSteps}. They come last, where clients of release
-   * 0.4.0 ignore them.
+   * The recorded steps, from version 6: see {@link decodeSteps}. They come last.
    */
   readonly steps?: string;
 }

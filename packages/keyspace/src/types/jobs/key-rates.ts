@@ -1,7 +1,7 @@
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import { PackedReader, packedText } from './packed-text.ts';
-import type { Settings } from './queue-settings.ts';
+import type { QueueSettings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
@@ -18,7 +18,7 @@ export class KeyRates {
   readonly #limit: number;
   readonly #windowMs: number;
 
-  constructor(part: StoredPart, time: number, { keyRateLimit, keyRateWindowMs }: Settings) {
+  constructor(part: StoredPart, time: number, { keyRateLimit, keyRateWindowMs }: QueueSettings) {
     this.#starts = part;
     this.#time = time;
     this.#limit = keyRateLimit;

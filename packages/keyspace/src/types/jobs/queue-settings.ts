@@ -9,29 +9,24 @@ export interface QueueSettings {
   /** At most this many jobs start in any `rateWindowMs`. 0 means no limit. */
   readonly rateLimit: number;
   readonly rateWindowMs: number;
-  /**
-   * At most this many jobs run at a time. 0 means no limit. A node of release 0.3.0 omits this field and the
-   * following ones.
-   */
-  readonly queueConcurrency?: number;
+  /** At most this many jobs run at a time. 0 means no limit. */
+  readonly queueConcurrency: number;
   /** At most this many jobs of one key start in any `keyRateWindowMs`. 0 means no limit. */
-  readonly keyRateLimit?: number;
-  readonly keyRateWindowMs?: number;
+  readonly keyRateLimit: number;
+  readonly keyRateWindowMs: number;
   /** A dead job is removed at this age. 0 means never. */
-  readonly deadMaxAgeMs?: number;
+  readonly deadMaxAgeMs: number;
   /** Only this many of the newest dead jobs are retained. -1 means all. */
-  readonly deadMaxJobs?: number;
+  readonly deadMaxJobs: number;
   /** The end of a timed pause; 0 if there is none, or if the queue is paused until it is resumed. */
-  readonly pausedUntil?: number;
+  readonly pausedUntil: number;
 }
-
-export type Settings = Required<QueueSettings>;
 
 /**
  * The default of each packed setting. The order is the stored format, so a new setting goes at the end. A
  * setting is stored as the amount by which it exceeds its default.
  */
-const DEFAULTS: Omit<Settings, 'pausedUntil'> = {
+const DEFAULTS: Omit<QueueSettings, 'pausedUntil'> = {
   isPaused: false,
   recordsEvents: false,
   keyConcurrency: 1,
@@ -54,7 +49,7 @@ const SETTINGS_FIELD = '';
 /** This field holds the end of a timed pause, and expires then. */
 const PAUSE_FIELD = 'pause';
 
-export function readSettings(part: StoredPart): Settings {
+export function readSettings(part: StoredPart): QueueSettings {
   const settings = { ...DEFAULTS, pausedUntil: Number(part.text(PAUSE_FIELD) ?? 0) };
   const text = part.text(SETTINGS_FIELD);
   if (text === undefined) return settings;
@@ -67,10 +62,10 @@ export function readSettings(part: StoredPart): Settings {
 }
 
 /** Returns false if the settings are unchanged. */
-export function writeSettings(part: StoredPart, before: Settings, settings: Settings): boolean {
+export function writeSettings(part: StoredPart, before: QueueSettings, settings: QueueSettings): boolean {
   const { pausedUntil } = settings;
   const numbers = Object.entries(DEFAULTS).map(
-    ([name, initial]) => Number(settings[name as keyof Settings]) - Number(initial),
+    ([name, initial]) => Number(settings[name as keyof QueueSettings]) - Number(initial),
   );
   const needed = numbers.findLastIndex((each) => each > 0) + 1;
   const length = VERSION_BOUNDARIES.find((end) => end >= needed) ?? needed;
@@ -95,15 +90,15 @@ export interface Rate {
 export interface QueueLimitsView {
   readonly rateLimit: { readonly limit: number; readonly windowMs: number } | null;
   readonly keyConcurrency: number;
-  readonly queueConcurrency?: number | null;
-  readonly keyRateLimit?: Rate | null;
+  readonly queueConcurrency: number | null;
+  readonly keyRateLimit: Rate | null;
   /** The limits on dead jobs; null if all are retained. */
-  readonly keepDead?: { readonly maxAgeMs: number | null; readonly maxJobs: number | null } | null;
+  readonly keepDead: { readonly maxAgeMs: number | null; readonly maxJobs: number | null } | null;
 }
 
-export function queueLimitsView(settings: QueueSettings): Required<QueueLimitsView> {
-  const rate = (limit = 0, windowMs = 0): Rate | null => (limit ? { limit, windowMs } : null);
-  const { deadMaxAgeMs, deadMaxJobs = -1 } = settings;
+export function queueLimitsView(settings: Omit<QueueSettings, 'pausedUntil'>): QueueLimitsView {
+  const rate = (limit: number, windowMs: number): Rate | null => (limit ? { limit, windowMs } : null);
+  const { deadMaxAgeMs, deadMaxJobs } = settings;
   const keepDead = { maxAgeMs: deadMaxAgeMs || null, maxJobs: deadMaxJobs < 0 ? null : deadMaxJobs };
   return {
     rateLimit: rate(settings.rateLimit, settings.rateWindowMs),

@@ -17,7 +17,7 @@ import { KeyRates } from './key-rates.ts';
 import { KeySlots } from './key-slots.ts';
 import { QueueHistory } from './queue-history.ts';
 import type { QueuePart } from './queue-keys.ts';
-import { readSettings, type Settings, writeSettings } from './queue-settings.ts';
+import { type QueueSettings, readSettings, writeSettings } from './queue-settings.ts';
 import { RateLog } from './rate-log.ts';
 import { queuePart, type StoredPart } from './stored-part.ts';
 
@@ -61,7 +61,7 @@ export class StoredQueue {
   readonly #parts: Partial<Record<QueuePart, StoredPart>> = {};
   #history: QueueHistory | undefined;
   #dates: JobDates | undefined;
-  #settings: Settings | undefined;
+  #settings: QueueSettings | undefined;
   #alarmAt: number | undefined;
   #admissionBudget: MoveBudget | undefined;
 
@@ -125,13 +125,13 @@ export class StoredQueue {
     return new DeadLetters(this);
   }
 
-  get settings(): Settings {
+  get settings(): QueueSettings {
     this.#settings ??= readSettings(this.part('settings'));
     return this.#settings;
   }
 
   /** Stores the settings. Returns false if they are unchanged. */
-  configure(settings: Settings): boolean {
+  configure(settings: QueueSettings): boolean {
     const before = this.settings;
     if (settings.recordsEvents && this.#system.version >= 5) this.history.beginEvents();
     if (!writeSettings(this.part('settings'), before, settings)) return false;

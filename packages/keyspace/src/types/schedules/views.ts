@@ -113,10 +113,10 @@ export interface RunView {
 export interface StoredSchedulePage {
   readonly time: number;
   readonly leadMs: number;
-  /** `job` holds the options of each job. A node of release 0.4.0 leaves it out. */
+  /** `job` holds the options of each job. */
   readonly schedules: readonly (StoredScheduleRecord & {
     readonly id: string;
-    readonly job?: JobTerms & JobExtras;
+    readonly job: JobTerms & JobExtras;
   })[];
   /** The id at which the next page starts; null after the last. */
   readonly next: string | null;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readSettings, type Settings, writeSettings } from '../../../src/types/jobs/queue-settings.ts';
+import { type QueueSettings, readSettings, writeSettings } from '../../../src/types/jobs/queue-settings.ts';
 import type { StoredPart } from '../../../src/types/jobs/stored-part.ts';
 
 function emptyPart() {
@@ -16,7 +16,7 @@ const VERSION_5 = {
   deadMaxJobs: 8,
 };
 
-it.each<[Partial<Settings>, number[] | undefined]>([
+it.each<[Partial<QueueSettings>, number[] | undefined]>([
   [{}, undefined],
   [{ recordsEvents: true }, [0, 1, 0, 0, 0]],
   [VERSION_4, [1, 0, 2, 3, 4]],

@@ -133,8 +133,8 @@ export class ServiceRounds implements Rounds {
     { bytes }: Capacity,
   ): readonly Uint8Array[] {
     try {
-      // Until the log carries writes, no command grows, and an older member may forward a `feed`, whose batch
-      // must stay in one piece.
+      // Until the log carries writes, no command grows, and a member that runs `defineMachine` may forward
+      // a `feed`, whose batch must stay in one piece.
       const maxBytes = this.#service.logsWrites ? Math.min(MAX_BATCH_BYTES, bytes) : Number.POSITIVE_INFINITY;
       const commands = this.#service.prepare(calls, maxBytes);
       // A handler may have caught a failed read of a chunk, and written a fallback value.

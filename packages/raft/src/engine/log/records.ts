@@ -3,8 +3,8 @@
  * machine never sees. They record elections, clock changes and the cluster's origin, from which
  * `AncestryInLog` derives the epochs. docs/internals/log-records.md describes them.
  *
- * A record must not disturb a node of another release. It is therefore the payload of an `empty` entry, which
- * releases up to 0.6.0 replicate and ignore. It consists of a type byte and that type's fields, and readers
+ * A record is the payload of an `empty` entry. It must not disturb a node of another release, so it
+ * consists of a type byte and that type's fields, and readers
  * ignore unknown types and trailing bytes.
  */
 import {

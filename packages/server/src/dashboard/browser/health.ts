@@ -36,7 +36,7 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   // Observers come and go, and the group never waits for one.
   if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
   if (role === 'blank') return 'blank';
-  if (report.stall != null) return 'stalled';
+  if (report.stall !== null) return 'stalled';
   if (report.catchUp !== null && report.catchUp.outcome === null) return 'catching up';
   // After its sync session, a node is offline until it has applied the entries.
   if (!report.online)
@@ -80,7 +80,7 @@ export function summarizeHealth(view: ClusterView): Summary {
   const observers = away.length === 0 ? '' : ` Observers that are not connected: ${list(away)}.`;
   const more = `${id} has been the leader${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
   const learning = are('catching up');
-  const backups = view.backups ?? null;
+  const { backups } = view;
   if (missing.length > 0) {
     const rest = backups?.state === 'failing' ? ', and backups fail' : '; the cluster is still available';
     return {

@@ -101,7 +101,7 @@ function formatError({ reason, stack }: JobSummary): string | null {
   return stack.includes(reason) ? stack : `${reason}\n\n${stack}`;
 }
 
-function formatEarlierErrors({ errors = [] }: JobSummary): string | null {
+function formatEarlierErrors({ errors }: JobSummary): string | null {
   return (
     errors.map(({ attempt, at, reason }) => `Attempt ${attempt}, ${dateTime(at)}: ${reason}`).join('\n') ||
     null
@@ -135,6 +135,6 @@ function describeJob({
     ...(lostLeases === 0 ? [] : [pluralize(lostLeases, 'lost lease')]),
     ...(priority === 0 ? [] : [`priority ${priority}`]),
     ...(key === null ? [] : [`key ${key}`]),
-    ...(startBy == null ? [] : [`must start by ${dateTime(startBy)}`]),
+    ...(startBy === null ? [] : [`must start by ${dateTime(startBy)}`]),
   ];
 }

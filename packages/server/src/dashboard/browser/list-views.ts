@@ -139,7 +139,7 @@ const scheduleTable = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
         : occurrenceCell(nextAt),
   },
   { title: 'Last', cell: ({ lastAt }) => occurrenceCell(lastAt) },
-  { title: 'Last run', cell: ({ runs }) => (runs?.[0] === undefined ? EMPTY_CELL : outcomeCell(runs[0])) },
+  { title: 'Last run', cell: ({ runs }) => (runs[0] === undefined ? EMPTY_CELL : outcomeCell(runs[0])) },
   { title: 'Running', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'running') },
   { title: 'Dead', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'dead') },
 ]);

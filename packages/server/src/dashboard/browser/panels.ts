@@ -75,7 +75,7 @@ function describeCheckpoints({ newest, kept, cutting }: CheckpointReport): strin
 }
 
 /** Shows the age of the last backup and its problems, below the headline. */
-export function showBackups({ backups = null }: ClusterView): void {
+export function showBackups({ backups }: ClusterView): void {
   byId('backups').hidden = backups === null;
   if (backups === null) return;
   const { state, reason, warnings } = backups;
@@ -96,9 +96,9 @@ function describeBackupAge({ state, location, ageMs }: BackupReport): string {
  * followed by their ids.
  */
 export function showPlugins({ members }: ClusterView): void {
-  const reports = members.flatMap(({ report }) => (report?.plugins === undefined ? [] : [report]));
+  const reports = members.flatMap(({ report }) => report ?? []);
   const users = new Map<string, string[]>();
-  for (const { id, plugins = [] } of reports) {
+  for (const { id, plugins } of reports) {
     for (const { kind, name, version } of plugins) {
       const plugin = `${kind}: ${name} ${version}`;
       users.set(plugin, [...(users.get(plugin) ?? []), id]);

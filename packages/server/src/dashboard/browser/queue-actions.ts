@@ -33,7 +33,7 @@ export class QueueActions {
     const resume = () => this.#send('queues/resume').then(() => `Resumed ${name}.`);
     return [
       ...(paused ? [directAction('Resume', resume)] : []),
-      ...(paused && pausedUntil == null ? [] : [this.#pauseAction()]),
+      ...(paused && pausedUntil === null ? [] : [this.#pauseAction()]),
       ...(waiting + delayed === 0 ? [] : [this.#drainAction()]),
       dialogAction({
         confirmLabel: 'Delete',

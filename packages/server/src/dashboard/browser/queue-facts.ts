@@ -14,13 +14,13 @@ export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, se
 /** Returns an empty string for a queue that is not paused. */
 export function formatPause({ paused, pausedUntil }: QueueSummary, now: number): string {
   if (!paused) return '';
-  return pausedUntil == null
+  return pausedUntil === null
     ? 'paused'
     : `paused, resumes ${relativeTime(Math.max(pausedUntil, now + 1), now)}`;
 }
 
 export function formatWorkers({ workers, mayHaveMoreWorkers }: QueueSummary): string {
-  return workers == null ? 'unknown' : `${mayHaveMoreWorkers ? 'at least ' : ''}${count(workers)}`;
+  return workers === null ? 'unknown' : `${mayHaveMoreWorkers ? 'at least ' : ''}${count(workers)}`;
 }
 
 /** Describes each limit that is set. The type demands an entry for every limit. */

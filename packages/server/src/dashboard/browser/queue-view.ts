@@ -62,9 +62,9 @@ function showQueue(listing: JobListing, selection: string): void {
   const stored = byId<HTMLAnchorElement>('queue-schedules');
   stored.hidden = !queue.schedules;
   stored.href = `#schedules/${queue.encodedName}`;
-  setText(stored, pluralize(queue.schedules ?? 0, 'stored schedule'));
-  byId('queue-schedule').hidden = schedule == null;
-  if (schedule != null) scheduleItem.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
+  setText(stored, pluralize(queue.schedules, 'stored schedule'));
+  byId('queue-schedule').hidden = schedule === null;
+  if (schedule !== null) scheduleItem.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
   showTabs(queue.encodedName, selection, queue);
   showActions(

@@ -65,7 +65,7 @@ export class ScheduleItem {
     now: number,
     actions: readonly Action[],
   ): void {
-    const { expression, timeZone, overlap, nextAt, overdue, runs = [], data = null } = schedule;
+    const { expression, timeZone, overlap, nextAt, overdue, runs, data = null } = schedule;
     const outcome = runs[0]?.outcome;
     const idle = schedule.paused ? 'paused' : 'no further run';
     setText(this.#nameLabel, shownName(schedule));

@@ -35,7 +35,7 @@ function showSchedules({ queue, schedules, time }: StoredScheduleListing, id: st
   const actions = new QueueActions(queue);
   setText(
     byId('stored-state'),
-    `The queue has ${pluralize(queue.schedules ?? 0, 'stored schedule')}. Times are in this browser's time zone.`,
+    `The queue has ${pluralize(queue.schedules, 'stored schedule')}. Times are in this browser's time zone.`,
   );
   scheduleItems = new Map(
     schedules.map((schedule) => {

@@ -39,7 +39,7 @@ export function openTasks(segments: readonly string[]): Page {
 export function showTaskWarnings({
   taskHold: hold = null,
   unhandledTasks,
-}: Pick<TaskListing, 'taskHold' | 'unhandledTasks'>): void {
+}: Partial<Pick<TaskListing, 'taskHold' | 'unhandledTasks'>>): void {
   const warnings = (unhandledTasks ?? []).map(({ warning }) => warning);
   byId('unhandled-tasks').hidden = warnings.length === 0;
   setText(byId('unhandled-tasks'), warnings.join('\n'));
@@ -63,13 +63,13 @@ function showTasks(listing: TaskListing, filter: TaskFilter): void {
       const item = taskItems.get(encodedKey) ?? createTaskItem(key);
       const facts = [name, state, `due ${relativeTime(dueAt, time)}`, pluralize(attempts, 'attempt')];
       if (mayBeRunning) facts.push('may be running');
-      if (nextAt != null && nextAt !== dueAt) facts.push(`next attempt ${relativeTime(nextAt, time)}`);
+      if (nextAt !== null && nextAt !== dueAt) facts.push(`next attempt ${relativeTime(nextAt, time)}`);
       setText(item.querySelector('.quiet') as Element, facts.join(' · '));
       setText(item.querySelector('.problem') as Element, error ?? '');
       showInput(item, input);
       showActions(
         item.querySelector('.actions') as HTMLElement,
-        keyActions(key, encodedKey, taskHold != null),
+        keyActions(key, encodedKey, taskHold !== null),
         key,
       );
       return [encodedKey, item];

@@ -13,10 +13,7 @@ import { runAudited } from './job-routes.ts';
 import { passReadBarrier, requireMap, sendRowListing } from './service-routes.ts';
 import { throwRefusal } from './task-routes.ts';
 
-/**
- * The admin routes for the indexes of a service. A read through an index has its own path, because a node of
- * release 0.7.0 would ignore a new parameter of `/admin/rows`, and return other rows.
- */
+/** The admin routes for the indexes of a service. */
 export const INDEX_ROUTES: readonly AdminRoute[] = [
   {
     method: 'GET',

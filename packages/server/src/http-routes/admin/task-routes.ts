@@ -27,7 +27,6 @@ export const TASK_ROUTES: readonly AdminRoute[] = [
     'Makes the task `?key=KEY` due now. Responds with 409 while the task is running, or while all tasks are on hold.',
   ),
   keyRoute('cancel', 'Deletes the task `?key=KEY`, or skips it if it is an occurrence of a repeating task.'),
-  // A node of release 0.7.0 would ignore a filter of `retry` and `cancel`. So these are routes of their own.
   bulkRoute(
     'retry',
     'Runs the failed tasks again that match `?name=NAME`, `&state=failed` and `&prefix=TEXT`, of which at least one is required. `changed` counts the tasks, and `done` is false if the request timed out before it had handled all.',

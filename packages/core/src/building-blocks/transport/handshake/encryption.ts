@@ -26,7 +26,7 @@ function policyAtStake(
 
 /**
  * Returns the field with which this side's message consents to an unencrypted link. It is absent wherever no
- * consent is needed, so that older peers get the bytes that they know.
+ * consent is needed, so that peers of release 0.8.0 get the bytes that they know.
  */
 export function plaintextConsent(
   link: LinkSecurity,
