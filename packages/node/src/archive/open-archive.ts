@@ -18,7 +18,6 @@ const S3_VARIABLES = {
  * @throws SmaltiError `BAD_OPTION` if the location is invalid or there are no credentials.
  */
 export async function openArchive(given: string, dataDirectory?: string): Promise<CheckpointArchive> {
-  // `NodeRuntime.start` also takes settings that a program has built itself, which no parser has checked.
   const location = checked('archive', given, archiveLocation);
   if (!isS3Url(location)) return directoryArchive(location, { dataDirectory });
   const { openS3Archive } = await import('@smalti/storage-s3');

@@ -1,8 +1,8 @@
 import type { GroupStatus } from '@smalti/raft';
 
 /**
- * Returns why a node cannot serve writes and current reads, or null if it can. Readiness, typed clients and
- * Sentinel all follow this result. A node whose state is quarantined, or whose state machine has failed, is
+ * Returns why a node cannot serve writes and current reads, or null if it can. Readiness and
+ * Sentinel both follow this result. A node whose state is quarantined, or whose state machine has failed, is
  * not online.
  */
 export function whyNotServing(online: boolean, stall: GroupStatus['stall']): string | null {

@@ -205,8 +205,7 @@ export class SmaltiMembers implements Members {
   async checkpoint(): Promise<void> {
     const { http } = this.#nodes[this.#leaderIndex] as Node;
     await this.writeOneKey();
-    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint
-    // is taken.
+    // The response to a backup request starts once the checkpoint is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
     });

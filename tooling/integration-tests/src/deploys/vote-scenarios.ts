@@ -390,7 +390,6 @@ const DEPARTURE_SCENARIOS = {
     check((await left) === 'TIMEOUT', 'leave() did not time out');
     await closeAll(fleet, [second]);
     await fleet.checkWrites('after the close');
-    // A node of release 0.3.0 does not ask a second time.
     check(warningsLike(fleet, /with one voter fewer/).length === 0, 'the first request was refused');
   },
 

@@ -68,7 +68,7 @@ async function start(join: JoinExtras = {}) {
       await sim.complete(call);
       return sim.now - since;
     },
-    /** Makes the followers forward as release 0.6.0 does. */
+    /** Makes the followers forward as members do that run no service. */
     hideHandleOrder() {
       cluster.tap.arrive = (deliver, _lane, bytes) => {
         const { cluster: id, body } = decodeMessage(bytes);
