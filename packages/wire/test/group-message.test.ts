@@ -130,7 +130,7 @@ const EXAMPLES = {
   'sync-offers': {
     type: 'sync-offers',
     offers: [
-      { strategy: 'log-replay', min: 1, max: 2, signature: 'smalti/log-replay/1' },
+      { strategy: 'log-replay', min: 1, max: 2, signature: '' },
       { strategy: 'other', min: 3, max: 4, signature: '' },
     ],
     ask: true,

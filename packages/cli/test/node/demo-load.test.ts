@@ -1,4 +1,5 @@
 import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { Gateway } from '@smalti/node/internal';
 import { expect, it, vi } from 'vitest';
 import { DemoLoad } from '../../src/node/demo-load.ts';
 
@@ -12,7 +13,8 @@ it('the demo load writes only expiring keys, under a prefix of its own', () => {
       done();
     },
   };
-  const load = new DemoLoad({ group, machine } as never);
+  const gateway = new Gateway({ group, machine, memory: null } as never);
+  const load = new DemoLoad({ group, gateway } as never);
   load.write(true);
   vi.advanceTimersByTime(100);
   load.write(false);

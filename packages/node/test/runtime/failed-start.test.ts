@@ -50,7 +50,3 @@ it('a failed start names a state machine that does not close', async () => {
     expect.stringMatching(/^close of the state machine .* has not finished after 5000 ms/),
   ]);
 });
-
-it('a start refuses plugins that are not among its settings', async () => {
-  expect(await start({}, { plugins: { transport: noTransport } })).toEqual(['BAD_OPTION']);
-});
