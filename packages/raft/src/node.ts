@@ -309,7 +309,8 @@ export class Node implements SmaltiNode {
       /* mark: load-ends-turn */ endTurn();
       restored = await this.#restore(log, checkpoints, machine);
       await this.#firstGenerationStored;
-      // A refusal must precede any vote or entry, after which the previous release may not run this log again.
+      // A refusal must precede any vote or entry, after which the previous release may not run this log
+      // again.
       if (join.backup !== undefined)
         backup = await join.backup.open(platform, this.#clusterOf(log, restored), preference !== 'observer');
       if (this.#fault !== null) throw this.#fault;

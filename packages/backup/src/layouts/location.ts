@@ -40,9 +40,11 @@ export function accessCheckKey(cluster: ClusterId): string {
 }
 
 /**
- * Returns an error that says why the cluster must not write to the location and what to do, or null if it may.
+ * Returns an error that says why the cluster must not write to the location and what to do, or null if it
+ * may.
  * @param cluster null for a node that belongs to no cluster yet.
- * @throws SmaltiError `ARCHIVE_FAILED` if the store fails or refuses everything, so that the answer is unknown.
+ * @throws SmaltiError `ARCHIVE_FAILED` if the store fails or refuses everything, so that the answer is
+ * unknown.
  */
 export async function inspectLocation(
   client: ArchiveClient,

@@ -14,20 +14,25 @@ export interface ArchiveBackupOptions {
   /** A directory, an `s3://` URL, or an archive plugin. Give each group a location of its own. */
   readonly archive: string | CheckpointArchive;
   /**
-   * A checkpoint is archived at least this often while the state changes, in milliseconds or as a text such as
-   * `'15m'`. Default: 15 minutes.
+   * A checkpoint is archived at least this often while the state changes, in milliseconds or as a text such
+   * as `'15m'`. Default: 15 minutes.
    */
   readonly everyMs?: number | string | undefined;
-  /** How many of the newest [generations](docs/reference/backups.md#retention) the archive keeps. Default: 2. */
+  /**
+   * How many of the newest [generations](docs/reference/backups.md#retention) the archive keeps. Default: 2.
+   */
   readonly generations?: number | undefined;
   /** The number of previous days for which the archive also keeps the day's last checkpoint. Default: 7. */
   readonly days?: number | undefined;
   /**
-   * With `'2'`, the group switches a location that has backups in [layout 1](docs/reference/backups.md#layouts).
-   * Otherwise `join` refuses such a location. Default: `'auto'`.
+   * With `'2'`, the group switches a location that has backups in
+   * [layout 1](docs/reference/backups.md#layouts). Otherwise `join` refuses such a location. Default:
+   * `'auto'`.
    */
   readonly layout?: 'auto' | '2' | undefined;
-  /** Creates an empty cluster although the archive has backups of an earlier one. The refusal prints the code. */
+  /**
+   * Creates an empty cluster although the archive has backups of an earlier one. The refusal prints the code.
+   */
   readonly confirmEmptyStart?: string | undefined;
 }
 

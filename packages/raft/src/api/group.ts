@@ -227,7 +227,8 @@ export interface JoinOptions<Command, Query, Result> {
   readonly checkBootstrap?: (signal: AbortSignal) => Promise<void>;
   /**
    * Marks this node as the first one of a cluster from `bootstrapFromCheckpoint` or `bootstrapFromSurvivor`,
-   * so that its `peers` join it. Default: none; `composeNode` reads the record that `smalti restore` has left.
+   * so that its `peers` join it. Default: none; `composeNode` reads the record that `smalti restore` has
+   * left.
    */
   readonly restored?: RestoreRecord;
   /**
@@ -289,8 +290,8 @@ export interface JoinOptions<Command, Query, Result> {
 }
 
 /**
- * The continuous backup of one group, which `archiveBackup` of `smalti/toolkit` returns. Programs only pass it
- * to `join`, and must not implement it or call its method.
+ * The continuous backup of one group, which `archiveBackup` of `smalti/toolkit` returns. Programs only pass
+ * it to `join`, and must not implement it or call its method.
  */
 export interface GroupBackup {
   /**
@@ -307,7 +308,9 @@ export interface BackupWriter {
   checkBootstrap(signal: AbortSignal): Promise<void>;
   /** Backs up the group whenever this node leads it. */
   start(group: Group<unknown, unknown, unknown>, store: SnapshotStore): void;
-  /** Uploads the last entries while the log is still open. It also follows a failed join, and never rejects. */
+  /**
+   * Uploads the last entries while the log is still open. It also follows a failed join, and never rejects.
+   */
   close(): Promise<void>;
 }
 

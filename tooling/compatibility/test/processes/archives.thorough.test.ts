@@ -303,7 +303,8 @@ it('a group that writes layout 1 refuses an upgrade without the flag, and with i
   };
   await writer.untilMore();
 
-  // Without the flag, the first upgraded node refuses to start. The others go on, and so does its old release.
+  // Without the flag, the first upgraded node refuses to start. The others go on, and so does its old
+  // release.
   await a.stop();
   await expectRefusal(a);
   await backUpOn(b);

@@ -134,7 +134,7 @@ export const DATA_BUGS: readonly Bug[] = [
     'copy-switches-location': {
       what: 'An upgraded copy that has started during an outage switches a location with layout 1',
       seed: 3,
-      marks: { 'location-is-refused': 'false' },
+      marks: { 'location-is-refused': 'null' },
     },
   }),
   ...bugsFor(archiveSeed('older release'), /a restore silently gives index .* has (log|v1)\//, {

@@ -1,6 +1,6 @@
 /**
- * This stand-in backs a node up in layout 1, which only older releases write. Like release 0.3.0, it stores no
- * history records. It deletes nothing, and takes every object for its own.
+ * This stand-in backs a node up in layout 1, which only older releases write. Like release 0.3.0, it stores
+ * no history records. It deletes nothing, and takes every object for its own.
  */
 import { ArchiveClient } from '@smalti/backup';
 import { CheckpointUploader, LogUploader, listCluster } from '@smalti/backup/internal';
