@@ -104,8 +104,6 @@ export class Link {
   leadMs = 0;
   /** The cluster id from the first welcome message; empty until then. */
   cluster = '';
-  /** The active state machine version; 0 until a node has reported it. */
-  machineVersion = 0;
   /** The welcome message from the current node; null while there is none. */
   welcome: Welcome | null = null;
   /** The time of the last frame that was received from a node that could serve. */
@@ -454,7 +452,6 @@ export class Link {
     if (wasUp && frame.applied < this.seen) this.#events.distrusted();
     if (frame.applied < this.seen) throw new Error(closing?.message ?? 'the node is behind this client');
     this.seen = frame.applied;
-    this.machineVersion = Math.max(this.machineVersion, frame.machineVersion);
     if (frame.time > 0) this.#groupTimeOffsetMs = frame.time - now;
     this.leadMs = frame.leadMs;
     if (canServe(frame)) {

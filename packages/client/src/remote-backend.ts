@@ -24,27 +24,23 @@ const HIGH_SUBSCRIPTION_COUNT = 0.75 * MAX_SUBSCRIPTIONS;
 /** Returns the backend on which the typed API of a client runs. */
 export function remoteBackend(connection: Connection): RemoteBackend {
   const { link, subscriptions, mirrors, platform } = connection;
-  const explain = (error: SmaltiError) => rethrowWithVersionHint(error, link.machineVersion);
   const read = async (
     query: KvQuery,
     consistency: ReadConsistency,
     conditions: boolean,
     options?: CallOptions,
   ) =>
-    (
-      await connection
-        .read({ query: encode(query), conditions }, consistency, { operation: query }, options)
-        .catch(explain)
-    ).answer;
+    (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
+      .answer;
   return {
     async execute(command, options) {
       const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
-      const { answer } = await connection
-        .call({ kind, payload: encode(command), operation: command }, options)
-        .catch(explain);
+      const { answer } = await connection.call(
+        { kind, payload: encode(command), operation: command },
+        options,
+      );
       return decodePlaced(answer);
     },
-    downgrades: true,
     query: async (query, consistency, options) =>
       decodePlaced(await read(query, consistency, false, options)),
     async *pages(query, consistency, options) {
@@ -87,21 +83,9 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     time: () => link.time(),
     leadMs: () => link.leadMs,
     cluster: () => link.cluster || null,
-    machineVersion: () => link.machineVersion,
     applied: () => link.seen,
     reaches: (index, options) => connection.untilApplied(index, options),
   };
-}
-
-/**
- * Rethrows an error. A node of an older release cannot decode the operations of later versions, so it cannot
- * name the version that they need.
- */
-function rethrowWithVersionHint(error: SmaltiError, activeVersion: number): never {
-  const [, op] = error?.code === 'ENCODING' ? (/unknown operation (\w+)$/.exec(error.message) ?? []) : [];
-  if (op === undefined) throw error;
-  const text = `${op} needs version ${Math.max(5, activeVersion + 1)} of the state machine, or a later one: upgrade all members first; see machineVersion in the status`;
-  throw new SmaltiError('REJECTED', text, { outcome: error.outcome, cause: error });
 }
 
 function encode(value: unknown): Uint8Array {

@@ -2,7 +2,6 @@ export {
   type Change,
   type Changes,
   conditionBytes,
-  downgrade,
   expiryOf,
   KvCapture,
   type KvCommand,

@@ -39,7 +39,6 @@ export function setUp(overrides: Partial<KeyspaceClient> = {}): {
       for (const look of waiting) look();
       return { result, at: at() };
     },
-    downgrades: true,
     query: async (query) => ({ result: machine.query(query), at: at() }),
     peek: (query) => machine.query(query),
     conditionOn: (key, member) => machine.conditionOn(key, member),
@@ -52,7 +51,6 @@ export function setUp(overrides: Partial<KeyspaceClient> = {}): {
     logger: { ...silentLogger, warn: (message) => void warnings.push(message) },
     time: () => machine.time,
     cluster: () => CLUSTER,
-    machineVersion: () => machine.version,
     applied: () => log.length,
     reaches: (index, { signal } = {}) =>
       new Promise<void>((resolve, reject) => {

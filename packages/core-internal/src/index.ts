@@ -56,6 +56,8 @@ export {
   type MachineDiagnostics,
 } from './machines/machine-hooks.ts';
 export {
+  BASE_VERSION,
+  baseVersionOf,
   decodeMachineVersion,
   encodeMachineVersion,
   type KnownVersions,

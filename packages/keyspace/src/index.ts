@@ -5,12 +5,12 @@ export { type Demands, demandsOf, isBatchable, priorityOf, sizeOf, touchesOf } f
 export { MAX_ANSWER_BYTES } from './machine/entry-budget.ts';
 export { completedJobs, mayFree } from './machine/freeing.ts';
 export { guardConditions, type KeyWatch } from './machine/key-watch.ts';
-export { type KvContext, KvMachine } from './machine/machine.ts';
+export { KV_BASE_VERSION, type KvContext, KvMachine } from './machine/machine.ts';
 export { MemberScan, MemberScans } from './machine/member-scans.ts';
 export type { NotificationSink } from './machine/notifier.ts';
 export { isQueryOpcode, operations } from './machine/operations.ts';
-export { RANDOM_JOB_IDS_SINCE, withRandomJobIds, withUntrustedJobs } from './machine/random-job-ids.ts';
-export { downgrade, lighten, needsMemory, needsVersion } from './machine/requirements.ts';
+export { withRandomJobIds, withUntrustedJobs } from './machine/random-job-ids.ts';
+export { lighten, needsMemory, needsVersion } from './machine/requirements.ts';
 export {
   type PausableEngine,
   SCRIPT_LIMITS,
@@ -20,7 +20,7 @@ export {
   type ScriptHost,
   ScriptOverLimit,
 } from './machine/scripts/engine.ts';
-export { ScriptPreparer, SLOW_SCRIPTS_SINCE } from './machine/scripts/preparer.ts';
+export { ScriptPreparer } from './machine/scripts/preparer.ts';
 export { conditionBytes } from './machine/transaction-codec.ts';
 export type {
   KvCommand,
@@ -55,7 +55,6 @@ export {
 } from './types/jobs/job-record.ts';
 export { jobsKey } from './types/jobs/queue-keys.ts';
 export type { KvExpireIf } from './types/keys/operations.ts';
-export { LOGGED_MESSAGES_SINCE } from './types/keys/publish.ts';
 export {
   leaseKey,
   MAX_LOCK_NAME_BYTES,

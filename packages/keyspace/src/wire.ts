@@ -36,7 +36,6 @@ export {
   type MemberView,
   type RunReference,
 } from './types/batches/views.ts';
-export { withFallbacks } from './types/fallbacks.ts';
 export {
   decodeJobNotes,
   decodeSteps,

@@ -11,12 +11,12 @@ const SLICE_MS = 4;
 /** The members of a node that the typed API uses. */
 type ClientDeps = Pick<
   Member,
-  'group' | 'machine' | 'calls' | 'gateway' | 'broker' | 'workerCounts' | 'tracer' | 'ports'
+  'group' | 'machine' | 'calls' | 'broker' | 'workerCounts' | 'tracer' | 'ports'
 >;
 
 /** Returns the port through which the collections of a member reach its group. */
 export function createKeyspaceClient(member: ClientDeps, logger: Logger): KeyspaceClient {
-  const { group, machine, calls, gateway, broker, workerCounts, tracer } = member;
+  const { group, machine, calls, broker, workerCounts, tracer } = member;
   const { clock, random } = member.ports;
   let cluster: string | null = null;
   return {
@@ -24,7 +24,6 @@ export function createKeyspaceClient(member: ClientDeps, logger: Logger): Keyspa
       const execute = () => calls.execute(command, options);
       return tracer === null ? execute() : tracer.ofProgram(command.op, execute);
     },
-    downgrades: true,
     query: (query, consistency, options) => {
       const ask = () => calls.query(query, consistency, options);
       return tracer === null ? ask() : tracer.ofProgram(query.op, ask);
@@ -53,8 +52,6 @@ export function createKeyspaceClient(member: ClientDeps, logger: Logger): Keyspa
     leadMs: () => machine.leadMs,
     ended: calls.ended,
     cluster: () => (cluster ??= group.status().cluster),
-    machineVersion: () => gateway.version,
-    isActivating: () => gateway.isActivating,
     applied: () => group.status().applied.index,
     reaches: (at, options) => group.when.reaches('applied', at, options),
   };

@@ -18,9 +18,7 @@ export async function compactedCollections(
   options: KvClusterOptions = {},
 ): Promise<KvCluster> {
   const cluster = await new KvCluster({ ...options, snapshotSync }).ready();
-  const isKnown = (): boolean =>
-    cluster.running.every(({ group }) => group.status().machineVersion.inForce >= 3);
-  await cluster.until('all members support collections', isKnown);
+  await cluster.converge();
   await cluster.sim.complete(fill(fourCollectionsOf(cluster.member('n1'))), FILL_TIMEOUT_MS);
   await cluster.compactLogs();
   return cluster;

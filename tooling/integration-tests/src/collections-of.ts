@@ -25,6 +25,7 @@ export function createGateway<C, Q, R>({
     memory: null,
     metrics: { meter: silentMeter },
     electionMinMs: undefined,
+    online: true,
     ports: sim.ports,
   };
   return new Gateway(deps);

@@ -1,4 +1,5 @@
 import { autoSync } from '@smalti/auto-sync';
+import { BASE_VERSION } from '@smalti/core-internal';
 import { logReplay } from '@smalti/log-replay';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/node-cluster';
 import type { AnyStateSync } from '@smalti/raft';
@@ -100,4 +101,12 @@ export function singleWrites(all: readonly (readonly [string, string])[]): KvCom
 /** Returns one command that sets all items. */
 export function bulkWrite(all: readonly (readonly [string, string])[]): KvCommand[] {
   return [{ op: 'mset', items: all }];
+}
+
+/**
+ * Returns the keyspace of an earlier release that supports up to `version`. Its group begins at version 1,
+ * and its leader waits for every member before it raises that.
+ */
+export function releasedKeyspace(version: number): KvMachine {
+  return Object.assign(new KvMachine(), { version, [BASE_VERSION]: 1 });
 }

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { often, seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { ARCHIVE_SITUATIONS, SWITCH_STEPS } from '../src/product/archive/seeds.ts';
-import { chooseSeeds, missingFeatures, THOROUGH_ONLY } from '../src/product/coverage.ts';
-import { FAULTS, WORKLOADS } from '../src/product/plan.ts';
+import { chooseSeeds, KEYSPACE_FAULTS, missingFeatures, THOROUGH_ONLY } from '../src/product/coverage.ts';
+import { WORKLOADS } from '../src/product/plan.ts';
 import { SERVICE_FAULTS } from '../src/product/service/faults.ts';
 import {
   INDEX_WORKLOAD,
@@ -29,7 +29,7 @@ const PINNED_SEEDS = [
  * The first test prints the seeds to use when the plans have changed. It keeps those that still add a
  * feature. That includes the seeds beyond its search, which were picked for their measured processor time.
  */
-const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
+const CHOSEN_SEEDS = [35330, 38349, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 6229];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 /** Together, these seeds reach every situation of the service's workload, and of slow loads. */
 const SERVICE_SEEDS = [
@@ -109,7 +109,9 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
     const countOf = await runSeeds(seeds(DEFAULT_SEEDS, 100), PROCESSES);
     const isDrawn = (name: string) => THOROUGH || !THOROUGH_ONLY.includes(name);
     const expected = [
-      ...[...FAULTS.keys(), 'restore', 'copied directories'].filter(isDrawn).map((name) => `fault ${name}`),
+      ...[...KEYSPACE_FAULTS.keys(), 'restore', 'copied directories']
+        .filter(isDrawn)
+        .map((name) => `fault ${name}`),
       ...[...WORKLOADS]
         .filter(([name]) => isDrawn(name))
         .flatMap(([, { situations }]) => situations.slice(0, often(1, situations.length))),

@@ -7,7 +7,7 @@ it('the demo load writes only expiring keys, under a prefix of its own', () => {
   vi.useFakeTimers();
   const machine = new KvMachine();
   const group = {
-    status: () => ({ machineVersion: { inForce: 3 } }),
+    status: () => ({ machineVersion: { inForce: 7 } }),
     submit(command: KvCommand, done: () => void) {
       machine.apply(command, { time: 0 });
       done();

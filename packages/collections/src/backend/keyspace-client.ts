@@ -1,24 +1,11 @@
 import type { Clock, Logger, Random, SmaltiError } from '@smalti/core';
-import {
-  type Changes,
-  type KvCommand,
-  type KvCondition,
-  type KvQuery,
-  type KvResult,
-  withFallbacks,
-} from '@smalti/keyspace/wire';
+import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/wire';
 import type { CallOptions, ReadConsistency } from '../calls/call-options.ts';
 import type { Placed } from '../calls/results.ts';
 
 /** The connection of the typed API to a group that runs the keyspace. */
 export interface KeyspaceClient {
   execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
-  /**
-   * Set if `execute` itself calls `downgrade` to convert each command to the active state machine version. A
-   * client without this flag is sent only the operations of version 3, so its locks are not fair and its jobs
-   * carry no options.
-   */
-  readonly downgrades?: boolean;
   /**
    * Set if `execute` only adds the command to a transaction, whose steps share one limit on their results.
    */
@@ -74,13 +61,6 @@ export interface KeyspaceClient {
    * name no cluster.
    */
   cluster?(): string | null;
-  /** Optional. Returns the active state machine version; 0 if it is unknown. */
-  machineVersion?(): number;
-  /**
-   * Optional. Returns true while a new group is about to leave version 1, and false if a member may be too
-   * old for that.
-   */
-  isActivating?(): boolean;
   /** Resolves when this process has applied the log entry at that index. */
   reaches(at: number, options?: CallOptions): Promise<unknown>;
 }
@@ -105,15 +85,6 @@ export interface TopicListener {
   lost(): void;
   /** Called if the subscription was refused or has ended. */
   failed(error: SmaltiError): void;
-}
-
-/** Sends a command, which may use the operations of the newest state machine version. */
-export function execute(
-  client: Pick<KeyspaceClient, 'execute' | 'downgrades'>,
-  command: KvCommand,
-  options: CallOptions,
-): Promise<Placed> {
-  return client.execute(client.downgrades ? command : withFallbacks(command), options);
 }
 
 /** Converts a group time to a date in calendar time. */

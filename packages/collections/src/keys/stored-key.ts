@@ -7,7 +7,6 @@ import type {
   KvStep,
   MirroredQuery,
 } from '@smalti/keyspace/wire';
-import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {
   Backend,
@@ -118,7 +117,7 @@ export class StoredKey {
    * invalid option.
    */
   async execute(command: KvCommand, options: CallOptions): Promise<Placed> {
-    const placed = await execute(this.client, command, this.callOf(options, CALL_OPTIONS));
+    const placed = await this.client.execute(command, this.callOf(options, CALL_OPTIONS));
     throwIfError(placed.result, this.where);
     return placed;
   }

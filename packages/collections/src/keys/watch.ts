@@ -39,12 +39,6 @@ export interface WatchOptions extends Pick<CallOptions, 'signal'> {
 }
 
 const WATCH_OPTIONS: OptionNames<WatchOptions> = { signal: true, from: true, onError: true };
-
-/**
- * Members of release 0.3.0 reject a position that names its cluster. None is left once this machine version
- * is active.
- */
-const CLUSTER_IN_POSITION_VERSION = 5;
 const POSITION_PATTERN = /^(\d{1,15})(?::(\d{1,15}|end)(?:@([0-9a-f]{32}))?)?$/;
 
 /** Where a change is in the log. */
@@ -173,7 +167,7 @@ function parseStart(stored: StoredKey, from: number | string): FeedStart {
  * entries.
  */
 function formatPosition(client: Backend, at: number, ordinal: number | 'end'): Positioned {
-  const cluster = (client.machineVersion?.() ?? 0) >= CLUSTER_IN_POSITION_VERSION ? client.cluster?.() : null;
+  const cluster = client.cluster?.();
   return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
 }
 

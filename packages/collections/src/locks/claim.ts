@@ -1,5 +1,4 @@
 import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/wire';
-import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { subjectGuard, throwIfError } from '../calls/results.ts';
@@ -107,14 +106,12 @@ export class Claim {
    */
   async release(call: CallOptions = {}): Promise<boolean> {
     if (!this.#mayHold) return false;
-    return await execute(
-      this.client,
-      { op: 'release', name: this.terms.name, holder: this.holder },
-      call,
-    ).then(
-      ({ result }) => result.kind === 'integer' && result.value === 0,
-      () => false,
-    );
+    return await this.client
+      .execute({ op: 'release', name: this.terms.name, holder: this.holder }, call)
+      .then(
+        ({ result }) => result.kind === 'integer' && result.value === 0,
+        () => false,
+      );
   }
 
   async #send(
@@ -126,7 +123,7 @@ export class Claim {
     const until = this.client.clock.now() + SAFE_TTL_SHARE * this.terms.ttlMs;
     this.#checkSubject();
     this.#mayHold = true;
-    const { result } = await execute(this.client, command, call);
+    const { result } = await this.client.execute(command, call);
     this.#mayHold = result.kind === 'integer';
     this.#checkSubject();
     return { result: throwIfError(result, this.terms.where), until };

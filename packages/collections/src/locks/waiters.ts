@@ -1,5 +1,4 @@
 import { waiterRefreshMs } from '@smalti/keyspace/wire';
-import { execute } from '../backend/keyspace-client.ts';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { textIn } from '../calls/results.ts';
@@ -163,7 +162,7 @@ export class Waiters {
         holder: isGranted ? '' : claim.holder,
         process: this.#processId,
       } as const;
-      this.#trackCommand(execute(this.#client, command, {}).catch(() => {}));
+      this.#trackCommand(this.#client.execute(command, {}).catch(() => {}));
     } else if (!isGranted && claim.mayHold) {
       this.#trackCommand(claim.release());
     }

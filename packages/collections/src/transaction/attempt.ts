@@ -266,8 +266,6 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     clock: client.clock,
     time: () => client.time(),
     leadMs: () => client.leadMs?.() ?? 0,
-    machineVersion: () => client.machineVersion?.() ?? 0,
-    downgrades: client.downgrades === true,
     isTransaction: true,
     execute: async (command, options) => {
       refuseCallOptions(what, options);

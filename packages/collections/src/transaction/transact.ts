@@ -1,7 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/wire';
-import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../calls/call-options.ts';
@@ -110,8 +109,7 @@ export async function transact(
         checkSubject();
         const conditions = [...given, ...attempt.needed, ...attempt.read];
         const steps = written.map(({ step }) => step);
-        const { result, at } = await execute(
-          client,
+        const { result, at } = await client.execute(
           { op: 'transaction', whole: true, conditions, steps },
           turn.deadline.call,
         );

@@ -188,16 +188,15 @@ describe("the producer's options", () => {
     }
   });
 
-  it('are left out at machine version 3, whose jobs carry over', async () => {
+  it('are missing from the jobs of machine version 3, which carry over', async () => {
     const { harness, sim, a } = threeProcesses();
     harness.version = 3;
+    harness.apply({ op: 'put', name: 'docs', delay: 0, payloads: ['"dead"', '"waiting"'] });
+    const taken = harness.apply({ op: 'take', name: 'docs', lease: LEASE, attempts: 1, count: 1 });
+    const { id = '', token = 0 } = (taken.kind === 'jobs' && taken.jobs[0]) || {};
+    harness.apply({ op: 'settle', name: 'docs', id, token, how: 'dead', delay: 0, reason: 'Error: no' });
+    harness.version = harness.machine.version;
     const queue = queueOf(a, { attempts: 1 });
-    await sim.complete(a.collections.transaction((tx) => tx.on(queue).putAll(['dead', 'taken', 'waiting'])));
-    await sim.complete(queue.take().then((job) => job?.retry(0, { error: new Error('no') })));
-    const taken = await sim.complete(queue.take());
-    expect(new Set(harness.log)).toEqual(new Set(['transaction', 'take', 'settle']));
-    harness.version = 4;
-    await sim.complete(taken?.done() ?? Promise.reject(new Error('no job')));
     expect(await sim.complete(queue.take())).toMatchObject({ value: 'waiting' });
     expect(await listDead(a)).toMatchObject([{ value: 'dead', reason: 'Error: no' }]);
   });

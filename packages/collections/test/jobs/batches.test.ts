@@ -5,9 +5,8 @@ import { markHandled, threeProcesses } from '../locks/lock-harness.ts';
 const HOUR_MS = 3_600_000;
 const WEEK_MS = 168 * HOUR_MS;
 
-function group(version?: number) {
+function group() {
   const { sim, harness, a, b, c } = threeProcesses();
-  harness.version = version ?? harness.version;
   // This timer keeps the simulation from skipping ahead while it waits for a read.
   const beat = (): unknown => c.node.clock.setTimer(50, beat);
   beat();
@@ -21,9 +20,9 @@ function group(version?: number) {
 
 type Group = ReturnType<typeof group>;
 
-function scenario(title: string, run: (all: Group) => Promise<void>, version?: number): void {
+function scenario(title: string, run: (all: Group) => Promise<void>): void {
   it(title, async () => {
-    const all = group(version);
+    const all = group();
     await all.sim.complete(run(all));
   });
 }
@@ -434,21 +433,15 @@ describe('a cancelled run', () => {
   });
 });
 
-scenario(
-  'an upgrade to machine version 7 allows open, and closes the runs that were cancelled',
-  async (all) => {
-    const { harness, smalti, parts } = all;
-    await expect(all.batch.open()).rejects.toThrow('open needs version 7 of the state machine');
-    await parts.putAll([], { batch: 'b' });
-    const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
-    await batch.cancel();
-    expect((await parts.put('part', { batch })).changed).toBe(true);
-    harness.version = 7;
-    await batch.open();
-    await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
-  },
-  6,
-);
+scenario('a run that was cancelled under machine version 6 refuses further jobs', async (all) => {
+  const { harness, smalti, parts } = all;
+  harness.version = 6;
+  await parts.putAll([], { batch: 'b' });
+  const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
+  await batch.cancel();
+  harness.version = 7;
+  await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
+});
 
 describe('a deadline for starting', () => {
   scenario('kills a job in a paused queue, and a requeue clears it', async ({ harness, parts, take }) => {

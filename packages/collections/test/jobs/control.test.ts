@@ -424,25 +424,3 @@ it('an error without a message is recorded with the first error in it', async ()
     'AggregateError: connect ECONNREFUSED',
   );
 });
-
-it('at machine version 4, jobs fail and are postponed as before, and a worker waits for its newer limits', async () => {
-  const { harness, sim, a, b, c } = threeProcesses();
-  harness.version = 4;
-  const [queue, attempts] = [queueOf(a), [] as number[]];
-  const limited = timedWorker(c, 0, { queueConcurrency: 1 });
-  const handle = (job: Job<string>) => {
-    job.signal.throwIfAborted();
-    if (attempts.push(job.attempt) === 1) throw new Error('no');
-    if (attempts.length === 2) return job.giveBack(500);
-    return undefined;
-  };
-  void markHandled(queueOf(b).work(handle, { retryMs: 0 }));
-  await sim.complete(queue.put('job'));
-  await sim.runFor(2_000);
-  expect([attempts, limited]).toEqual([[1, 2, 2], []]);
-  expect(warningsOf(c)).toContain('needs version 5');
-  await expect(sim.complete(queue.configure({ queueConcurrency: 1, keyConcurrency: 2 }))).rejects.toThrow(
-    'needs version 5',
-  );
-  expect((await sim.complete(queue.stats())).keyConcurrency).toBe(1);
-});

@@ -1,13 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { type Job, type JobEvent, type JobEventsLagged, UnrecoverableError } from '../../src/index.ts';
-import {
-  markHandled,
-  type Process,
-  pause,
-  threeProcesses,
-  untilAborted,
-  warningsOf,
-} from '../locks/lock-harness.ts';
+import { type Process, pause, threeProcesses, untilAborted, warningsOf } from '../locks/lock-harness.ts';
 import { collectAll } from '../support.ts';
 
 function queueOf({ collections }: Process) {
@@ -446,20 +439,6 @@ describe('the limits of a queue', () => {
     await sim.runFor(400);
     expect(runs).toEqual(['a', 'b']);
   });
-
-  it('are awaited by a worker during a rolling upgrade, while plain jobs have no id', async () => {
-    const { harness, sim, a } = threeProcesses();
-    harness.version = 3;
-    expect(await sim.complete(queueOf(a).put('x'))).toMatchObject({ changed: true, id: null });
-    await expect(sim.complete(queueOf(a).put('y', { dedupKey: 'k' }))).rejects.toThrow('needs version 4');
-    const runs: string[] = [];
-    void markHandled(queueOf(a).work(({ value }) => runs.push(value), { keyConcurrency: 2 }));
-    await sim.runFor(5_000);
-    expect([runs, a.warnings.length]).toEqual([[], 1]);
-    harness.version = 4;
-    await sim.runFor(1_100);
-    expect(runs).toEqual(['x']);
-  });
 });
 
 describe('a busy worker', () => {
@@ -482,4 +461,21 @@ describe('a busy worker', () => {
     const stats = await sim.complete(queueOf(a).stats());
     expect(stats).toMatchObject({ running: 0, totals: { completed: 3 * concurrency } });
   });
+});
+
+it('events() pauses between its tries while a node of release 0.8.0 is at machine version 4', async () => {
+  const { harness, sim, a } = threeProcesses();
+  harness.version = 4;
+  const next = queueOf(a).events().next();
+  await sim.runFor(5_000);
+  expect(harness.log).toHaveLength(6);
+  harness.version = 7;
+  await sim.runFor(1_100);
+  await sim.complete(queueOf(a).put('x'));
+  await sim.complete(
+    queueOf(a)
+      .take()
+      .then((job) => job?.done()),
+  );
+  expect((await sim.complete(next)).value).toMatchObject({ type: 'completed' });
 });

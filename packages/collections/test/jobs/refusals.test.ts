@@ -10,9 +10,8 @@ const queueOf = ({ collections }: Process) => collections.queue<string>('q', { a
  * Runs a job with one attempt, whose handler fails three times. Returns the attempt of each run, and the
  * number of dead jobs.
  */
-async function failThrice(fail: (job: Job<string>, process: Process) => unknown, options = {}, version = 5) {
-  const { harness, sim, a } = threeProcesses();
-  harness.version = version;
+async function failThrice(fail: (job: Job<string>, process: Process) => unknown, options = {}) {
+  const { sim, a } = threeProcesses();
   await sim.complete(queueOf(a).put('x', options));
   const attempts: number[] = [];
   void queueOf(a).work((job) => (attempts.push(job.attempt) <= 3 ? fail(job, a) : undefined));
@@ -35,9 +34,8 @@ describe('a refusal by the group', () => {
     expect(await failThrice(() => Promise.reject(error))).toEqual(NO_ATTEMPT_USED);
   });
 
-  it('costs no attempt through retry, at machine version 4, or after the time limit', async () => {
+  it('costs no attempt through retry, or after the time limit', async () => {
     expect(await failThrice((job) => job.retry(0, { error: FULL }))).toEqual(NO_ATTEMPT_USED);
-    expect(await failThrice(() => Promise.reject(FULL), {}, 4)).toEqual(NO_ATTEMPT_USED);
     const late = (_: unknown, process: Process) => pause(process, 200).then(() => Promise.reject(FULL));
     expect(await failThrice(late, { timeLimitMs: 100 })).toEqual(NO_ATTEMPT_USED);
   });

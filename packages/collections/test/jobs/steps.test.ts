@@ -3,23 +3,15 @@ import { SmaltiError } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
-import {
-  markHandled,
-  type Process,
-  pause,
-  threeProcesses,
-  untilAborted,
-  warningsOf,
-} from '../locks/lock-harness.ts';
+import { markHandled, type Process, pause, threeProcesses, untilAborted } from '../locks/lock-harness.ts';
 
 const down = () => Promise.reject(new Error('down'));
 
 type Handler = (job: Job<string>, effect: <T>(value: T) => T, worker: Process) => unknown;
 
 /** Works on one job for a minute. Returns the values of the effects, and the job's status. */
-async function work(handler: Handler, options = {}, version = 6, timerSeed?: number) {
+async function work(handler: Handler, options = {}, timerSeed?: number) {
   const { sim, harness, a, b } = threeProcesses(timerSeed);
-  harness.version = version;
   const queue = a.collections.queue<string>('q', { keepResultMs: 1e9, attempts: 3, leaseMs: 9_000 });
   const { id } = await sim.complete(queue.put('job', options));
   const effects: unknown[] = [];
@@ -382,41 +374,13 @@ describe('a race keeps its winner', () => {
         effect(order);
         await down();
       };
-      const { effects } = await work(handler, {}, 6, seed);
+      const { effects } = await work(handler, {}, seed);
       expect(effects).toEqual(Array(3).fill(effects[0]));
     },
   );
 });
 
 describe('a refusal for the machine version', () => {
-  it.each<[string, (job: Parameters<Handler>[0], error: unknown) => Promise<void>]>([
-    ['throws it', (_, error) => Promise.reject(error)],
-    ['wraps it', (_, cause) => Promise.reject(new Error('no payment', { cause }))],
-    ['passes it to retry', (job, error) => job.retry(0, { error })],
-  ])('costs no attempt if the handler %s', async (_, react) => {
-    const { sim, harness, b, queue, id, effects } = await work(
-      (job, effect) => job.step('a', () => effect('a')).catch((error) => react(job, error)),
-      { attempts: 1 },
-      5,
-    );
-    expect(effects).toEqual([]);
-    harness.version = 6;
-    await sim.runFor(11_000);
-    expect(effects).toEqual(['a']);
-    expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'completed', attempts: 1 });
-    expect(warningsOf(b)).toContain('Finish the upgrade');
-    expect(warningsOf(b)).not.toMatch(/has failed|threw/);
-  });
-
-  it('lets a handler complete its job without the step', async () => {
-    const { effects, status } = await work(
-      (job, effect) => job.step('a', () => effect('a')).catch(() => effect('fallback')),
-      { attempts: 1 },
-      5,
-    );
-    expect([effects, status?.state]).toEqual([['fallback'], 'completed']);
-  });
-
   const refuse = (text = 'x needs version 7 of the state machine') =>
     Promise.reject(new SmaltiError('REJECTED', text));
 

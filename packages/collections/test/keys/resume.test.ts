@@ -107,8 +107,8 @@ describe('a position from another history', () => {
   const [OLD, NEW] = ['0a'.repeat(16), '0b'.repeat(16)];
 
   /** Returns a map of a cluster with three entries, and the position of the first. */
-  async function mapIn(cluster: string, machineVersion = 5) {
-    const { collections } = setUp({ cluster: () => cluster, machineVersion: () => machineVersion });
+  async function mapIn(cluster: string) {
+    const { collections } = setUp({ cluster: () => cluster });
     const map = collections.map<number>('m');
     const changes = map.watch();
     for (const key of 'abc') await map.set(key, 1);
@@ -125,9 +125,8 @@ describe('a position from another history', () => {
     ]);
   });
 
-  it('names no cluster before machine version 5, and still resumes afterwards', async () => {
-    const { position } = await mapIn(OLD, 4);
-    expect(position).toBe('1:0');
+  it('resumes from a stored position that names no cluster', async () => {
+    const position = '1:0';
     expect(await take((await mapIn(OLD)).map.watch({ from: position }), 1)).toMatchObject([{ key: 'b' }]);
   });
 

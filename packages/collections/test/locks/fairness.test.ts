@@ -135,21 +135,21 @@ describe('a contended lock', () => {
     expect(sim.now).toBeLessThan(5);
   });
 
-  it('works at machine version 3, and carries its holder and waiters over to version 4', async () => {
-    const { harness, sim, a, b, c } = threeProcesses();
+  it('respects a holder that acquired it under machine version 3', async () => {
+    const { harness, sim, a } = threeProcesses();
     harness.version = 3;
-    let [inside, turns] = [0, 0];
-    const work = (process: Process) => async (): Promise<void> => {
-      expect(++inside).toBe(1);
-      await pause(process, 100);
-      [inside, turns] = [inside - 1, turns + 1];
-    };
-    const runs = [a, b, c, a, b, c].map((process) => lockOf(process).run(work(process)));
-    await sim.runFor(250);
-    expect([turns, new Set(harness.log)]).toEqual([2, new Set(['acquire', 'release'])]);
-    harness.version = 4;
-    await sim.complete(Promise.all(runs));
-    expect([turns, harness.log.includes('lock')]).toEqual([6, true]);
+    harness.apply({
+      op: 'acquire',
+      name: 'x',
+      holder: 'old',
+      ttl: 1_000,
+      permits: 1,
+      note: '',
+      when: 'always',
+    });
+    harness.version = harness.machine.version;
+    const acquiredAt = await sim.complete(lockOf(a).run(() => sim.now));
+    expect(Math.floor(acquiredAt / 1_000)).toBe(1);
   });
 });
 

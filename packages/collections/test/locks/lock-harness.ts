@@ -4,7 +4,6 @@ import { priorityOf } from '@smalti/keyspace';
 import { type SimNode, SimRandom, Simulation } from '@smalti/simulator';
 import {
   type Collections,
-  downgrade,
   type KeyspaceClient,
   type KvCommand,
   KvMachine,
@@ -116,7 +115,8 @@ export class LockHarness {
     return Object.assign(process, { collections });
   }
 
-  #apply(command: KvCommand): KvResult {
+  /** Applies a command directly, as when an older release has logged it. */
+  apply(command: KvCommand): KvResult {
     const { commands } = this.machine;
     this.log.push(command.op);
     const context = { time: this.time, version: this.version };
@@ -151,12 +151,11 @@ export class LockHarness {
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
           if (signal?.aborted) return fail('ABORTED');
           if (priorityOf(command) === 'renewal') process.renewalTimeoutsMs.push(timeoutMs);
-          const sent = downgrade(command, this.version);
-          if (needsVersion(sent) > this.version)
+          if (needsVersion(command) > this.version)
             return reject(
               new SmaltiError(
                 'REJECTED',
-                `${sent.op} needs version ${needsVersion(sent)} of the state machine`,
+                `${command.op} needs version ${needsVersion(command)} of the state machine`,
               ),
             );
           const abort = () => fail('ABORTED');
@@ -166,7 +165,7 @@ export class LockHarness {
           // waits.
           const arrive = (): void => {
             if (!process.isCut) {
-              const result = this.#apply(sent);
+              const result = this.apply(command);
               node.process.post(process.oneWayMs, 'answer', () => {
                 deadline.cancel();
                 signal?.removeEventListener('abort', abort);
@@ -182,7 +181,6 @@ export class LockHarness {
           const waitMs = priorityOf(command) === 'renewal' ? 0 : process.backlogMs;
           node.process.post(waitMs, 'send', () => sim.schedule(oneWayMs, 'command', arrive));
         }),
-      downgrades: true,
       query: async (query) => ({ result: machine.query(query), at: at() }),
       peek: (query) => machine.query(query),
       conditionOn: (key, member) => machine.conditionOn(key, member),
@@ -194,7 +192,6 @@ export class LockHarness {
       logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },
       time: () => this.time,
       leadMs: () => machine.leadMs,
-      machineVersion: () => this.version,
       ended: process.end.signal,
       applied: () => this.log.length,
       reaches: async () => {},

@@ -26,22 +26,17 @@ const countOf = ({ collections }: Process) => collections.map('counts').get('n')
 it.each(methods)(
   '600 concurrent calls of %s on one key all succeed, with few attempts each',
   async (_, add) => {
-    for (const version of [3, 4]) {
-      const { harness, sim, a, b, c } = threeProcesses();
-      harness.version = version;
-      // With state machine version 4, the latencies are so high that all calls together take longer than the
-      // default timeout. Version 3 is tested with lower latencies, because it lacks the fair lock that allows
-      // calls to wait that long.
-      [a.oneWayMs, b.oneWayMs, c.oneWayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
-      let tries = 0;
-      await sim.complete(
-        Promise.all(
-          [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
-        ),
-      );
-      expect(await countOf(a)).toBe(600);
-      expect(tries).toBeLessThan(4 * 600);
-    }
+    const { sim, a, b, c } = threeProcesses();
+    // The latencies are so high that all calls together take longer than the default timeout.
+    [a.oneWayMs, b.oneWayMs, c.oneWayMs] = [8, 10, 12];
+    let tries = 0;
+    await sim.complete(
+      Promise.all(
+        [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
+      ),
+    );
+    expect(await countOf(a)).toBe(600);
+    expect(tries).toBeLessThan(4 * 600);
   },
 );
 

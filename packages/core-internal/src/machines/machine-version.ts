@@ -25,6 +25,21 @@ export function versionsOf(
   return { oldest, newest };
 }
 
+/**
+ * The key under which a built-in state machine names its *base version*: the version that every peer of a
+ * supported release has. It is not part of the contract, because a wrong value stops the absent members.
+ */
+export const BASE_VERSION: unique symbol = Symbol.for('smalti.baseVersion');
+
+/**
+ * Returns the version at which a new group begins, and which a leader activates without waiting for absent
+ * members. For a machine without a {@link BASE_VERSION}, that is its oldest version.
+ */
+export function baseVersionOf(machine: Parameters<typeof versionsOf>[0]): number {
+  const { oldest, newest } = versionsOf(machine);
+  return Math.min((machine as { readonly [BASE_VERSION]?: number })[BASE_VERSION] ?? oldest, newest);
+}
+
 const FORMAT_VERSION = 1;
 
 /**

@@ -6,6 +6,7 @@ import {
   type SnapshotStateMachine,
   withoutCopies,
 } from '@smalti/core';
+import { BASE_VERSION } from '@smalti/core-internal';
 import type { Cost } from '../operation/cost.ts';
 import { spend, spentBytes } from '../operation/ledger.ts';
 import type { AnyOperation } from '../operation/operation.ts';
@@ -52,10 +53,15 @@ import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
  * The newest machine version. Each row of the operation table names the version that introduced it. Version 2
  * added transactions. Version 3 added collections, locks and job queues, which are stored after the strings
  * in a checkpoint. Version 4 added databases 1 to 15, and streams. Version 5 added calendar time and stored
- * schedules. Version 6 added batches, steps and intervals. Versions 1 to 6 are released and frozen, so new
- * operations and changed results belong to version 7.
+ * schedules. Version 6 added batches, steps and intervals. Versions 1 to 7 are released and frozen, so new
+ * operations belong to version 8.
  */
 const KV_VERSION = 7;
+/**
+ * The version that every supported release has. A node sends no command while an older one is active, but
+ * applies the entries of all versions.
+ */
+export const KV_BASE_VERSION = 7;
 
 /*
  * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds
@@ -100,6 +106,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   } as const);
   readonly signature = 'smalti/kv/2';
   readonly version = KV_VERSION;
+  readonly [BASE_VERSION]: number = KV_BASE_VERSION;
   readonly commands = withoutCopies(kvCommands);
   readonly queries = withoutCopies(kvQueries);
   readonly results = withoutCopies(kvResults);
@@ -432,7 +439,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #runForScript(step: KvStep, log?: KvStep[]): KvResult {
     const operation = operationOf(step.op);
     // The effects of a script must hold only steps that every member can decode.
-    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#entryBudget.version)
+    if (log !== undefined && operation.since > this.#entryBudget.version)
       return inactiveVersionError(operation.since);
     const { writes } = this.#liveDatabases;
     const result = this.#entryBudget.withFreshBudget(() => this.#execute(operation, step));
@@ -465,24 +472,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Checks the cost of each step of a command against `limits`, without changing the state. Returns the bytes
-   * by which the steps would grow the state, or the error of the first step that is refused. This is only an
-   * estimate: it sees neither the commands in flight nor the writes of earlier steps.
-   */
-  estimate(command: KvCommand, limits: KvLimits): number | KvError {
-    const budget = new Budget(this.#mainDatabase, limits);
-    let bytes = 0;
-    for (const step of command.op === 'transaction' ? command.steps : [command]) {
-      const cost = this.#charge(budget, step);
-      if ('kind' in cost) return cost;
-      bytes += cost.retainedBytes ?? 0;
-    }
-    return bytes;
-  }
-
-  /**
-   * Estimates the work of a command's steps on the current state, like {@link estimate}. Returns infinity if
-   * it exceeds `limits`.
+   * Estimates the work of a command's steps on the current state, without the commands in flight and the
+   * writes of earlier steps. Returns infinity if it exceeds `limits`.
    */
   workOf(command: KvCommand, limits: KvLimits): number {
     const budget = new Budget(this.#mainDatabase, limits);

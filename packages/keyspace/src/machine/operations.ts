@@ -147,7 +147,6 @@ const ROW_DEFAULTS: Record<keyof AnyOperation | 'client', undefined> = {
   mayBeNoOp: undefined,
   fields: undefined,
   codec: undefined,
-  fallback: undefined,
   cost: undefined,
   shortens: undefined,
   answerBytes: undefined,

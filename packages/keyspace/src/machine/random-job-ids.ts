@@ -5,9 +5,6 @@ import { RANDOM_ID_BYTES } from '../types/jobs/job-record.ts';
 import { distrustOrigin, valueOriginOf, withValueOrigin } from '../types/jobs/value-origin.ts';
 import type { KvCommand, KvStep } from './types.ts';
 
-/** The machine version that introduced `enqueue`. */
-export const RANDOM_JOB_IDS_SINCE = 5;
-
 /** The fields of `enqueue` that `putjobs` lacks. */
 const ENQUEUE_DEFAULTS = {
   extras: NO_EXTRAS,
@@ -61,19 +58,6 @@ export function withUntrustedJobs(command: KvCommand): KvCommand {
     } as Step;
   };
   return command.op === 'transaction' ? { ...command, steps: command.steps.map(mark) } : mark(command);
-}
-
-/**
- * Returns the older operation for an `enqueue` that needs its version only for the mark of its values, and
- * any other step unchanged.
- */
-export function withoutValueOrigin(step: KvStep): KvStep {
-  if (step.op !== 'enqueue') return step;
-  const { at, replaces, trace, random, ...addition } = step;
-  if (at !== null || replaces || trace.length !== 1 || valueOriginOf(trace) === null) return step;
-  const { extras, dedupUntil, dedupMs, keys, dedupKeys, ...plain } = addition;
-  const isPlain = keys.length + dedupKeys.length === 0 && !Object.values(extras).some(Boolean);
-  return isPlain ? { ...plain, op: 'putjobs' } : { ...addition, op: 'addjobs' };
 }
 
 function addsJobs(

@@ -1,6 +1,5 @@
 import type { AnyOperation } from '../operation/operation.ts';
 import { operationOf } from './operations.ts';
-import { RANDOM_JOB_IDS_SINCE, withoutValueOrigin } from './random-job-ids.ts';
 import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /**
@@ -32,13 +31,6 @@ export function needsVersion(command: KvCommand): number {
   return version;
 }
 
-/** Replaces each operation that machine version `version` lacks by its fallback, if it has one. */
-export function downgrade(command: KvCommand, version: number): KvCommand {
-  if (command.op !== 'transaction') return downgradeStep(command, version);
-  if (needsVersion(command) <= version) return command;
-  return { ...command, steps: command.steps.map((step) => downgradeStep(step, version)) };
-}
-
 /**
  * Replaces each operation that needs memory by its `lighter` form, if it has one. Returns null if none has.
  */
@@ -52,12 +44,6 @@ function lightenStep<Step extends KvStep>(step: Step): Step | null {
   const operation = operationOf(step.op);
   const addsMemory = canGrow(operation, step) || operation.reserve?.(step) != null;
   return addsMemory && operation.lighter !== undefined ? (operation.lighter(step) as Step) : null;
-}
-
-function downgradeStep<Step extends KvStep>(given: Step, version: number): Step {
-  const step = version < RANDOM_JOB_IDS_SINCE ? (withoutValueOrigin(given) as Step) : given;
-  const { since, fallback } = operationOf(step.op);
-  return since <= version || fallback === undefined ? step : (fallback(step) as Step);
 }
 
 function stepVersion({ op, db }: KvStep): number {

@@ -107,11 +107,6 @@ export interface Operation<Op extends string, F extends Fields> {
   /** Replaces the field-by-field encoding, for an operation that packs its fields differently. */
   readonly codec?: OperationCodec<ValuesOf<F>, NoInfer<Op>>;
   /**
-   * Returns the older operation that is sent instead while machine version `since` is not yet active. This
-   * function is an entry of `FALLBACKS`.
-   */
-  fallback?(operation: ValuesOf<F>): { readonly op: string };
-  /**
    * Set if the work or the memory of `run` depends on the state. This function must not write, and may stop
    * counting once the work exceeds `maxWork`. A command with limits is refused if its cost exceeds them, so a
    * released cost must never change.

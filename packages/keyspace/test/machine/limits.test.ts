@@ -71,10 +71,8 @@ function smallestLimit(
   let [low, high] = [0, 2 ** 24];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (
-      typeof original.estimate(transaction(step), { ...HIGH_LIMITS, ...others, [name]: middle }) === 'number'
-    )
-      high = middle;
+    const result = apply(filled(), transaction(step), { ...others, [name]: middle });
+    if (result.kind === 'results' && result.results[0]?.kind !== 'error') high = middle;
     else low = middle + 1;
   }
   return low;

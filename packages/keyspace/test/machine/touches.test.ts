@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { operations, touchesOf } from '../../src/index.ts';
+import { touchesOf } from '../../src/index.ts';
 import { PortableBuffer } from '../../src/storage/values/portable-buffer.ts';
-import { FALLBACKS } from '../../src/types/fallbacks.ts';
 
 describe('the names that an operation touches', () => {
   it('include the conditions and steps of a transaction', () => {
@@ -25,11 +24,6 @@ describe('the names that an operation touches', () => {
 });
 
 describe('the entry point for clients', () => {
-  it('has the fallback of every row', () => {
-    const rows = operations.filter(({ fallback }) => fallback !== undefined);
-    expect(Object.fromEntries(rows.map(({ op, fallback }) => [op, fallback]))).toEqual(FALLBACKS);
-  });
-
   it('reads and writes the same bytes without Buffer', () => {
     const value = Array.from({ length: 20_000 }, (_, i) => String.fromCharCode(i % 256)).join('');
     const native = Buffer.alloc(value.length + 17);

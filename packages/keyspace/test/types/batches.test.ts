@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
   decodeTakenJobs,
-  downgrade,
   type KvCommand,
   KvMachine,
   type KvQuery,
@@ -180,15 +179,13 @@ it('a run gains no member between two pages of its cancellation', () => {
   expect([harness.batch().batch.unfinished, harness.items]).toEqual([200, items]);
 });
 
-it('machine version 6 runs a strict put as putlinked, with its released error', () => {
+it('machine version 6 answers putlinked with its released error', () => {
   const harness = Object.assign(new Harness(), { version: 6 });
-  expect(harness.apply(downgrade(put('q', 1, { op: 'putstrict', batch: { name: 'b', run: 1 } }), 6))).toEqual(
-    {
-      kind: 'error',
-      message:
-        'ERR run 1 of batch b was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job',
-    },
-  );
+  expect(harness.apply(put('q', 1, { batch: { name: 'b', run: 1 } }))).toEqual({
+    kind: 'error',
+    message:
+      'ERR run 1 of batch b was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job',
+  });
 });
 
 describe('the results of a run', () => {

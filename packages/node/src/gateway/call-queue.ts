@@ -235,7 +235,7 @@ export class CallQueue<Command, Query, Result> {
   #expire(call: Call, now: number): void {
     const { gateway } = this.#deps;
     const { request } = call;
-    const verdict = request.kind === 'query' ? null : gateway.admitOrDowngrade(request.command as Command);
+    const verdict = request.kind === 'query' ? null : gateway.adaptAndAdmit(request.command as Command);
     if (verdict?.refused === null) gateway.release(verdict);
     if (verdict?.refused === 'version') {
       // The calls behind this one were delayed by this call and not by the group, so restart their

@@ -1,7 +1,15 @@
 import type { AnyStateMachine, Codec } from '@smalti/core';
 import { isBytes, synchronous, wrongResult } from '@smalti/core/internal';
 import { checkedCodec, copyOf } from '@smalti/core-internal';
-import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
+import {
+  type Demands,
+  demandsOf,
+  KV_BASE_VERSION,
+  type KvCommand,
+  needsVersion,
+  priorityOf,
+  sizeOf,
+} from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 
 /**
@@ -11,6 +19,8 @@ const ENTRY_OVERHEAD_BYTES = 160;
 
 /** The properties of a machine's commands and queries that the gateway and its queues use. */
 export interface CommandRules<Command> {
+  /** The machine version at which a new group begins. */
+  readonly baseVersion: number;
   /** Names a command in messages. */
   nameOf(command: Command): string;
   /**
@@ -33,8 +43,10 @@ export interface CommandRules<Command> {
 }
 
 const KEYSPACE_RULES: CommandRules<KvCommand> = {
+  baseVersion: KV_BASE_VERSION,
   nameOf: ({ op }) => op,
-  versionOf: needsVersion,
+  // Senders add limits, merge commands and expect the results of the base version, even for old operations.
+  versionOf: (command) => Math.max(KV_BASE_VERSION, needsVersion(command)),
   demandsOf,
   priorityOf,
   commandBytes: sizeOf,
@@ -57,6 +69,7 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
   ) as [string, string];
   const commands = checkedCodec(machine.commands, 'commands', machine.signature);
   return {
+    baseVersion: machine.oldestVersion ?? 1,
     nameOf: () => 'the command',
     versionOf: (command) => {
       const version = synchronous(machine.versionFor?.(command), versionFor) ?? 1;

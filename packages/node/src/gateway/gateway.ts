@@ -10,14 +10,12 @@ import {
 import { isActivated } from '@smalti/core-internal';
 import {
   type Demands,
-  downgrade,
   ELEMENT_WORK,
   type KvCommand,
   type KvLimits,
   type KvMachine,
   lighten,
   mayFree,
-  RANDOM_JOB_IDS_SINCE,
   TOO_MUCH_WORK,
   withRandomJobIds,
   withUntrustedJobs,
@@ -53,9 +51,6 @@ const SPARE_SHARE = 1 / 16;
 const ALLOWANCE_SHARE = 3 / 4;
 /** The memory allowance while no voter has reported its memory. */
 const UNLIMITED_BYTES = 2 ** 48;
-/** The machine version that introduced limits in log entries. */
-const LIMITS_MIN_VERSION = 4;
-
 /** The parts of a node that the gateway reads. */
 export interface GatewayDeps {
   readonly group: AnyGroup | null;
@@ -64,6 +59,8 @@ export interface GatewayDeps {
   readonly metrics: { readonly meter: Meter };
   readonly electionMinMs: number | undefined;
   readonly ports: { readonly random: Random };
+  /** True while this node has a leader, and has caught up with it. */
+  readonly online: boolean;
 }
 
 /** The gateway of a node that runs the given machine. */
@@ -140,17 +137,19 @@ export class Gateway<Command = KvCommand> {
   }
 
   /**
-   * True while a new group has not left its first machine version, and nothing suggests that a member runs an
-   * older program. That takes a report from every member and a commit, and so has no bound in time.
+   * True while {@link version} is about to rise, so that a command which needs a newer one should wait: this
+   * node has not caught up, the leader has not raised the group to the base version, or the members of a new
+   * group have not all reported. None of these has a bound in time.
    */
   get isActivating(): boolean {
-    const { group, machine } = this.#deps;
-    const oldest = machine.oldestVersion ?? 1;
-    if (group == null || this.version > oldest || (machine.version ?? 1) === oldest) return false;
-    if (isKeyspace(machine)) return true;
-    // The log of a new group has its genesis entry, and at most one empty entry for each term.
+    const { group, machine, online } = this.#deps;
+    const { version } = this;
+    if (version >= (machine.version ?? 1)) return false;
+    if (group == null || !online || version < this.rules.baseVersion) return true;
     const { applied, term, log, leader } = group.status();
-    return applied.index <= term + 1 && (leader === null || applied.term < term || applied.index < log.last);
+    // The log of a new group has its genesis entry, and at most one empty entry for each term.
+    const isNew = version === this.rules.baseVersion && applied.index <= term + 1;
+    return isNew && (leader === null || applied.term < term || applied.index < log.last);
   }
 
   /**
@@ -199,33 +198,22 @@ export class Gateway<Command = KvCommand> {
     const spare = Math.min(this.#spareBytes, shortens ? reserveLeft : Number.POSITIVE_INFINITY);
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, spare, share);
     const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
-    if (this.version >= LIMITS_MIN_VERSION)
-      return this.#admitAndReserve({ ...command, limits }, bytes, kind, draw);
-    // Older members cannot enforce limits, so the best that can be done is to check them on this node's
-    // state.
-    const growth = machine.estimate(command as KvCommand, limits);
-    if (typeof growth === 'number') return this.#admitAndReserve(command, bytes + growth, 'fixed', draw);
-    return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory', isLimited };
+    return this.#admitAndReserve({ ...command, limits }, bytes, kind, draw);
   }
 
   /**
-   * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached
-   * the required machine version, lighter ones if the group is out of memory, and ones with random ids for
-   * new jobs. It also marks the jobs of a ticket holder as untrusted, and drops the origin of stored
-   * schedules before the activation.
+   * Like {@link admit}, but adapts a command of the typed API. It draws random ids for new jobs, marks the
+   * jobs of a ticket holder as untrusted, drops the origin of stored schedules before the activation, and
+   * sends lighter operations if the group is out of memory.
    */
-  admitOrDowngrade(command: Command, isLimited = false): Admitted<Command> | Refusal {
+  adaptAndAdmit(command: Command, isLimited = false): Admitted<Command> | Refusal {
     const { machine, ports } = this.#deps;
     if (!isKeyspace(machine)) return this.admit(command, isLimited);
     let sent = command as KvCommand;
     if (isLimited) sent = withUntrustedJobs(sent);
     if (this.#hasEarlyOrigin(sent as Command)) sent = withoutScheduleOrigin(sent);
-    if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports.random);
+    sent = withRandomJobIds(sent, ports.random);
     let verdict = this.admit(sent as Command, isLimited);
-    if (verdict.refused === 'version') {
-      sent = downgrade(sent, this.version);
-      verdict = this.admit(sent as Command, isLimited);
-    }
     while (verdict.refused === 'memory') {
       const lighter = lighten(sent);
       if (lighter === null) break;
@@ -385,16 +373,20 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** Counts and returns the error for a call that fails while {@link isActivating} is true. */
-  activationError(
+  #activationError(
     code: 'OFFLINE' | 'TIMEOUT',
     { op, version }: { op: string; version: number },
   ): SmaltiError {
     this.#deps.metrics.meter.count('group.errors', 1, { code });
+    const { group, online } = this.#deps;
+    const verb = code === 'TIMEOUT' ? 'timed out waiting for' : 'needs';
     const advice =
-      this.#deps.group?.status().members.length === 1
-        ? 'try again'
-        : "try again, and check that every member is running; see machineVersion in the leader's status";
-    const text = `${op} ${code === 'TIMEOUT' ? 'timed out waiting for' : 'needs'} version ${version} of the state machine, which is not active yet: ${advice}`;
+      version > this.rules.baseVersion
+        ? "check that every member is running; see machineVersion in the leader's status"
+        : 'transfer the leadership to an upgraded node, or remove the members that the leader names in machineVersion.blockedBy';
+    const text = online
+      ? `${op} ${verb} version ${version} of the state machine, which is not active yet: try again. If this lasts, ${advice}`
+      : `${op} ${verb} the state of the group, which this node does not have yet: ${group?.status().trouble ?? 'try again'}`;
     return new GroupError(code, text, { outcome: 'not-applied', retryable: true });
   }
 
@@ -404,7 +396,7 @@ export class Gateway<Command = KvCommand> {
    */
   errorOf(refusal: Refusal, activationCode: 'OFFLINE' | 'TIMEOUT' = 'OFFLINE'): SmaltiError {
     if (refusal.refused === 'version' && this.isActivating)
-      return this.activationError(activationCode, refusal);
+      return this.#activationError(activationCode, refusal);
     this.count(refusal);
     if (refusal.refused === 'machine')
       return new GroupError(REFUSAL_CODES.machine, refusal.cause.message, {

@@ -68,7 +68,7 @@ export class SendWindow<Command> {
     if (this.#inFlightCount >= this.#size) return null;
     if (this.#inFlightCount > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return null;
     if (this.#handle.hasRoom?.(bytes, timeoutMs) === false) return null;
-    const verdict = this.#gateway.admitOrDowngrade(command, isLimited);
+    const verdict = this.#gateway.adaptAndAdmit(command, isLimited);
     if (verdict.refused === 'version' && mayAwaitVersion) return null;
     // The writes in flight may need less memory than is reserved for them.
     if (verdict.refused === 'memory' && this.#inFlightCount > 0) return null;

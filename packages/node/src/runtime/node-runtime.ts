@@ -185,10 +185,6 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     return this.#readiness.online && this.fileLoss === null;
   }
 
-  get onlineMs(): number {
-    return this.#readiness.onlineMs;
-  }
-
   get exposed(): string | null {
     return this.#servers?.exposed ?? null;
   }

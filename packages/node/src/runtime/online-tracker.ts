@@ -1,5 +1,4 @@
-import { type Clock, SmaltiError } from '@smalti/core';
-import { nodeClock } from '@smalti/platform-node';
+import { SmaltiError } from '@smalti/core';
 import type { Group } from '@smalti/raft';
 
 type TrackedGroup = Pick<Group<never, never, never>, 'when'>;
@@ -10,22 +9,15 @@ export class OnlineTracker {
    * Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves.
    */
   readonly removed: Promise<SmaltiError>;
-  readonly #clock: Clock;
   #isOnline = false;
-  #onlineAt = 0;
 
   /** @param changed called after each change. */
-  constructor(group: TrackedGroup, changed: (online: boolean) => void, clock: Clock = nodeClock) {
-    this.#clock = clock;
+  constructor(group: TrackedGroup, changed: (online: boolean) => void) {
     this.removed = new Promise((resolve) => void this.#trackOnlineState(group, changed, resolve));
   }
 
   get online(): boolean {
     return this.#isOnline;
-  }
-
-  get onlineMs(): number {
-    return this.#isOnline ? this.#clock.now() - this.#onlineAt : 0;
   }
 
   async #trackOnlineState(
@@ -37,7 +29,6 @@ export class OnlineTracker {
       for (;;) {
         await group.when.online();
         this.#isOnline = true;
-        this.#onlineAt = this.#clock.now();
         changed(true);
         await group.when.offline();
         this.#isOnline = false;

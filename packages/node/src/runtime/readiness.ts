@@ -36,10 +36,6 @@ export class Readiness {
     return this.#onlineTracker?.online ?? false;
   }
 
-  get onlineMs(): number {
-    return this.#onlineTracker?.onlineMs ?? 0;
-  }
-
   /** Resolves at `releaseCallers`, or after `LOG_OPEN_WAIT_MS`. */
   waitForLog(): Promise<void> {
     return new Promise((resolve) => {
@@ -62,7 +58,7 @@ export class Readiness {
     const since = clock.now();
     this.aliveMs = () => clock.now() - since;
     this.releaseCallers();
-    this.#onlineTracker = new OnlineTracker(group, changed, clock);
+    this.#onlineTracker = new OnlineTracker(group, changed);
     return this.#onlineTracker.removed;
   }
 }

@@ -5,8 +5,6 @@ import { guardedHandle } from '../gateway/guarded-group.ts';
 import { UNSHARED_FRACTION } from '../memory/kv-memory.ts';
 import type { KvGroup, KvHandle, KvService } from '../service/node-service.ts';
 
-/** The machine version that introduced `dropresults`. */
-const DROP_RESULTS_MIN_VERSION = 7;
 /** Memory is short if less than this share of a voter's limit is free. */
 const LOW_FREE_SHARE = 1 / 4;
 /**
@@ -55,8 +53,6 @@ export interface ResultTrimmerDeps {
   /** Returns the last report of the voter with the least free memory; null if no voter has reported. */
   readonly tightest: () => Pick<FreeMemory, 'bytes' | 'limit'> | null;
   readonly isLeader: () => boolean;
-  /** Returns the active machine version. */
-  readonly version: () => number;
   /** Returns group time. */
   readonly time: () => number;
   /** Sends a command through the node's gateway, and resolves when this node has applied it. */
@@ -159,13 +155,13 @@ export class ResultTrimmer {
    * must not drop any.
    */
   #bytesToDrop(share: number): number {
-    const { machine, clock, tightest, isLeader, version } = this.#deps;
+    const { machine, clock, tightest, isLeader } = this.#deps;
     const free = this.#isClosed ? null : tightest();
     if (free === null) return 0;
     if (this.#capacity?.limit !== free.limit || clock.now() >= this.#capacity.until) this.#capacity = null;
     const credited = this.#capacity === null ? free.bytes : this.#capacity.bytes - machine.memory;
     const missing = free.limit * share - Math.max(free.bytes, credited);
-    return missing > 0 && version() >= DROP_RESULTS_MIN_VERSION && isLeader() ? missing : 0;
+    return missing > 0 && isLeader() ? missing : 0;
   }
 }
 
@@ -180,7 +176,6 @@ export function createResultTrimmer(
     machine,
     tightest: () => group.memory.tightest,
     isLeader: () => group.status().role === 'leader',
-    version: () => gateway.version,
     time: () => group.time ?? machine.time,
     execute(command) {
       // With a handle of its own, the trimmer does not wait behind the writes that fill the memory.

@@ -60,8 +60,6 @@ export interface NodeService<Machine = AnyStateMachine> {
    * entries.
    */
   readonly online: boolean;
-  /** How long the node has been online without a break, in milliseconds. */
-  readonly onlineMs: number;
   /**
    * The reason why this node counts as ready while offline: it is waiting for peers that may be started only
    * once this node is ready. Otherwise null.

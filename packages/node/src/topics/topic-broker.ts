@@ -1,8 +1,7 @@
 import { SmaltiError } from '@smalti/core';
-import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { LOGGED_MESSAGES_SINCE, type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
+import { type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
 import type { GroupTopics, TopicMessageId, TopicPeer } from '@smalti/raft';
-import type { Gateway, GatewayDeps } from '../gateway/gateway.ts';
+import type { GatewayDeps } from '../gateway/gateway.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
 import type { GlobBudget } from './glob.ts';
 import { MessageFences } from './message-fences.ts';
@@ -17,10 +16,6 @@ import {
   sharedMatchBudget,
 } from './subscribers.ts';
 
-/** The machine version from which every member supports pub/sub. */
-const TOPICS_MIN_VERSION = 4;
-/** The first calls wait this long for that version, in case an upgrade is just ending. */
-const VERSION_WAIT_MS = 2_000;
 /**
  * How long a subscription waits for the other members. The transport closes the connection to a dead member
  * before this timeout.
@@ -56,9 +51,7 @@ const KEYSPACE_PREFIX = '__key';
 const ORIGIN_BYTES = 6;
 
 /** The parts of a node that the broker reads. */
-export interface BrokerDeps extends Pick<GatewayDeps, 'group' | 'machine' | 'ports'> {
-  readonly gateway: Pick<Gateway, 'version' | 'isActivating' | 'activationError'>;
-  readonly online: boolean;
+export interface BrokerDeps extends Pick<GatewayDeps, 'group' | 'machine' | 'ports' | 'online'> {
   readonly notifyKeyspaceEvents: string | undefined;
 }
 
@@ -99,7 +92,6 @@ export class TopicBroker {
   #isReady = false;
   /** The id of the last message that this node has published. */
   #lastId: TopicMessageId | null = null;
-  #versionWait: Promise<void> | null = null;
   /**
    * The subscribed names that keyspace notifications can match. While this set is empty, the state machine
    * generates no notifications.
@@ -115,34 +107,17 @@ export class TopicBroker {
     this.#deps = deps;
   }
 
-  /**
-   * True once this node has caught up after its start, and every member supports pub/sub. No subscription may
-   * be added before then.
-   */
+  /** True once this node has caught up after its start. No subscription may be added before then. */
   get isReady(): boolean {
-    return this.#isReady || (this.#deps.online && this.#tryStart());
+    if (this.#deps.online) this.#start();
+    return this.#isReady;
   }
 
-  /**
-   * Resolves when {@link isReady} is true. A node that is replaying its log reports an old machine version,
-   * so this method waits for a read barrier.
-   */
+  /** Resolves when {@link isReady} is true. */
   async ready(): Promise<void> {
     if (/* mark: broker-is-ready */ this.isReady) return;
     await /* mark: broker-read-barrier */ this.#deps.group?.query(READ_BARRIER, 'strong');
-    const { gateway } = this.#deps;
-    await this.#waitWhile(() => gateway.isActivating, DEFAULT_CALL_TIMEOUT_MS);
-    if (gateway.isActivating)
-      throw gateway.activationError('TIMEOUT', { op: 'pub/sub', version: TOPICS_MIN_VERSION });
-    this.#versionWait ??= this.#waitWhile(() => !this.#tryStart(), VERSION_WAIT_MS);
-    await this.#versionWait;
-    if (this.#tryStart()) return;
-    throw upgradeNeededError();
-  }
-
-  /** True once the messages of scripts and transactions go through the log. */
-  get logsMessages(): boolean {
-    return this.#deps.gateway.version >= LOGGED_MESSAGES_SINCE;
+    this.#start();
   }
 
   /** True if a write can cause a keyspace notification for a subscriber on another member. */
@@ -232,7 +207,8 @@ export class TopicBroker {
    * which also proves that the node has caught up.
    */
   publish(kind: ChannelKind, channel: string, payload: string): number | SmaltiError {
-    const refusal = this.#tryStart() ? this.#findSizeError(channel, payload) : upgradeNeededError();
+    this.#start();
+    const refusal = this.#findSizeError(channel, payload);
     if (refusal !== null) return refusal;
     const budget = this.#peerMatchBudget();
     const id = this.#nextId();
@@ -246,16 +222,6 @@ export class TopicBroker {
       this.#fences.send(peer, PREFIXES[kind] + channel, bytes, id, this.#fenceIndex);
     }
     return receivers + this.#subscribers.deliver(kind, channel, payload, id);
-  }
-
-  /**
-   * Sends the messages in the result of a script that ran under machine version 4. Only the node that called
-   * the script gets that result, and only once, so nothing is sent when the leader runs the script or when
-   * the log is replayed.
-   */
-  publishForScript([, ...messages]: readonly (string | null)[]): void {
-    for (let at = 0; at < messages.length; at += 3)
-      this.publish(messages[at] as ChannelKind, messages[at + 1] ?? '', messages[at + 2] ?? '');
   }
 
   /** Delivers a message to this node's subscribers only. */
@@ -293,7 +259,7 @@ export class TopicBroker {
    * Returns the number that {@link publish} would return. This node must have caught up, as for that method.
    */
   receiversOf(kind: ChannelKind, channel: string): number {
-    this.#tryStart();
+    this.#start();
     const budget = matchBudget();
     let count = this.#subscribers.of(kind, channel).size;
     for (const pattern of kind === 'shard' ? [] : this.#subscribers.names('pattern'))
@@ -354,28 +320,9 @@ export class TopicBroker {
     );
   }
 
-  /** Tests the condition again after each applied entry. */
-  async #waitWhile(holds: () => boolean, maxMs: number): Promise<void> {
-    const { group } = this.#deps;
-    const end = (group?.time ?? 0) + maxMs;
-    while (group?.time != null && group.time < end && holds()) {
-      const next = group.when.reaches('applied', group.status().applied.index + 1, {
-        timeoutMs: end - group.time,
-      });
-      if (
-        await next.then(
-          () => false,
-          () => true,
-        )
-      )
-        return;
-    }
-  }
-
-  /** Starts to receive messages if the group's version allows it. The node must have caught up. */
-  #tryStart(): boolean {
-    if (this.#isReady) return true;
-    if (this.#deps.gateway.version < TOPICS_MIN_VERSION) return false;
+  /** Starts to receive messages. The node must have caught up. */
+  #start(): void {
+    if (this.#isReady) return;
     this.#isReady = true;
     this.#topics = this.#deps.group?.topics;
     this.#topics?.listen({
@@ -390,7 +337,6 @@ export class TopicBroker {
         this.remoteWaiters.changed(peer);
       },
     });
-    return true;
   }
 
   #announce(kind: SubscriptionKind, name: string): void {
@@ -450,11 +396,6 @@ function mayMatchKeyspace(kind: SubscriptionKind, name: string): boolean {
 function subscribesToKeyspace({ topics, patterns, wantsAll }: TopicPeer): boolean {
   for (const topic of topics.keys()) if (topic.startsWith(PREFIXES.channel + KEYSPACE_PREFIX)) return true;
   return wantsAll || [...patterns.keys()].some((pattern) => mayMatchKeyspace('pattern', pattern));
-}
-
-function upgradeNeededError(): SmaltiError {
-  const text = `publish and subscribe need version ${TOPICS_MIN_VERSION} of the state machine: upgrade all members first; see machineVersion in the status`;
-  return new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
 }
 
 function tooLargeError(what: string, bytes: number, limit: number): SmaltiError {

@@ -21,7 +21,13 @@ function write(bytes: number): KvCommand {
 /** @param freeBytes the free memory of the tightest voter; null if no voter has reported its memory. */
 function gatewayWith(
   freeBytes: number | null,
-  more: { version?: number; electionMinMs?: number; machine?: object; activation?: number } = {},
+  more: {
+    version?: number;
+    online?: boolean;
+    electionMinMs?: number;
+    machine?: object;
+    activation?: number;
+  } = {},
 ) {
   const machine = new KvMachine();
   const memory = {
@@ -31,6 +37,9 @@ function gatewayWith(
   const status = () => ({
     machineVersion: { inForce: more.version ?? machine.version },
     activation: { inForce: more.activation ?? 6 },
+    applied: { index: 100 },
+    term: 2,
+    trouble: 'n1 is catching up',
   });
   const group = { status, briefStatus: status };
   return new Gateway(gatewayDeps({ machine, memory, group, ...more }));
@@ -115,9 +124,9 @@ describe('the origin of a stored schedule', () => {
   /** Returns what is sent for a member, for a ticket holder, and for a ticket holder of release 0.8.0. */
   const sentBy = (gateway: Gateway) =>
     [
-      gateway.admitOrDowngrade(marked),
-      gateway.admitOrDowngrade(marked, true),
-      gateway.admitOrDowngrade(unmarked, true),
+      gateway.adaptAndAdmit(marked),
+      gateway.adaptAndAdmit(marked, true),
+      gateway.adaptAndAdmit(unmarked, true),
     ].map((verdict) => (verdict as Admitted).command);
 
   it('is dropped before the activation, also for a ticket holder', () => {
@@ -165,22 +174,34 @@ describe('the work of a command', () => {
 });
 
 describe('a group at an older machine version', () => {
-  it('gets the older operation, and refuses a command that has none', () => {
-    const gateway = gatewayWith(null, { version: 3 });
-    const abandon: KvCommand = { op: 'abandon', name: 'l', holder: 'h', process: 'p' };
-    expect(gateway.admitOrDowngrade(abandon)).toMatchObject({ refused: null, command: { op: 'release' } });
-    const refusal = gateway.admitOrDowngrade({ op: 'deletequeue', name: 'q' }) as Refusal;
-    expect(gateway.errorOf(refusal)).toMatchObject({ code: 'REJECTED', outcome: 'not-applied' });
+  it.each([1, 2, 3, 4, 5, 6])('%i gets no command, and its callers are asked to retry', (version) => {
+    const gateway = gatewayWith(null, { version, online: true });
+    const script = { op: 'eval', mode: 'write', sha: '', source: '', keys: [], args: [] } as const;
+    for (const command of [write(2), COPY, script]) {
+      const refusal = gateway.adaptAndAdmit(command);
+      expect(refusal).toEqual({ refused: 'version', op: command.op, version: 7 });
+      expect(gateway.errorOf(refusal as Refusal)).toMatchObject({
+        code: 'OFFLINE',
+        outcome: 'not-applied',
+        retryable: true,
+        message: expect.stringContaining('transfer the leadership to an upgraded node'),
+      });
+    }
   });
 
-  it('gets no limits, so the growth is estimated on this node', () => {
-    const machine = new KvMachine();
-    machine.apply({ ...write(2 * MIB), key: 'from' } as KvCommand, { time: 1 });
-    const verdict = gatewayWith(8 * MIB, { version: 3, machine }).admit(COPY) as Admitted;
-    expect([verdict.command, verdict.bytes >= MIB]).toEqual([COPY, true]);
-    expect(gatewayWith(MIB / 2, { version: 3, machine }).admit(COPY).refused).toBe('memory');
-    const gateway = gatewayWith(LIMIT / 8 + MIB / 2, { version: 3, machine });
-    expect(gateway.errorOf(gateway.admit(COPY, true) as Refusal).message).toMatch(/^\D*ticket holders\D*$/);
+  it('asks for an upgrade only on a node that has caught up', () => {
+    const machine = { version: 2, commands: textCodec, versionFor: () => 2 };
+    const errorOf = (online: boolean) => {
+      const gateway = gatewayWith(null, { version: 1, machine, online });
+      return gateway.errorOf(gateway.admit('reset' as never) as Refusal);
+    };
+    expect(errorOf(true)).toMatchObject({ code: 'REJECTED', retryable: false });
+    expect(errorOf(false)).toMatchObject({
+      code: 'OFFLINE',
+      retryable: true,
+      message:
+        'the command needs the state of the group, which this node does not have yet: n1 is catching up',
+    });
   });
 });
 

@@ -30,7 +30,7 @@ function fullAfter(...commands: KvCommand[]) {
   const gateway = new Gateway(gatewayDeps({ machine, memory, group }));
   /** Returns the command's result; null if the command was refused. */
   const send = (command: KvCommand, isLimited = false) => {
-    const verdict = gateway.admitOrDowngrade(command, isLimited);
+    const verdict = gateway.adaptAndAdmit(command, isLimited);
     if (verdict.refused !== null) return null;
     gateway.release(verdict);
     return machine.apply(verdict.command, { time: ++time });
@@ -373,7 +373,7 @@ describe('a transaction that completes a job', () => {
     const { gateway, take } = fullAfter(jobs);
     const lease = take() as Lease;
     const steps = [{ op: 'finish', ...lease, result: 'a result' } as const, store('a', 1)];
-    expect(gateway.admitOrDowngrade({ ...completing(lease), steps })).toMatchObject({
+    expect(gateway.adaptAndAdmit({ ...completing(lease), steps })).toMatchObject({
       command: { steps: [done(lease), store('a', 1)] },
     });
   });

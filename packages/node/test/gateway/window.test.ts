@@ -21,7 +21,7 @@ async function burst(commandMs: number, options = {}): Promise<{ maxLatencyMs: n
   };
   const gateway = {
     rules: { commandBytes: () => 64, commandToKeep: (command: KvCommand) => command },
-    admitOrDowngrade: (command: KvCommand) => ({ refused: null, command }),
+    adaptAndAdmit: (command: KvCommand) => ({ refused: null, command }),
     release() {},
   };
   const queue = new CallQueue({

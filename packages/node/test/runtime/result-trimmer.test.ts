@@ -19,7 +19,7 @@ function leaderWith(freeBytes: number, ...kinds: (keyof typeof KINDS)[]) {
   const sim = new Simulation({ seed: 1 });
   const { clock } = sim.node('n1');
   const sleep = (ms: number) => new Promise<void>((resolve) => clock.setTimer(ms, resolve));
-  const node = { freeBytes, isLeader: true, version: 7, fails: false, commands: 0, dropped: [] as number[] };
+  const node = { freeBytes, isLeader: true, fails: false, commands: 0, dropped: [] as number[] };
   const all = kinds.map((kind, run) => ({ run, bytes: RUN_BYTES, ...KINDS[kind] }));
   const machine = {
     memory: LIMIT - freeBytes,
@@ -34,7 +34,6 @@ function leaderWith(freeBytes: number, ...kinds: (keyof typeof KINDS)[]) {
     machine,
     tightest: () => ({ bytes: node.freeBytes, limit: LIMIT }),
     isLeader: () => node.isLeader,
-    version: () => node.version,
     time: () => TIME,
     async execute(command) {
       node.commands++;
@@ -87,18 +86,15 @@ it('counts dropped results as free for some seconds, but follows the growth of t
   expect(node.dropped).toEqual([0, 1, 2]);
 });
 
-it.each([{ isLeader: false }, { version: 6 }])(
-  'sends nothing while %j, and starts afterwards',
-  async (state) => {
-    const { node, advance } = leaderWith(0, 'idle');
-    Object.assign(node, state);
-    await advance();
-    expect(node.commands).toBe(0);
-    Object.assign(node, { isLeader: true, version: 7 });
-    await advance();
-    expect(node.dropped).toEqual([0]);
-  },
-);
+it('sends nothing on a follower, and starts once it leads', async () => {
+  const { node, advance } = leaderWith(0, 'idle');
+  node.isLeader = false;
+  await advance();
+  expect(node.commands).toBe(0);
+  node.isLeader = true;
+  await advance();
+  expect(node.dropped).toEqual([0]);
+});
 
 it('retries a failed command after a pause, until it is closed', async () => {
   const { node, trimmer, advance } = leaderWith(0, 'idle');

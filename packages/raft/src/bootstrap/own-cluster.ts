@@ -37,12 +37,9 @@ export interface OwnClusterDeps extends InvitationsDeps {
   dial(addresses: readonly string[]): void;
   /** Called when foreign peers have suspended this node, or no longer do. */
   onSuspensionChanged(): void;
-  /**
-   * The oldest state machine version that this node supports. A cluster that this node bootstraps starts at
-   * that version.
-   */
-  readonly oldestVersion: number;
-  /** Returns the initial members that the peer lists, or null if it does not report them. */
+  /** The state machine version at which a cluster that this node bootstraps begins. */
+  readonly baseVersion: number;
+  /** Returns the initial members that the peer lists. */
   initialMembersListedBy(bond: Bond): readonly string[];
   /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
   begin(genesisEntry: GenesisEntry): void;
@@ -306,11 +303,11 @@ export class OwnCluster {
   }
 
   #createBootstrap(earlierCheckpoints: readonly EarlierCheckpoint[]): Bootstrap {
-    const { bonds, oldestVersion, initialMembersListedBy } = this.#deps;
+    const { bonds, baseVersion, initialMembersListedBy } = this.#deps;
     return new Bootstrap(this.#options, this.#context, {
       mayBootstrap: this.#mayBootstrap || this.#discoveryBootstrap !== null,
       discoveryDecision: () => this.#discoveryBootstrap?.decideBootstrap() ?? null,
-      machineVersion: oldestVersion,
+      machineVersion: baseVersion,
       earlierCheckpoints,
       // With discovery, the connected nodes that are not initial members join right afterwards.
       activation: () =>

@@ -14,7 +14,7 @@ import {
 } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import { storageErrorOf } from '@smalti/core/storage';
-import { checkOptionsObject, type ServiceHooks, serviceOf, versionsOf } from '@smalti/core-internal';
+import { baseVersionOf, checkOptionsObject, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import {
@@ -217,7 +217,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       dial: (addresses) => this.membership.discovered(addresses),
       invite: (member, asOf) => this.membership.invite(member, asOf),
       onSuspensionChanged: () => this.updateSuspension(),
-      oldestVersion: versionsOf(machine).oldest,
+      baseVersion: baseVersionOf(machine.inner),
       initialMembersListedBy: (bond) => this.hellos.initialMembersListedBy(bond),
       begin: (genesisEntry) => this.#readStampAndStart(genesisEntry),
       isEnded: () => this.health.isEnded,

@@ -6,7 +6,8 @@ import {
   payloadOf,
   SmaltiError,
 } from '@smalti/core';
-import { decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core-internal';
+import { baseVersionOf, decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core-internal';
+import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { decodeGenesis } from '../formats/genesis.ts';
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the state machine declares invalid versions. */
@@ -27,10 +28,15 @@ export function checkVersions(machine: AnyStateMachine): void {
  */
 export class ActiveVersion {
   readonly supported: KnownVersions;
+  /** The version that a member supports unless it reports another. It is 0 for most machines. */
+  readonly base: number;
   current = 1;
 
-  constructor(machine: AnyStateMachine) {
+  constructor(machine: AnyCheckedMachine) {
     this.supported = versionsOf(machine);
+    const base = baseVersionOf(machine.inner);
+    // An absent member may run an older program, which lacks even this program's oldest version.
+    this.base = base > this.supported.oldest ? base : 0;
   }
 
   /**

@@ -11,11 +11,11 @@ type RaiserContext = Pick<GroupContext, 'self' | 'consensus' | 'applied' | 'prop
 
 /**
  * Raises the active state machine version once every member has reported to this leader that it supports the
- * newer version.
+ * newer version. A member without a report is taken to support the machine's base version.
  */
 export class VersionRaiser {
   readonly #context: RaiserContext;
-  readonly #version: Pick<ActiveVersion, 'current' | 'supported'>;
+  readonly #version: Pick<ActiveVersion, 'current' | 'supported' | 'base'>;
   readonly #reports: Pick<MemberReports, 'getCurrent'>;
   readonly #retry: Pick<Retry, 'schedule'>;
   /** The version-raising entry that this leader has proposed and not yet applied. */
@@ -24,7 +24,7 @@ export class VersionRaiser {
   /** @param again wakes the group after a delay. */
   constructor(
     context: RaiserContext,
-    version: Pick<ActiveVersion, 'current' | 'supported'>,
+    version: Pick<ActiveVersion, 'current' | 'supported' | 'base'>,
     reports: Pick<MemberReports, 'getCurrent'>,
     again: Pick<Retry, 'schedule'>,
   ) {
@@ -65,21 +65,22 @@ export class VersionRaiser {
    * none if that version is already active.
    */
   blockers(): MemberKey[] {
-    const { self, consensus } = this.#context;
+    const { consensus } = this.#context;
     const { current, supported } = this.#version;
     if (!consensus.leads || current >= supported.newest) return [];
     return membersOf(consensus.configuration)
       .map(keyOf)
-      .filter((key) => key !== self && (this.#reports.getCurrent(key)?.machine ?? 0) < supported.newest);
+      .filter((key) => this.#newestVersionOf(key) < supported.newest);
   }
 
-  /** Returns the newest version that all members support, or 0 if a member has not reported. */
   #newestCommonVersion(): number {
-    const { self, consensus } = this.#context;
-    const versions = membersOf(consensus.configuration).map((member) => {
-      const key = keyOf(member);
-      return key === self ? this.#version.supported.newest : (this.#reports.getCurrent(key)?.machine ?? 0);
-    });
-    return Math.min(...versions);
+    const members = membersOf(this.#context.consensus.configuration);
+    return Math.min(...members.map((member) => this.#newestVersionOf(keyOf(member))));
+  }
+
+  /** A report from an earlier connection does not count, because the member may run another program now. */
+  #newestVersionOf(key: MemberKey): number {
+    const { supported, base } = this.#version;
+    return key === this.#context.self ? supported.newest : (this.#reports.getCurrent(key)?.machine ?? base);
   }
 }

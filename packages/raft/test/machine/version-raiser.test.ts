@@ -34,7 +34,7 @@ class World {
   readonly reports: MemberReports;
   readonly raiser: VersionRaiser;
 
-  constructor(newest = 3) {
+  constructor(newest = 3, base = 0) {
     const world = this;
     const consensus = {
       ...UNINITIALIZED_CONSENSUS,
@@ -53,6 +53,7 @@ class World {
     };
     const version = {
       supported: { newest, oldest: 1 },
+      base,
       get current() {
         return world.activeVersion;
       },
@@ -92,6 +93,23 @@ describe('a leader', () => {
     world.receiveReport('n3', 2);
     expect(world.written).toEqual([2]);
     expect(world.notes).toEqual(['every member supports version 2 of the state machine: activating it']);
+  });
+
+  it('raises the version to the base at once, and waits for every member before it goes further', () => {
+    const world = new World(8, 7);
+    world.raiser.poll();
+    expect(world.written).toEqual([7]);
+    [world.applied, world.activeVersion] = [cursor(2, 11), 7];
+    world.receiveReport('n2', 8);
+    expect([world.written, world.raiser.blockers()]).toEqual([[7], [key('n3')]]);
+    world.receiveReport('n3', 8);
+    expect(world.written).toEqual([7, 8]);
+  });
+
+  it('does not overrule a member that reports a version below the base', () => {
+    const world = new World(7, 7);
+    world.receiveReport('n2', 6);
+    expect([world.written, world.raiser.blockers()]).toEqual([[6], [key('n2')]]);
   });
 
   it('writes no second entry while one is unapplied, and none for the version in force', () => {

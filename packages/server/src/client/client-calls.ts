@@ -22,8 +22,8 @@ import { type ServiceOutcome, ServiceQueries } from './service-queries.ts';
  */
 const VERSION_WAIT_MS = 2_000;
 /**
- * In a new group it waits this long. The connection then ends, and the client resends the command until its
- * own timeout.
+ * While the version is about to rise, it waits this long. The connection then ends, and the client resends
+ * the command until its own timeout.
  */
 const ACTIVATION_WAIT_MS = 5_000;
 /**

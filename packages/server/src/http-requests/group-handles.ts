@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import type { Cursor } from '@smalti/core';
-import type { KvService, NodeService } from '@smalti/node/internal';
-import type { Group, GroupHandle } from '@smalti/raft';
+import { READ_BARRIER } from '@smalti/keyspace';
+import { guardedHandle, type KvHandle, type KvService, type NodeService } from '@smalti/node/internal';
+import { type CallOptions, type Group, GroupError, type GroupHandle } from '@smalti/raft';
 import type { Context } from 'hono';
 import { notReady } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
@@ -35,6 +36,25 @@ export async function awaitGroup<Service extends NodeService>(
   const { group } = service;
   if (group === null) throw notReady('not-applied');
   return group;
+}
+
+/**
+ * Returns the handle for a request's writes to the keyspace. A node that has not caught up knows only an old
+ * machine version, for which the gateway would refuse them, so this function first waits for a read barrier.
+ */
+export async function awaitWriteHandle(
+  context: Context<HttpEnv>,
+  service: KvService,
+  options: CallOptions = {},
+): Promise<KvHandle> {
+  const handle = handleOf(context, await awaitGroup(service));
+  const { gateway } = service;
+  if (gateway.isActivating) {
+    await handle.query(READ_BARRIER, 'strong', options).catch(({ code, message, retryable, details }) => {
+      throw new GroupError(code, message, { outcome: 'not-applied', retryable, details });
+    });
+  }
+  return guardedHandle(handle, gateway);
 }
 
 /** Throws unless this node may serve weak reads. The caller then reads the local state. */

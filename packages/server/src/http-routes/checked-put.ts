@@ -3,9 +3,6 @@ import type { KvCommand, KvPlainCommand, KvResult } from '@smalti/keyspace';
 import { WRONG_TYPE } from '@smalti/keyspace/wire';
 import { HttpError } from '../http-requests/http-error.ts';
 
-/** The machine version that introduced transactions which stop at their first error. */
-const ATOMIC_MIN_VERSION = 3;
-
 export type SetCommand = Extract<KvPlainCommand, { readonly op: 'set' }>;
 
 /**
@@ -13,8 +10,8 @@ export type SetCommand = Extract<KvPlainCommand, { readonly op: 'set' }>;
  * checks the type, which is cheapest. A client session would store the old value as the result, so a numbered
  * write checks the type in a separate step.
  */
-export function checkedSet(set: SetCommand, isNumbered: boolean, machineVersion: number): KvCommand {
-  if (!isNumbered || machineVersion < ATOMIC_MIN_VERSION) return { ...set, get: true };
+export function checkedSet(set: SetCommand, isNumbered: boolean): KvCommand {
+  if (!isNumbered) return { ...set, get: true };
   return { op: 'transaction', whole: true, conditions: [], steps: [{ op: 'strlen', key: set.key }, set] };
 }
 

@@ -122,8 +122,8 @@ async function unchangedConditions(current: KvCondition, deps: ConditionalWriteD
       ? guardConditions([current.key], guarded)
       : [falseCondition(current.key)];
   } catch (error) {
-    // The gateway refuses `guard` commands before state machine version 4, and when memory is full.
-    if (error instanceof SmaltiError && ['REJECTED', 'OUT_OF_MEMORY'].includes(error.code)) return [current];
+    // The gateway refuses `guard` commands when memory is full.
+    if (error instanceof SmaltiError && error.code === 'OUT_OF_MEMORY') return [current];
     throw error;
   }
 }

@@ -1,10 +1,16 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
-import { guardedHandle, type KvService } from '@smalti/node/internal';
+import type { KvService } from '@smalti/node/internal';
 import { nextTurn } from '@smalti/platform-node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { parseSequence } from '../http-requests/client-sessions.ts';
-import { awaitGroup, handleOf, setPositionHeaders, withTracing } from '../http-requests/group-handles.ts';
+import {
+  awaitGroup,
+  awaitWriteHandle,
+  handleOf,
+  setPositionHeaders,
+  withTracing,
+} from '../http-requests/group-handles.ts';
 import { HttpError } from '../http-requests/http-error.ts';
 import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { CONSISTENCY_PARAMETERS, parseConsistency } from '../http-requests/parameters.ts';
@@ -106,8 +112,7 @@ async function write(
 ): Promise<KvResult> {
   const [preconditions, number] = [parsePreconditions(context), parseSequence(context, service)];
   const isNumbered = number.as !== undefined;
-  const { gateway } = service;
-  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gateway);
+  const handle = await awaitWriteHandle(context, service);
   const execute = async (sent: KvCommand): Promise<KvResult> => {
     const { result, at } = await withTracing(context, service, command.op, () =>
       handle.execute(sent, number),
@@ -116,7 +121,7 @@ async function write(
     return result;
   };
   if (preconditions === null)
-    return await execute(command.op === 'set' ? checkedSet(command, isNumbered, gateway.version) : command);
+    return await execute(command.op === 'set' ? checkedSet(command, isNumbered) : command);
   const { signal } = context.req.raw;
   return await writeIf(preconditions, key, command, {
     machine: service.machine,

@@ -24,17 +24,6 @@ import {
 } from '../listings/listings.ts';
 
 /**
- * Describes what a listing lacks at older state machine versions. Each text applies to its version and to
- * those before it.
- */
-type Limitations = readonly (readonly [version: number, text: string])[];
-
-const QUEUE_LIMITATIONS: Limitations = [
-  [3, 'running jobs count as delayed, throughput is not measured, and only dead jobs can be changed'],
-  [4, 'a job whose delay or lease has ended counts as waiting only after the next write'],
-];
-
-/**
  * `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state,
  * and have the same access checks as the dashboard's list of keys.
  */
@@ -45,18 +34,12 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
   const list = (
     path: string,
     parameters: readonly string[],
-    limitations: Limitations,
     read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
     app.get(path, sameOriginOnly, acceptsOnly({ parameters: [...parameters, 'after'] }), async (context) => {
       await checkWeakRead(context, service);
-      const [node, time, { version }] = [service.node.id, calendarTimeOf(service), service.gateway];
+      const [node, time] = [service.node.id, calendarTimeOf(service)];
       const notices = staleStateNotices(service);
-      const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
-      if (limitation !== undefined)
-        notices.push(
-          `The group runs at machine version ${version} until all members are upgraded: ${limitation}.`,
-        );
       // An empty listing would hide a mistyped name.
       const queue = binaryParameter(context, 'queue');
       if (queue !== null && queueView(machine, queue).bytes === 0)
@@ -68,7 +51,7 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
         );
         if (found.unreported.length > 0)
           notices.push(
-            `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable or runs an older release does not report them.`,
+            `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable does not report them.`,
           );
         return found;
       };
@@ -78,13 +61,9 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     });
   };
 
-  list('/queues', [], QUEUE_LIMITATIONS, (context, from) =>
-    queuePage(from, binaryParameter(context, 'after')),
-  );
-  list('/queues/attention', [], [], (context, from) =>
-    problemQueuePage(from, binaryParameter(context, 'after')),
-  );
-  list('/jobs', ['queue', 'state', 'id', 'limit'], QUEUE_LIMITATIONS, (context, from) => {
+  list('/queues', [], (context, from) => queuePage(from, binaryParameter(context, 'after')));
+  list('/queues/attention', [], (context, from) => problemQueuePage(from, binaryParameter(context, 'after')));
+  list('/jobs', ['queue', 'state', 'id', 'limit'], (context, from) => {
     const name = parseName(context, 'queue');
     const [id] = parseJobIds(context, 1) ?? [];
     if (id !== undefined) return singleJobPage(from, name, id);
@@ -94,35 +73,22 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     ];
     return jobPage(from, name, state, after, parseLimit(context, 'jobs'));
   });
-  list('/batches', ['batch', 'run', 'limit'], [[5, 'batches need version 6']], (context, from) => {
+  list('/batches', ['batch', 'run', 'limit'], (context, from) => {
     const name = binaryParameter(context, 'batch');
     if (name !== null) return singleBatchPage(from, { name, run: parseBatchRun(context, 'run') ?? 0 });
     return batchPage(from, parseBatchRun(context, 'after'), parseLimit(context, 'batches'));
   });
-  list(
-    '/schedules',
-    ['schedule'],
-    [
-      [3, 'schedules do not run yet'],
-      [4, 'recent runs are not recorded'],
-    ],
-    (context, from) =>
-      schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
+  list('/schedules', ['schedule'], (context, from) =>
+    schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
   );
-  list(
-    '/stored-schedules',
-    ['queue', 'schedule', 'limit'],
-    [[4, 'stored schedules need version 5']],
-    (context, from) =>
-      storedSchedulePage(from, parseName(context, 'queue'), {
-        after: binaryParameter(context, 'after'),
-        count: parseLimit(context, 'schedules'),
-        only: binaryParameter(context, 'schedule'),
-      }),
+  list('/stored-schedules', ['queue', 'schedule', 'limit'], (context, from) =>
+    storedSchedulePage(from, parseName(context, 'queue'), {
+      after: binaryParameter(context, 'after'),
+      count: parseLimit(context, 'schedules'),
+      only: binaryParameter(context, 'schedule'),
+    }),
   );
-  list('/locks', [], [[3, 'waiters are not recorded']], (context, from) =>
-    lockPage(from, binaryParameter(context, 'after')),
-  );
+  list('/locks', [], (context, from) => lockPage(from, binaryParameter(context, 'after')));
   return app;
 }
 

@@ -8,20 +8,17 @@ export interface RedisCommandDescription {
   readonly summary: string;
   /** How the command differs from Redis, or null if it does not. */
   readonly differs: string | null;
-  /** The state machine version that added the command. */
-  readonly since: number;
   /** True if the command is allowed between `MULTI` and `EXEC`. */
   readonly inTransactions: boolean;
 }
 
 /** Returns all commands of the dispatch table. */
 export function redisCommandDescriptions(): readonly RedisCommandDescription[] {
-  return [...TABLE.values()].map(({ name, group, summary, differs = null, since = 1, inTransaction }) => ({
+  return [...TABLE.values()].map(({ name, group, summary, differs = null, inTransaction }) => ({
     name,
     group,
     summary,
     differs,
-    since,
     inTransactions: inTransaction !== 'never',
   }));
 }

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
-import { SLOW_SCRIPTS_SINCE } from '@smalti/keyspace';
 import {
   Access,
   boundAddress,
@@ -141,14 +140,7 @@ export class RespServer implements ServerState {
   }
 
   get maxTransactionBytes(): number {
-    const { maxCommandBytes } = this;
-    return this.machineVersion < SLOW_SCRIPTS_SINCE
-      ? maxCommandBytes
-      : largeCommandBytes({ maxCommandBytes });
-  }
-
-  get machineVersion(): number {
-    return this.gateway.version;
+    return largeCommandBytes(this);
   }
 
   get totalCommands(): number {

@@ -51,7 +51,7 @@ const ALLOWED_COMMANDS: ReadonlyMap<string, RespCommand> = new Map(
 /** The part of a connection that the commands of a script use. */
 type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {
   readonly transaction: { readonly open: false };
-  readonly server: Pick<ConnectionState['server'], 'machineVersion' | 'maxReplyBytes'>;
+  readonly server: Pick<ConnectionState['server'], 'maxReplyBytes'>;
   readonly service: Pick<ConnectionState['service'], 'machine'> & {
     readonly group: { readonly time: number };
   };
@@ -77,7 +77,7 @@ export class ScriptClient {
       protocol: 2,
       db,
       transaction: { open: false },
-      server: { machineVersion: machine.version, maxReplyBytes: DEFAULT_RESP_LIMITS.maxReplyBytes },
+      server: { maxReplyBytes: DEFAULT_RESP_LIMITS.maxReplyBytes },
       // Group time does not advance while a script runs.
       service: { machine, group: { time: machine.time } },
     };

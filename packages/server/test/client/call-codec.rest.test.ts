@@ -10,7 +10,6 @@ import {
   kvCommands,
   kvQueries,
   operations,
-  TOO_MUCH_WORK,
   touchesOf,
 } from '@smalti/keyspace';
 import type { NodeService } from '@smalti/node/internal';
@@ -134,7 +133,7 @@ it.each(operations.filter(({ op }) => op !== 'effects'))(
       for (const operation of accepted.filter(({ op }) => op !== 'eval')) {
         touchesOf(operation);
         // The endpoint denies a read that exceeds the work limit to a client with a ticket.
-        if (asks && machine.estimate(operation as KvCommand, limits) === TOO_MUCH_WORK) continue;
+        if (asks && machine.workOf(operation as KvCommand, limits) > limits.work) continue;
         // Every replica must be able to decode the entry, and to apply it without an exception.
         const logged = asks
           ? kvQueries.decode(kvQueries.encode(operation as never))

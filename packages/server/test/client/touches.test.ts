@@ -1,4 +1,4 @@
-import { downgrade, type KvCommand, operations, type Touches, touchesOf } from '@smalti/keyspace';
+import { operations, type Touches, touchesOf } from '@smalti/keyspace';
 import { type BatchView, CALENDAR_KEY } from '@smalti/keyspace/wire';
 import { queryJson } from '@smalti/node/internal';
 import { describe, expect, it, vi } from 'vitest';
@@ -116,16 +116,6 @@ it('the name of a batch does not reach a run of another batch', () => {
   work.putLinked('rows', { batch: 'mine', run: other.run });
   work.putLinked('rows', { after: 'mine', run: other.run });
   expect(runs()).toContainEqual(other);
-});
-
-it('no fallback uses a name that its operation does not', () => {
-  for (const row of ROWS.filter(({ fallback }) => fallback !== undefined)) {
-    for (const operation of randomOperations(row, 5)) {
-      const touches = touchesOf(operation);
-      const older = touchesOf(downgrade(operation as KvCommand, 3));
-      if (touches !== 'all') expect(touches, row.op).toEqual(expect.arrayContaining([...older]));
-    }
-  }
 });
 
 describe('touchesOf', () => {

@@ -40,7 +40,6 @@ afterAll(async () => {
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.machineVersion = { inForce: 4, newest: 4 };
   server = new RespServer(fakeService(group), silentLogger);
   address = `127.0.0.1:${await server.listen('127.0.0.1:0')}`;
   node = new Redis(address, { protocol: 2 });
@@ -211,14 +210,18 @@ describe('import and export', needs('redisServer'), () => {
   });
 
   it.each([
-    [6, { code: 0 }, 10],
-    [5, { code: 1, text: expect.stringContaining('the target refuses HPEXPIRE') }, 0],
+    ['accepts', { code: 0 }, 10],
+    ['refuses', { code: 1, text: expect.stringContaining('the target refuses HPEXPIRE') }, 0],
   ])(
-    'copies the TTLs of hash fields to machine version %i, or reports their loss',
-    async (inForce, outcome, minutes) => {
+    'copies the TTLs of hash fields to a target that %s them, or reports their loss',
+    async (_, outcome, minutes) => {
       const source = new FakeGroup();
-      source.machineVersion = { inForce: 6, newest: 6 };
-      group.machineVersion = { inForce, newest: 6 };
+      const submit = group.submit.bind(group);
+      group.submit = (command, done, options) => {
+        if (minutes === 0 && JSON.stringify(command).includes('"hexpire'))
+          done(new SmaltiError('REJECTED', 'unknown command', { outcome: 'not-applied' }), null);
+        else submit(command, done, options);
+      };
       const status = source.status();
       source.status = () => ({ ...status, cluster: 'other' as never });
       const other = new RespServer(fakeService(source), silentLogger);

@@ -40,11 +40,7 @@ function before(op: KvCommand['op'], times: number, change: () => void): void {
   };
 }
 
-describe.each([3, 4])('conditional requests at machine version %i', (version) => {
-  beforeEach(() => {
-    group.machineVersion = { inForce: version, newest: 4 };
-  });
-
+describe('conditional requests', () => {
   // The statuses of a read and a write of an existing key, and of a PUT of a missing key.
   it.each<[Record<string, string>, number, number, number]>([
     [{ 'if-match': OLD }, 200, 204, 412],
@@ -82,7 +78,7 @@ describe.each([3, 4])('conditional requests at machine version %i', (version) =>
   it.each([
     ['small', 'old', 'transaction'],
     ['large', 'x'.repeat(1_500_000), 'transaction'],
-    ['large, before it is guarded', 'x'.repeat(100_000), version === 4 ? 'guard' : 'transaction'],
+    ['large, before it is guarded', 'x'.repeat(100_000), 'guard'],
   ] as const)('do not overwrite a value that changes after the check: %s', async (_, value, op) => {
     const { etag } = await send('PUT', {}, value);
     before(op, 1, () => store(`${value}!`));
@@ -172,11 +168,6 @@ describe.each([
     expect((await send('PUT', { ...session, 'if-none-match': '*' })).status).toBe(412);
     expect((await send('PUT', { ...session, 'if-match': '*' })).status).toBe(204);
     expect(stored()).toMatchObject({ value: 'new' });
-  });
-
-  it('works at the first machine version', async () => {
-    group.machineVersion = { inForce: 1, newest: 3 };
-    expect((await send('PUT', session)).status).toBe(204);
   });
 });
 

@@ -466,38 +466,6 @@ describe('the changes', () => {
   });
 });
 
-it('at machine version 3, the listings state their limits, and only dead jobs can be changed', async () => {
-  await using work = await new WorkFixture(3).listen();
-  work.putDead('mails', 'x', 'refused');
-  for (const path of LISTINGS)
-    expect((await get<QueueListing>(work, path)).notices).toEqual([
-      expect.stringContaining('machine version 3'),
-    ]);
-  expect((await call(work, '/admin/jobs/retry?queue=mails&state=dead', ADMIN)).body).toMatchObject({
-    changed: 1,
-  });
-  for (const path of ['/admin/queues/pause?queue=mails', '/admin/jobs/delete?queue=mails&state=waiting']) {
-    expect(await call(work, path, ADMIN)).toMatchObject({
-      status: 409,
-      body: { code: 'REJECTED', message: expect.stringContaining('upgrade all members') },
-    });
-  }
-  expect(work.group.applied).toBe(1);
-});
-
-it('at machine version 4, the newer changes name version 5, and the counts state their limit', async () => {
-  await using work = await new WorkFixture(4).listen();
-  work.put('mails', ['a']);
-  for (const path of CHANGES_OF_VERSION_5) {
-    expect(await call(work, path, ADMIN), path).toMatchObject({
-      status: 409,
-      body: { code: 'REJECTED', message: expect.stringContaining('needs machine version 5') },
-    });
-  }
-  expect(work.group.applied).toBe(0);
-  expect((await fetchJobs(work, '')).notices).toEqual([expect.stringContaining('only after the next write')]);
-});
-
 describe('access', () => {
   const statuses = async (work: WorkFixture, paths: readonly string[], headers: Record<string, string>) => [
     ...new Set(await Promise.all(paths.map(async (path) => (await call(work, path, headers)).status))),

@@ -102,7 +102,6 @@ function ask(server: RespServer, line: string, { signal, timeoutMs }: Partial<Li
 
 async function run(command: Blocking, neighbours: readonly Neighbour[], trial: Trial): Promise<void> {
   const group = new FakeGroup();
-  group.machineVersion = { inForce: 5, newest: 5 };
   const leaks = new Leaks();
   leaks.countFollowers(group.machine);
   const [local, remote] = [0, 1].map(() => new RespServer(fakeService(group), silentLogger)) as [

@@ -14,7 +14,6 @@ let clients: RawClient[];
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.machineVersion = { inForce: 6, newest: 6 };
   server = new RespServer(fakeService(group), silentLogger);
   port = await server.listen('127.0.0.1:0');
   clients = [];
@@ -342,15 +341,6 @@ describe.each([
     const before = expiry();
     await giveUp();
     expect(expiry()).toEqual(before);
-  });
-
-  it('puts the item back without the TTL while version 6 is not active', async () => {
-    group.machineVersion = { inForce: 5, newest: 6 };
-    await server.close(10);
-    server = new RespServer(fakeService(group), silentLogger);
-    port = await server.listen('127.0.0.1:0');
-    await giveUp();
-    expect(expiry()).toMatchObject({ at: null });
   });
 
   it('does not pass the TTL on to a key that was created in between', async () => {

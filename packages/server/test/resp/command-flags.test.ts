@@ -43,11 +43,11 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 const EXCEPTIONS = ['smalti.session', 'smalti.exec', 'smove', 'eval_ro', 'evalsha_ro'];
 
 /** Returns the operation that a command sends, as `EXEC` collects it. */
-function stepOf(command: RespCommand, machineVersion = 4): KvStep | undefined {
+function stepOf(command: RespCommand): KvStep | undefined {
   const given =
     ARGUMENTS[command.name]?.split(' ') ?? Array.from({ length: Math.abs(command.arity) - 1 }, () => '1');
   const steps: KvStep[] = [];
-  const connection = { protocol: 2, db: 0, server: { machineVersion } };
+  const connection = { protocol: 2, db: 0, server: {} };
   const call = {
     words: [command.name, ...given],
     connection,
@@ -77,15 +77,4 @@ it('the flags write and denyoom of each command follow from the row of its opera
   });
   expect(commands.length).toBeGreaterThan(100);
   expect(declared).toEqual(derived);
-});
-
-it('no command claims an older machine version than its operation needs', () => {
-  const tooOld = commands.flatMap((command) => {
-    const { name, since = 1 } = command;
-    const operation = operations.find(({ op }) => op === stepOf(command, since)?.op);
-    return operation !== undefined && operation.since > since
-      ? [`${name} needs since: ${operation.since}`]
-      : [];
-  });
-  expect(tooOld).toEqual([]);
 });

@@ -44,13 +44,6 @@ describe('commands that are read together', () => {
     expect(group.applied).toBe(3);
   });
 
-  it('are sent separately while a member does not support transactions', async () => {
-    group.machineVersion = { inForce: 1, newest: 3 };
-    const replies = lines(':1', ':2', ':3');
-    expect(await client.ask('INCR a\r\n'.repeat(3), replies)).toBe(replies);
-    expect(group.applied).toBe(3);
-  });
-
   it('share one outcome if the group does not execute them', async () => {
     group.failures.push(new SmaltiError('OFFLINE', 'no leader', { outcome: 'not-applied' }));
     const replies = lines('-TRYAGAIN OFFLINE no leader', '-TRYAGAIN OFFLINE no leader', '$-1');

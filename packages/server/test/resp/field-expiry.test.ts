@@ -14,7 +14,6 @@ let client: Redis;
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.machineVersion = { inForce: 6, newest: 6 };
   group.time = 2e12;
   server = new RespServer(fakeService(group), silentLogger);
   client = new Redis({ host: '127.0.0.1', port: await server.listen('127.0.0.1:0'), protocol: 2 });

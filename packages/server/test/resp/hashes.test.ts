@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
@@ -48,38 +48,4 @@ it('a transaction that watches a hash is executed unless the hash was written si
   expect(await other.ask('HSET none a 1\r\n', ':1\r\n')).toBe(':1\r\n');
   await ask('MULTI\r\nHGET h a\r\nEXEC\r\n', '+OK\r\n+QUEUED\r\n*-1\r\n');
   other.socket.destroy();
-});
-
-it('a new cluster asks for a retry, and not for an upgrade, while it activates its machine version', async () => {
-  group.machineVersion = { inForce: 1, newest: 3 };
-  Object.assign(service, { onlineMs: 100 });
-  expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
-  Object.assign(service, { onlineMs: 5_000 });
-  client = new RawClient(port);
-  expect(await answers('HSET h a 1')).toMatch(/^-ERR HSET needs version 3 /);
-});
-
-it('no collection command is sent before every node can read it', async () => {
-  group.machineVersion = { inForce: 2, newest: 3 };
-  expect(await answers('HSET h a 1', 'HGET h a')).toMatch(
-    /^-ERR HSET needs version 3 [^\r]+\r\n-ERR HGET needs version 3 [^\r]+\r\n$/,
-  );
-  expect(group.applied).toBe(0);
-});
-
-it('a node that is replaying its log asks for a retry, and does not claim that the group is too old', async () => {
-  group.machineVersion = { inForce: 1, newest: 3 };
-  client.socket.destroy();
-  await server.close(10);
-  server = new RespServer(Object.assign(fakeService(group), { online: false }), silentLogger);
-  client = new RawClient(await server.listen('127.0.0.1:0'));
-  expect(await answers('HSET h a 1')).toMatch(/^-LOADING [^\r]+\r\n$/);
-  expect(group.applied).toBe(0);
-});
-
-it('a new cluster without an old member asks for a retry however long the activation takes', async () => {
-  group.machineVersion = { inForce: 1, newest: 3 };
-  Object.assign(service, { onlineMs: 60_000 });
-  vi.spyOn(service.gateway, 'isActivating', 'get').mockReturnValue(true);
-  expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
 });

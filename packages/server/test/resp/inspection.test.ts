@@ -15,7 +15,6 @@ const warn = vi.fn();
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.machineVersion = { inForce: 4, newest: 4 };
   server = new RespServer(fakeService(group), { ...silentLogger, warn });
   port = await server.listen('127.0.0.1:0');
   client = new RawClient(port);

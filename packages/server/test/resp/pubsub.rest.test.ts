@@ -13,7 +13,6 @@ import { bitCalls, databaseCalls, sortCalls, streamCalls } from './calls-of-vers
 import { randomCalls } from './random-calls.ts';
 
 const group = new FakeGroup();
-group.machineVersion = { inForce: 5, newest: 5 };
 const server = new RespServer(fakeService(group), silentLogger);
 const port = await server.listen('127.0.0.1:0');
 let redis: RedisServer | null;
@@ -218,18 +217,6 @@ describe('a subscriber', () => {
     const expected = ['1', payload, '3', '4'].map((text) => message('behind', text));
     expect(await exchange(subscriber)).toEqual(readReplies(expected.join('')));
     await exchange(subscriber, 'UNSUBSCRIBE');
-  });
-
-  it('receives the message of a transaction once under machine version 4', async () => {
-    const old = Object.assign(new FakeGroup(), { machineVersion: { inForce: 4, newest: 4 } });
-    const oldServer = new RespServer(fakeService(old), silentLogger);
-    onTestFinished(() => oldServer.close(10));
-    const oldPort = await oldServer.listen('127.0.0.1:0');
-    const subscriber = connect(oldPort);
-    await exchange(subscriber, 'HELLO 3', 'SUBSCRIBE old');
-    await exchange(connect(oldPort), 'MULTI', 'PUBLISH old 1', 'EXEC');
-    expect(await exchange(subscriber)).toEqual(readReplies(message('old', '1')));
-    expect(old.machine.lastMessageIndex).toBe(0);
   });
 
   it('receives messages while it blocks', async () => {

@@ -19,7 +19,6 @@ let redis: RedisServer | null;
 let server: RespServer;
 let port: number;
 const group = new FakeGroup();
-group.machineVersion = { inForce: 4, newest: 4 };
 
 beforeAll(async () => {
   redis = await startRedis();
@@ -167,13 +166,11 @@ async function watchedExec(at: number, before: string, between: string): Promise
 }
 
 describe('EXEC aborts after WATCH when it does in Redis', needs('redisServer'), () => {
-  it.for([3, 4])('at machine version %i', async (version, context) => {
-    const older = new FakeGroup();
-    older.machineVersion = { inForce: version, newest: 4 };
-    const own = new RespServer(fakeService(older), silentLogger);
+  it('in one database, and across databases', async (context) => {
+    const own = new RespServer(fakeService(new FakeGroup()), silentLogger);
     const port = await own.listen('127.0.0.1:0');
     context.onTestFinished(() => own.close(10));
-    for (const [before, between] of [...WATCHED, ...(version < 4 ? [] : WATCHED_ACROSS_DATABASES)]) {
+    for (const [before, between] of [...WATCHED, ...WATCHED_ACROSS_DATABASES]) {
       expect(await watchedExec(port, before, between)).toBe(
         await watchedExec(portOf(redis), before, between),
       );

@@ -36,7 +36,6 @@ it('cheap scripts fill a whole round of the leader', () => {
 
 it('pipelines of scripts wait for the window, while other clients are served', async ({ onTestFinished }) => {
   const group = new FakeGroup();
-  group.machineVersion = { inForce: 4, newest: 4 };
   group.held = true;
   const server = new RespServer(fakeService(group), silentLogger);
   const port = await server.listen('127.0.0.1:0');

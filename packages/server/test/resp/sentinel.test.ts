@@ -38,7 +38,6 @@ function connected(...ids: string[]): void {
 beforeEach(async () => {
   addresses = { n1: null, n2: 'node2.test:7002', n3: '0.0.0.0:7003' };
   group = new FakeGroup();
-  group.machineVersion = { inForce: 4, newest: 4 };
   group.leader = 'n2';
   connected('n1', 'n2', 'n3');
   service = fakeService(group);

@@ -12,7 +12,6 @@ let clients: RawClient[];
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.machineVersion = { inForce: 4, newest: 4 };
   server = new RespServer(fakeService(group), silentLogger);
   port = await server.listen('127.0.0.1:0');
   clients = [];
@@ -120,21 +119,4 @@ it('a blocked pop waits in the database that its connection has selected', async
 it('INFO lists the databases that hold keys', async () => {
   expect(await run('SET a 1;SELECT 7;SET b 1 EX 9;SET c 1;DBSIZE')).toContain(':2');
   expect(await run('INFO keyspace')).toMatch(/db0:keys=1,expires=0.*\r\ndb7:keys=2,expires=1/);
-});
-
-it('the commands of machine version 4 are refused by name before that version, and nothing is logged', async () => {
-  group.machineVersion = { inForce: 3, newest: 4 };
-  const commands = [
-    'XADD s * f v',
-    'XREAD STREAMS s 0',
-    'XGROUP CREATE s g $',
-    'SETBIT b 0 1',
-    'SORT l',
-    'MOVE k 1',
-    'SWAPDB 0 1',
-  ];
-  for (const command of [...commands, 'MEMORY USAGE k', 'COPY a b DB 1', 'SELECT 1;SET a 1'])
-    expect(await run(command)).toMatch(new RegExp(`^-ERR ${command.split(' ')[0]}.* version 4`));
-  expect(group.applied).toBe(0);
-  expect(await run('FLUSHALL')).toBe('+OK\r\n+OK\r\n');
 });

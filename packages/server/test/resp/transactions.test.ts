@@ -34,11 +34,10 @@ function stored(key: string): string | null {
   return found.kind === 'value' ? found.value : null;
 }
 
-describe('a watched string at machine version 4', () => {
+describe('a watched string', () => {
   const COMMITTED = '+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n';
 
   beforeEach(() => {
-    group.machineVersion = { inForce: 4, newest: 4 };
     write('a', '1');
   });
 
@@ -136,10 +135,6 @@ describe('a transaction over the Redis protocol', () => {
       `+OK\r\n${'+QUEUED\r\n'.repeat(4)}*4\r\n+OK\r\n-ERR value is not an integer or out of range\r\n-ERR syntax error\r\n+OK\r\n$1\r\n1\r\n`,
     ],
     [
-      ['MULTI', 'KEYS *', 'SET a 1', 'EXEC'],
-      `+OK\r\n-ERR KEYS inside a transaction needs version 4 of the state machine: upgrade all members first; see machineVersion in /status\r\n+QUEUED\r\n${ABORTED}`,
-    ],
-    [
       ['WATCH a', 'SET a 1', 'MULTI', 'INCR a', 'EXEC', 'GET a'],
       '+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n1\r\n',
     ],
@@ -200,16 +195,9 @@ describe('a transaction over the Redis protocol', () => {
 
   it('H20: has a size limit, which is reported immediately and by name', async () => {
     const value = 'v'.repeat(4_000);
-    const queued = await answers(
-      'MULTI',
-      `SET a ${value}`,
-      `SET b ${value}`,
-      `SET c ${value}`,
-      'PING',
-      'EXEC',
-    );
+    const queued = await answers('MULTI', ...Array<string>(10).fill(`SET a ${value}`), 'PING', 'EXEC');
     expect(queued).toBe(
-      `+OK\r\n+QUEUED\r\n+QUEUED\r\n-ERR the transaction exceeds 10000 bytes, a limit that follows from maxCommandBytes: split it\r\n+QUEUED\r\n${ABORTED}`,
+      `+OK\r\n${'+QUEUED\r\n'.repeat(9)}-ERR the transaction exceeds 40000 bytes, a limit that follows from maxCommandBytes: split it\r\n+QUEUED\r\n${ABORTED}`,
     );
     expect(group.applied).toBe(0);
   });
@@ -241,27 +229,12 @@ describe('a transaction over the Redis protocol', () => {
   });
 
   it('closes the connection of a client that watches more than fits into an entry', async () => {
-    for (const key of ['a', 'b'])
-      group.machine.apply({ op: 'append', key, value: 'v'.repeat(6_000) }, { time: 0 });
-    expect(await answers('WATCH a b', 'MULTI', 'SET a 1', 'EXEC')).toMatch(
-      /^-ERR the values of the watched keys exceed maxCommandBytes \(10000[^\r]+\r\n$/,
+    const keys = ['a', 'b'].map((letter) => letter.repeat(4_990)).join(' ');
+    expect(await answers(`WATCH ${keys}`, 'MULTI', 'SET a 1', 'EXEC')).toMatch(
+      /^-ERR the watched keys exceed maxCommandBytes \(10000[^\r]+\r\n$/,
     );
     expect(group.applied).toBe(0);
   });
-
-  it.each(['MULTI', 'multi'])(
-    '%s closes the connection while older nodes could not execute it',
-    async (line) => {
-      group.machineVersion = { inForce: 1, newest: 2 };
-      expect(await answers('SET a 1', 'GETDEL a', 'EXPIREAT a 1', line, 'INCRBY a 100', 'EXEC')).toMatch(
-        /^\+OK\r\n-ERR GETDEL needs version 2 [^\r]+\r\n-ERR EXPIREAT needs [^\r]+\r\n-ERR MULTI needs [^\r]+\r\n$/,
-      );
-      expect(stored('a')).toBe('1');
-      group.machineVersion = { inForce: 2, newest: 2 };
-      client = new RawClient(port);
-      expect(await answers(line, 'INCRBY a 100', 'EXEC')).toBe('+OK\r\n+QUEUED\r\n*1\r\n:101\r\n');
-    },
-  );
 
   it('closes the connection while there is no group, and is not executed once the group is gone', async () => {
     service.group = null;

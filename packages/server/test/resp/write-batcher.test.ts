@@ -47,8 +47,7 @@ describe('the commands that clients send in one turn', () => {
       },
     };
     const writeBatcher = new WriteBatcher({ ...fakeService(group), scheduler }, limits, clock);
-    const machineVersion = group.machineVersion.inForce;
-    const server = { machineVersion, maxCommandBytes: 1_000, connections: count, writeBatcher };
+    const server = { maxCommandBytes: 1_000, connections: count, writeBatcher };
     const runs = Array.from({ length: count }, () => {
       return new ConnectionBatcher(server, (command, answered) => {
         alone++;
@@ -175,10 +174,7 @@ describe('the commands that clients send in one turn', () => {
     expect(alone).toBe(1);
   });
 
-  it('are sent separately while a member does not support transactions, or too much is in flight', () => {
-    group.machineVersion = { inForce: 1, newest: 3 };
-    for (const run of clients(2)) say(run, 'x');
-    group.machineVersion = { inForce: 3, newest: 3 };
+  it('are sent separately while too much is in flight', () => {
     for (const run of clients(2, { ...DEFAULT_RESP_LIMITS, maxOutstandingBytes: 10 })) say(run, 'x');
     expect(alone).toBe(2);
     for (const run of clients(2, { ...DEFAULT_RESP_LIMITS, maxOutstanding: 1 })) say(run, 'x');

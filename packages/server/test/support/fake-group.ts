@@ -60,7 +60,7 @@ export class FakeGroup implements KvGroup, GroupInternals {
   /** The group time of the next command. */
   time = Date.now();
   /** The state machine's versions. */
-  machineVersion = { inForce: 3, newest: 3 };
+  machineVersion = { inForce: 7, newest: 7 };
   /** The errors with which the next calls fail, before they have any effect. */
   readonly failures: SmaltiError[] = [];
   /** The maximum staleness of the local state. */
@@ -354,7 +354,6 @@ export function fakeService(group: FakeGroup): { -readonly [Name in keyof KvServ
     opened: () => Promise.resolve(),
     checkpoints: null,
     online: true,
-    onlineMs: 3_600_000,
     awaitedPeers: null,
     checkedMachine: CheckedMachine.of(group.machine),
     workerCounts: new WorkerCounts(),

@@ -21,8 +21,7 @@ export class WorkFixture {
   address = '';
   #server: HttpServer | null = null;
 
-  constructor(version = 6) {
-    this.group.machineVersion = { inForce: version, newest: 6 };
+  constructor() {
     this.group.time = Date.UTC(2027, 0, 1);
     this.service.recordOrder = (order) => this.audit.push(order);
   }
@@ -76,11 +75,13 @@ export class WorkFixture {
 
   /** Takes the next job, and returns its lease. */
   take(name: string, attempts = 1) {
-    const result = this.apply(
-      this.group.machineVersion.inForce < 4
-        ? { op: 'take', name, lease: JOB_TERMS.leaseMs, attempts, count: 1 }
-        : { op: 'takejobs', name, terms: { ...JOB_TERMS, attempts }, count: 1, suspect: false },
-    );
+    const result = this.apply({
+      op: 'takejobs',
+      name,
+      terms: { ...JOB_TERMS, attempts },
+      count: 1,
+      suspect: false,
+    });
     const [job] = decodeTakenJobs(result).jobs;
     if (job === undefined) throw new Error(`queue ${name} has no job to take`);
     return { name, id: job.id, token: job.token };

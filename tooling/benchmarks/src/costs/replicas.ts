@@ -115,7 +115,7 @@ export class Leader {
   readonly #build: LoadedBuild;
   readonly #replica: Follower;
   readonly #preparer: Preparer;
-  readonly #connection = { db: 0, protocol: 2, server: { machineVersion: MACHINE_VERSION } };
+  readonly #connection = { db: 0, protocol: 2, server: {} };
 
   private constructor(build: LoadedBuild, version?: number) {
     this.#build = build;

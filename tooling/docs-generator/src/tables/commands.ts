@@ -66,8 +66,8 @@ export function formatRedisCommands(): string {
     .map(([group, title]) => {
       const rows = commands
         .filter((each) => each.group === group)
-        .map(({ name, summary, differs, since, inTransactions }) => [
-          code(name.toUpperCase()) + (since > 1 ? ` (${since})` : ''),
+        .map(({ name, summary, differs, inTransactions }) => [
+          code(name.toUpperCase()),
           summary,
           [differs, inTransactions ? null : 'Refused between `MULTI` and `EXEC`.'].filter(Boolean).join(' '),
         ]);

@@ -63,7 +63,7 @@ export function connectClient(member: HarnessMember): RemoteBackend {
     ...node,
     checkedMachine: CheckedMachine.of(machine),
     gateway,
-    broker: new TopicBroker({ ...node, gateway }),
+    broker: new TopicBroker(node),
     workerCounts: new WorkerCounts(),
   };
   const endpoint: ClientContext = {
@@ -141,7 +141,7 @@ function adaptToGroup({ client, machine, version }: HarnessMember): ClientContex
   const status = () => ({
     cluster: client.cluster?.() ?? '0'.repeat(32),
     applied: applied(),
-    machineVersion: { inForce: version?.() ?? client.machineVersion?.() ?? machine.version },
+    machineVersion: { inForce: version?.() ?? machine.version },
     activation: { inForce: NEWEST_ACTIVATION },
   });
   const group = {

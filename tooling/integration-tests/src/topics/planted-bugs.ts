@@ -104,10 +104,9 @@ export const BUGS: readonly Bug[] = [
       what: 'A restarted node accepts subscribers before it has caught up',
       marks: { 'broker-is-ready': 'true' },
     },
-    'refused-while-catching-up': {
-      what: 'A restarted node refuses subscribers, because it has not replayed the newest machine version',
+    'subscribed-without-a-read-barrier': {
+      what: 'A subscriber on a restarted node does not wait until that node has caught up',
       marks: { 'broker-read-barrier': 'undefined' },
-      symptom: /version 4 of the state machine/,
     },
     'notified-after-a-repair': {
       what: 'A repaired node notifies of entries again',
@@ -126,7 +125,9 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(
-    scenario('under version 4, the caller of a script delivers its messages once'),
+    scenario(
+      'the messages of scripts are delivered once, after their commit, across a failover and restarts',
+    ),
     /differ from the scripts/,
     {
       'published-before-the-commit': {
@@ -136,32 +137,6 @@ export const BUGS: readonly Bug[] = [
         replace:
           'receiversOf(kind: ChannelKind, channel: string): number { this.publish(kind, channel, \'"early"\');',
         symptom: /published without a commit/,
-      },
-      'published-on-replay': {
-        what: "A script's messages are sent whenever a node applies its entry",
-        file: 'packages/node/src/topics/topic-broker.ts',
-        find: 'this.#deps = deps;',
-        replace: `this.#deps = deps;
-      const apply = deps.machine.apply.bind(deps.machine);
-      deps.machine.apply = (...args) => {
-        const result = apply(...args);
-        if (args[0].op === 'effects') this.publishForScript(result.values);
-        return result;
-      };`,
-      },
-      'messages-before-an-error-dropped': {
-        what: 'A script that fails loses the messages that it has published',
-        marks: { 'script-messages': "reply.startsWith('-') ? [] : this.#messages" },
-      },
-    },
-  ),
-  ...bugsFor(
-    scenario('no message of a script is lost or repeated when version 5 becomes active'),
-    /logged under version 4/,
-    {
-      'logged-under-version-4': {
-        what: 'A script logs a step that members of version 4 cannot decode',
-        marks: { 'logged-messages-version': '4', 'script-step-version': '5' },
       },
     },
   ),

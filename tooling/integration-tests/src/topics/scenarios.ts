@@ -33,8 +33,7 @@ const scriptCommand = (id: string, ending = 'returns') =>
 
 /** Runs a script as the Redis server does. */
 async function runScript(cluster: Cluster, caller: string, id: string, ending?: string): Promise<void> {
-  const { result } = await cluster.member(caller).group.execute(scriptCommand(id, ending));
-  if (result.kind === 'values') cluster.member(caller).node.broker.publishForScript(result.values);
+  await cluster.member(caller).group.execute(scriptCommand(id, ending));
 }
 
 const apiOf = (cluster: Cluster, id: string) => cluster.member(id).api as Collections;
@@ -390,30 +389,6 @@ async function checkLateSubscriber(cluster: Cluster): Promise<void> {
   checkEqual(received, ['after', LAGGED], 'a skipped message was not reported');
 }
 
-async function checkSwitchToLog(cluster: Cluster): Promise<void> {
-  cluster.upgraded.delete('n3');
-  await cluster.ready();
-  const received = await listen(cluster, 'n2', 'scripts');
-  const { group } = cluster.member('n1');
-  const ids: string[] = [];
-  const calls: Promise<void>[] = [];
-  const call = (): void => {
-    ids.push(String(ids.length));
-    calls.push(runScript(cluster, 'n1', ids.at(-1) ?? ''));
-  };
-  call();
-  await Promise.all(calls);
-  check(cluster.member('n1').machine.lastMessageIndex === 0, 'a message was logged under version 4');
-  const upgrading = cluster.upgrade('n3');
-  for (let after = 0; after < 5; await cluster.sleep(after > 0 ? 1 : 20)) {
-    call();
-    if (group.status().machineVersion.inForce >= 5) after++;
-  }
-  await Promise.all([upgrading, ...calls]);
-  await cluster.sleep(500);
-  checkEqual(received.toSorted(), ids.toSorted(), 'the messages differ from the scripts');
-}
-
 export const SCENARIOS = {
   'messages reach exactly the nodes with subscribers, in order and after the earlier writes':
     checkSteadyDelivery,
@@ -424,8 +399,6 @@ export const SCENARIOS = {
   'keyspace notifications are delivered once, and never on replay': checkNotifications,
   'the messages of scripts are delivered once, after their commit, across a failover and restarts':
     checkScripts,
-  'under version 4, the caller of a script delivers its messages once': checkScripts,
-  'no message of a script is lost or repeated when version 5 becomes active': checkSwitchToLog,
   'the messages of scripts reach every subscriber in log order': checkLogOrder,
   'direct and logged messages of one sender stay in order': checkMixedPaths,
   'a subscription gets no earlier message of a script, and learns of a skipped one': checkLateSubscriber,
@@ -434,11 +407,7 @@ export const SCENARIOS = {
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export function run(name: ScenarioName, seed: number): Promise<void> {
-  const old = SCENARIOS[name] === checkSwitchToLog ? 4 : 3;
-  const upgraded = name.startsWith('under version 4') ? { version: 4 } : {};
-  const machine = (isUpgraded: boolean) =>
-    Object.assign(new KvMachine(), isUpgraded ? upgraded : { version: old });
+  const machine = () => new KvMachine();
   const cluster: Cluster = new WholeCluster({ seed, machine, scripts: () => FAKE_LUA_ENGINE });
-  for (const id of cluster.ids) cluster.upgraded.add(id);
   return cluster.run(SCENARIOS[name]);
 }

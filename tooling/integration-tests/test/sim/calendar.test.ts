@@ -2,7 +2,7 @@ import { EntryKind, payloadOf } from '@smalti/core';
 import { KvMachine } from '@smalti/node-cluster';
 import { decodeCalendarLeadChange } from '@smalti/raft';
 import { describe, expect, it, vi } from 'vitest';
-import { KvCluster, type KvMember } from '../../src/kv-cluster.ts';
+import { KvCluster, type KvMember, releasedKeyspace } from '../../src/kv-cluster.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -154,7 +154,7 @@ describe('calendar time', () => {
 
   it('reaches the keyspace when the last member supports machine version 5', async () => {
     let version = 4;
-    const cluster = await clusterWithClockLead(3, () => Object.assign(new KvMachine(), { version }));
+    const cluster = await clusterWithClockLead(3, () => releasedKeyspace(version));
     setClocks(cluster, 0);
     version = 5;
     const storedMinutes = () => cluster.running.map(({ machine }) => Math.round(machine.leadMs / MINUTE_MS));

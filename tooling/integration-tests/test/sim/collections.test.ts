@@ -1,13 +1,13 @@
-import { type KvCommand, KvMachine } from '@smalti/node-cluster';
+import type { KvCommand } from '@smalti/node-cluster';
 import { expect, it } from 'vitest';
-import { items, KvCluster } from '../../src/kv-cluster.ts';
+import { items, KvCluster, releasedKeyspace } from '../../src/kv-cluster.ts';
 
 function hset(all: readonly (readonly [string, string])[]): KvCommand {
   return { op: 'hset', key: 'users', when: 'always', expiry: 'never', items: all };
 }
 
 it('collections become available through a rolling upgrade, and are in the checkpoints that new members get', async () => {
-  const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 2 });
+  const machine = (isUpgraded: boolean) => releasedKeyspace(isUpgraded ? 7 : 2);
   const cluster = await new KvCluster({ machine }).ready();
   await cluster.writeEach([{ op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false }]);
   for (const id of cluster.ids) {

@@ -3,71 +3,101 @@ import { defineMachine, mapOf } from '@smalti/machine';
 import type { Smalti } from 'smalti';
 import { describe, expect, it } from 'vitest';
 import { createGateway } from '../../src/collections-of.ts';
+import { releasedKeyspace } from '../../src/kv-cluster.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import { WholeCluster } from '../../src/whole-cluster.ts';
 
 type Cluster = WholeCluster<KvCommand, KvQuery, KvResult, KvMachine>;
 
-/**
- * Runs a scenario on a new group that has a leader, while n3 is paused before it has reported its version.
- */
-function withLateMember(
-  scenario: (cluster: Cluster, apis: Record<'member' | 'client', Smalti>) => Promise<void>,
-) {
-  const cluster: Cluster = new WholeCluster({ seed: 3, machine: () => new KvMachine() });
-  return cluster.run(async () => {
-    await cluster.start();
-    await cluster.until('the genesis entry', () => cluster.member('n1').group.status().cluster !== null);
-    cluster.sim.node('n3').pause();
-    await cluster.untilLeader();
-    const client = (await cluster.connect('n2')) as Smalti;
-    expect(cluster.member('n2').group.status().machineVersion.inForce).toBe(1);
-    await scenario(cluster, { member: cluster.member('n2').api as Smalti, client });
-  });
-}
-
 const CALLS: Record<string, (smalti: Smalti) => Promise<unknown>> = {
   'a write': (smalti) => smalti.map('rows').set('key', 1),
   'a message': (smalti) => smalti.topic('news').publish('text'),
   'a stored schedule': (smalti) => smalti.queue('mail').schedules.set('ada', { everyMs: 60_000 }, 1),
+  'a batch': (smalti) => smalti.batch('import').open(),
 };
 
-describe.each(['member', 'client'] as const)('the first call of a %s in a new group', (caller) => {
-  it.each(Object.entries(CALLS))('waits for a slow member: %s', (_, call) =>
-    withLateMember(async (cluster, apis) => {
-      void cluster.sleep(4_000).then(() => cluster.sim.node('n3').resume());
-      await expect(call(apis[caller]).then(() => 'done')).resolves.toBe('done');
-    }),
-  );
+/** Makes all calls at once, through a member and through its client. Returns `done` or the code for each. */
+async function callAll(cluster: Cluster, id: string): Promise<Set<string>> {
+  const apis = [cluster.member(id).api, await cluster.connect(id)] as Smalti[];
+  const calls = apis.flatMap((smalti) => Object.values(CALLS).map((call) => call(smalti)));
+  return new Set(await Promise.all(calls.map((call) => call.then(() => 'done', String))));
+}
 
-  it('waits for as long as its timeout allows', () =>
-    withLateMember(async (cluster, apis) => {
-      void cluster.sleep(12_000).then(() => cluster.sim.node('n3').resume());
-      await apis[caller].map('rows').set('key', 1, { timeoutMs: 60_000 });
-      expect(await apis[caller].map('rows').get('key')).toBe(1);
-    }));
+const versionOn = (cluster: Cluster, id: string) => cluster.member(id).group.status().machineVersion.inForce;
 
-  // A client checks the version of a stored schedule itself, and cannot tell a late member from an old one.
-  it.each(Object.entries(CALLS).filter(([name]) => caller === 'member' || name !== 'a stored schedule'))(
-    'times out, and asks for no upgrade, if a member stays away: %s',
-    (_, call) =>
-      withLateMember(async (_, apis) => {
-        await expect(call(apis[caller])).rejects.toThrow(/^(?!.*upgrade).*timed out/);
-      }),
-  );
+it('a new group begins at version 7, and its first calls do not wait for a late member', () => {
+  const cluster: Cluster = new WholeCluster({ seed: 3, machine: () => new KvMachine() });
+  return cluster.run(async () => {
+    await cluster.start();
+    await cluster.until('the genesis entry', () => cluster.member('n1').group.status().cluster !== null);
+    cluster.kill('n3');
+    await cluster.untilLeader();
+    expect(await callAll(cluster, 'n2')).toEqual(new Set(['done']));
+  });
 });
 
-it('writes that wait for a late member time out together', () =>
-  withLateMember(async (cluster, { member }) => {
-    const codes: string[] = [];
-    for (const key of ['a', 'b', 'c'])
-      member
-        .map('rows')
-        .set(key, 1)
-        .catch(({ code }) => codes.push(code));
-    await cluster.sleep(11_000);
-    expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
-  }));
+it.each([1, 2, 3, 4, 5, 6])('data of version %i serves its first calls while a member stays away', (old) => {
+  const machine = (isUpgraded: boolean) => (isUpgraded ? new KvMachine() : releasedKeyspace(old));
+  const cluster: Cluster = new WholeCluster({ seed: 3, machine });
+  return cluster.run(async () => {
+    await cluster.ready();
+    await cluster.sleep(1_000);
+    expect(versionOn(cluster, 'n1')).toBe(old);
+    for (const id of cluster.ids) cluster.kill(id);
+    for (const id of ['n1', 'n2']) cluster.upgraded.add(id);
+    await cluster.restart('n1');
+    const early = callAll(cluster, 'n1');
+    await cluster.sleep(1_000);
+    await cluster.restart('n2');
+    expect([await early, versionOn(cluster, 'n1')]).toEqual([new Set(['done']), 7]);
+  });
+});
+
+it.each([1, 4])('under a leader of 0.8.0 at version %i, writes wait until an upgraded node leads', (old) => {
+  const machine = (isUpgraded: boolean) => (isUpgraded ? new KvMachine() : releasedKeyspace(old));
+  const cluster: Cluster = new WholeCluster({ seed: 3, machine });
+  return cluster.run(async () => {
+    await cluster.ready();
+    await cluster.member('n1').group.members.transfer('n1');
+    await cluster.upgrade('n2');
+    await cluster.sleep(2_000);
+    const { group, api } = cluster.member('n2');
+    const rows = (api as Smalti).map('rows');
+    await expect(rows.set('key', 1)).rejects.toMatchObject({
+      code: 'TIMEOUT',
+      outcome: 'not-applied',
+      retryable: true,
+      message: expect.stringContaining('transfer the leadership to an upgraded node'),
+    });
+    const write = rows.set('key', 2, { timeoutMs: 60_000 });
+    await cluster.sleep(12_000);
+    for (const id of ['n1', 'n3']) cluster.upgraded.add(id);
+    cluster.kill('n3');
+    await cluster.restart('n1');
+    await write;
+    expect([await rows.get('key'), group.status().machineVersion.inForce]).toEqual([2, 7]);
+  });
+});
+
+it('a node that replays the entries of older versions answers as the others do', () => {
+  let version = 1;
+  const cluster: Cluster = new WholeCluster({ seed: 3, machine: () => releasedKeyspace(version) });
+  return cluster.run(async () => {
+    await cluster.ready();
+    for (const next of [3, 4, 7]) {
+      version = next;
+      for (const id of cluster.ids) await cluster.restart(id);
+      await cluster.until('the raise', () => versionOn(cluster, 'n1') === next);
+    }
+    cluster.kill('n3');
+    cluster.wipe('n3');
+    await cluster.restart('n3');
+    expect(versionOn(cluster, 'n3')).toBe(1);
+    const watch = (cluster.member('n3').api as Smalti).map('rows').watch();
+    expect(await callAll(cluster, 'n3')).toEqual(new Set(['done']));
+    expect((await watch.next()).value?.position).toContain('@');
+  });
+});
 
 describe("a new group of a program's own machine", () => {
   const rows = defineMachine({

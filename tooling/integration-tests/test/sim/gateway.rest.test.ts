@@ -29,8 +29,8 @@ function capture(call: Promise<unknown>): Promise<string> {
 }
 
 /** Starts three nodes, and returns the typed API's call interface on a follower. */
-async function start({ join = SMALL_WINDOW, version = 4, maxWaitingBytes = 64 * MIB } = {}) {
-  const machine = () => Object.assign(new KvMachine(), { version });
+async function start({ join = SMALL_WINDOW, maxWaitingBytes = 64 * MIB } = {}) {
+  const machine = () => new KvMachine();
   const simulation = { seed: 1, network: { delay: [4, 5] as [number, number] } };
   const cluster = new SimCluster<KvCommand, KvQuery, KvResult, KvMachine>({
     size: 3,
@@ -41,7 +41,7 @@ async function start({ join = SMALL_WINDOW, version = 4, maxWaitingBytes = 64 * 
   await cluster.ready();
   const leader = await cluster.untilLeader();
   const member = cluster.others(leader)[0] ?? leader;
-  await cluster.until('the version', () => member.group.status().machineVersion.inForce === version);
+  await cluster.converge();
   const gateway = createGateway(member);
   const calls = new TypedCalls(member.group, gateway, member.sim.ports.clock, maxWaitingBytes);
   const ends = (all: Promise<unknown>[]) => cluster.sim.complete(Promise.all(all.map(capture)), 120_000);
@@ -124,15 +124,6 @@ describe('a burst of typed calls', () => {
     expect([all[20], all[39], all[40]]).toEqual(['done', 'OVERLOADED not-applied', 'done']);
   });
 
-  it('keeps its order behind a command that waits for the machine version', async () => {
-    const { sim, member, calls, ends } = await start({ version: 2 });
-    const { index } = member.group.status().applied;
-    const all = ends([calls.execute(acquire('always'), { timeoutMs: 1_000 }), calls.execute(set('key'))]);
-    expect(await all).toEqual(['REJECTED not-applied', 'done']);
-    await sim.runFor(100);
-    expect(member.group.status().applied.index).toBe(index + 1);
-  });
-
   it('is flushed, and what cannot be flushed fails truthfully when the group closes', async () => {
     const { cluster, sim, member, calls, ends } = await start();
     for (let index = 0; index < 100; index++) void calls.execute(set(`key ${index}`));
@@ -150,11 +141,11 @@ describe('a burst of typed calls', () => {
   });
 });
 
-describe.each([3, 4])('at machine version %d, a command whose cost depends on the state', (version) => {
+describe('a command whose cost depends on the state', () => {
   const copy = (to: string): KvCommand => ({ op: 'copy', key: 'big', to, when: 'always' });
 
   it('cannot overshoot the limit, however many are in flight', async () => {
-    const { cluster, sim, leader, member, gateway, calls, ends } = await start({ join: {}, version });
+    const { cluster, sim, leader, member, gateway, calls, ends } = await start({ join: {} });
     await ends([calls.execute(set('big', 'v'.repeat(100_000)))]);
     leader.group.memory.report({ used: 0, limit: 500_000 });
     await sim.runFor(50);
@@ -162,11 +153,11 @@ describe.each([3, 4])('at machine version %d, a command whose cost depends on th
     await ends(times(20, (index) => group.execute(copy(`copy ${index}`))));
     await cluster.converge();
     const sizes = new Set(cluster.running.map(({ machine }) => machine.size));
-    expect([...sizes]).toEqual([version === 3 ? 5 : 4]);
+    expect([...sizes]).toEqual([4]);
   });
 
   it('is refused if it is too much work, and so is one with too many arguments', async () => {
-    const { sim, calls, ends } = await start({ version });
+    const { sim, calls, ends } = await start();
     await ends([calls.execute({ op: 'sadd', key: 'set', members: ['member'] })]);
     const steps = [{ op: 'srandom', key: 'set', seed: 1, count: -1_000_000 } as const];
     const sample = calls.execute({ op: 'transaction', conditions: [], steps });
@@ -227,7 +218,7 @@ describe('when another voter is out of memory', () => {
 });
 
 it('the leader drops unneeded results of batches on all replicas when a follower is short of memory', async () => {
-  const { cluster, sim, leader, member } = await start({ version: 7 });
+  const { cluster, sim, leader, member } = await start();
   const smalti = collectionsOf(leader);
   const queue = smalti.queue<string>('parts');
   const produce = async (values: string[]) => {

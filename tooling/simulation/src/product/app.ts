@@ -213,8 +213,7 @@ export class App {
     if (code === 'SESSION_UNKNOWN') return faults.some((name) => name.startsWith('session-'));
     const isUpgrading =
       faults.includes('upgrade') && calledAt < this.#cluster.upgradeEndedAt + VERSION_ACTIVATION_MS;
-    if (code === 'REJECTED')
-      return (shape.machineVersion === 3 || isUpgrading) && message.includes('needs version');
+    if (code === 'REJECTED') return isUpgrading && message.includes('needs version');
     // A client's probe judges whether it was right to give up.
     return code === 'DENIED' ? this.state === 'failed' : OUTAGE_CODES.has(code);
   }

@@ -1,6 +1,7 @@
 import { SleepAwareClock } from '@smalti/client/internal';
 import type { Clock, Timer } from '@smalti/core';
 import type { ClientSessionId } from '@smalti/core-internal';
+import { BASE_VERSION } from '@smalti/core-internal';
 import type { Member, MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
@@ -87,8 +88,6 @@ export class Cluster {
   readonly trueLog: TrueLog | null;
   /** The time in the last write of a client's probe that was acknowledged. */
   lastProbeAt = 0;
-  /** The state machine version of the nodes that start from now on; null for the newest. */
-  machineVersion: number | null;
   /** When the fault `upgrade` had restarted the last member; infinite before. */
   upgradeEndedAt = Number.POSITIVE_INFINITY;
   /** The probability of each kind of fault in a request to the archive. */
@@ -119,7 +118,6 @@ export class Cluster {
     this.world = world;
     this.shape = world.plan.shape;
     this.prefix = prefix;
-    this.machineVersion = prefix === '' ? this.shape.machineVersion : null;
     this.callMs = 50 + (this.shape.clients === 0 ? 5 : 7) * this.shape.maxDelayMs;
     this.trueLog = this.shape.hasArchive && prefix === '' ? new TrueLog(world, 'original', this.nodes) : null;
     this.calm = new CalmTracker(this);
@@ -217,16 +215,18 @@ export class Cluster {
   async start(host: TestNode | TestClient): Promise<void> {
     this.world.note(host.id, 'starts');
     if (host instanceof TestClient) return void this.#startClient(host);
-    const version = this.machineVersion;
     const { archive, archiveOracle, sim } = this.world;
     const connection =
       this.trueLog === null ? new FaultyArchive(sim, archive, () => {}) : archiveOracle.connect(this.trueLog);
     Object.defineProperty(connection, 'faults', { get: () => this.archiveFaults });
-    const { credential } = this.shape;
+    const { credential, firstVersion } = this.shape;
     const isOld = this.writesOldLayout;
     const hasArchive = this.shape.hasArchive && !isOld;
     const machine = () =>
-      Object.assign(new ObservedMachine(this.#createObserver()), version === null ? {} : { version });
+      Object.assign(
+        new ObservedMachine(this.#createObserver()),
+        firstVersion && { [BASE_VERSION]: firstVersion },
+      );
     const options = { ...host.config.options, ...this.deployment?.drawOptions(host, this.#createObserver()) };
     const settings = {
       ...host.config.settings,
@@ -362,7 +362,6 @@ export class Cluster {
       this.#lastObservedIndex = index;
       if ('result' in entry && this.world.plan.restores)
         this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);
-      this.calm.observe(entry);
       for (const workload of this.workloads) workload.observe?.(entry);
     };
   }

@@ -15,6 +15,8 @@ const SEARCHED_SEEDS = 100_000;
  * seeds are the costliest.
  */
 export const THOROUGH_ONLY: readonly string[] = ['slow-commands', 'interrupted-split'];
+/** Only services are upgraded, and they have seeds of their own. */
+export const KEYSPACE_FAULTS = new Map([...FAULTS].filter(([name]) => name !== 'upgrade'));
 const inDefaultRun = (all: ReadonlyMap<string, unknown>) =>
   [...all.keys()].filter((name) => !THOROUGH_ONLY.includes(name));
 
@@ -35,8 +37,7 @@ const WORKLOAD_FAULT_PAIRS = [
 const SHAPE_VALUES: { readonly [Key in keyof Shape]-?: readonly Shape[Key][] } = {
   durable: [0, 1, 3, 5],
   isEmbedded: [true, false],
-  // Version 6 has batches during an upgrade. Version 5 is left to the fresh seeds of a thorough run.
-  machineVersion: [3, 4, 6, null],
+  firstVersion: [1, 4],
   tuning: ['default', 'small', 'quick'],
   credential: ['password', 'ticket'],
   hasArchive: [true],
@@ -51,9 +52,8 @@ const SHAPE_VALUES: { readonly [Key in keyof Shape]-?: readonly Shape[Key][] } =
   // Other features demand ephemeral members and clients, in any number.
   ephemeral: [],
   clients: [],
-  // These two change only the timing of a run.
+  // This changes only the timing of a run.
   maxDelayMs: [],
-  stallsBelowVersion: [],
   // Services have seeds of their own.
   service: [],
 };
@@ -66,7 +66,7 @@ const FEATURES: readonly Feature[] = [
       ({ workloads, shape }) => workloads.includes(name) && shape.durable !== 1,
     ],
   ),
-  ...inDefaultRun(FAULTS).map(
+  ...inDefaultRun(KEYSPACE_FAULTS).map(
     (name): Feature => [`the fault ${name}`, ({ faults }) => faults.includes(name)],
   ),
   ...WORKLOAD_FAULT_PAIRS.map(
@@ -105,11 +105,7 @@ const FEATURES: readonly Feature[] = [
   ['batches on members', ({ shape }) => shape.hasBatches === true && shape.isEmbedded],
   ['batches with full memory', ({ shape }) => shape.hasBatches === true && shape.hasMemoryLimit],
   ['a burst on a member', ({ shape, faults }) => shape.clients === 0 && faults.includes('burst')],
-  // The workload waits for machine version 5.
-  [
-    'queue controls at the newest version',
-    ({ shape }) => shape.hasQueueControls && shape.machineVersion === null && shape.durable !== 1,
-  ],
+  ['queue controls on several nodes', ({ shape }) => shape.hasQueueControls && shape.durable !== 1],
   ['overlapping faults', ({ lanes }) => lanes > 1],
   ['liveness mode', ({ isLiveness }) => isLiveness],
   ['copied data directories', ({ copies }) => copies === true],

@@ -16,8 +16,8 @@ export interface Shape {
   readonly clients: number;
   /** True if the application also runs inside the members. */
   readonly isEmbedded: boolean;
-  /** The state machine version of the nodes until their first deploy; null for the newest. */
-  readonly machineVersion: 3 | 4 | 5 | 6 | null;
+  /** Set if the log begins at an older state machine version, as that of an older release does. */
+  readonly firstVersion?: 1 | 4 | undefined;
   /**
    * `small`: checkpoints are frequent, and the log and the buffers are short. `quick`: elections are quick,
    * and few calls may be in flight.
@@ -44,11 +44,6 @@ export interface Shape {
   readonly hasSlowCommands?: boolean;
   /** True if the applications also use batches, steps and deadlines. */
   readonly hasBatches?: boolean;
-  /**
-   * Set if a workload's calls wait for this state machine version. Until it is active, each holds up the
-   * later calls of its process for 10 s.
-   */
-  readonly stallsBelowVersion?: number;
   /** Set if the nodes run a service from `defineService` instead of the keyspace. */
   readonly service?: ServiceShape;
 }
@@ -75,16 +70,12 @@ export interface Workload {
    * thorough run all of them.
    */
   readonly situations: readonly string[];
-  /** The state machine version without which the workload cannot start. Default: 3. */
-  readonly minVersion?: number;
-  /** The state machine version that some calls of the workload need, if that is more than `minVersion`. */
-  readonly usesVersion?: number;
   /** The workloads and faults that cannot share a cluster with this workload. */
   readonly excludes?: readonly string[];
   /**
    * The solo faults that need the workload's state. Each is in every plan that has the workload and suits it.
    */
-  readonly faults?: Readonly<Record<string, Pick<Fault, 'suits' | 'minVersion'>>>;
+  readonly faults?: Readonly<Record<string, Pick<Fault, 'suits'>>>;
   /**
    * If set, the workload is never drawn, and runs in each shape for which this returns true, unless a drawn
    * one excludes it.
@@ -124,8 +115,6 @@ export interface Fault {
    * Faults without this field overlap.
    */
   readonly solo?: 'gentle' | 'rough';
-  /** The state machine version that a solo fault needs. Default: 3. */
-  readonly minVersion?: number;
   /**
    * Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes.
    */
@@ -197,19 +186,13 @@ export function drawPlan(seed: number): Plan {
   const draw = (names: string[], count: number) => random.shuffle(names).slice(0, count);
 
   const workloads: string[] = [];
-  const drawable = namesWhere(
-    WORKLOADS,
-    ({ isDemandedBy, minVersion = 3 }) => !isDemandedBy && minVersion <= (shape.machineVersion ?? minVersion),
-  );
+  const drawable = namesWhere(WORKLOADS, ({ isDemandedBy }) => !isDemandedBy);
   for (const name of draw(drawable, 1 + random.below(4)))
     if (![...workloads, ...threats()].some((other) => excludes(name, other) || excludes(other, name)))
       workloads.push(name);
   shape = { ...shape, ...drawExtras(new SimRandom(`features ${seed}`), shape, workloads) };
-  shape = { ...shape, ...drawUpgrade(new SimRandom(`upgrade ${seed}`), shape) };
   for (const name of namesWhere(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true))
     if (!workloads.some((other) => excludes(other, name))) workloads.push(name);
-  const used = Math.max(...workloads.map((name) => WORKLOADS.get(name)?.usesVersion ?? 0));
-  if (used > (shape.machineVersion ?? used)) shape = { ...shape, stallsBelowVersion: used };
 
   const fits = (name: string) =>
     FAULTS.get(name)?.suits?.(shape) !== false && !workloads.some((each) => excludes(each, name));
@@ -245,7 +228,7 @@ export function drawServicePlan(number: number, isPaged: boolean): Plan {
     // Few processes keep a run cheap.
     ephemeral: Math.min(drawn.ephemeral, drawn.durable === 0 ? 3 : 1),
     clients: Math.min(drawn.clients, 3),
-    machineVersion: null,
+    firstVersion: undefined,
     credential: drawn.clients > 0 && random.chance(0.3) ? 'ticket' : drawn.credential,
     // The greedy holder comes before the faults, and so before a rolling switch.
     hasGreedyHolder: drawn.hasGreedyHolder && origin !== 'rolling switch',
@@ -315,14 +298,13 @@ function drawShape(random: SimRandom, isLiveness: boolean): Shape {
   const hasMemoryLimit = durable > 0 && !hasGreedyHolder && !isLiveness && random.chance(0.17);
   // The many processes of the largest shapes would only lengthen the backlog.
   const hasQueueControls = ephemeral < 4 && random.chance(0.3);
-  const needsVersion4 = ephemeral > 0 || credential !== undefined || hasMemoryLimit || hasQueueControls;
   return {
     durable,
     ephemeral,
     // One more client then only watches.
     clients: hasBalancer || credential !== undefined ? clients + 1 : clients,
     isEmbedded: clients === 0 || random.chance(0.5),
-    machineVersion: !needsVersion4 && random.chance(0.25) ? 3 : random.chance(0.15) ? 4 : null,
+    firstVersion: random.pick([undefined, undefined, 1, 4] as const),
     // The slow links of a greedy holder would outlast a quick election timeout.
     tuning: random.pick([
       'default',
@@ -345,26 +327,16 @@ function drawShape(random: SimRandom, isLiveness: boolean): Shape {
  * no trace of them.
  */
 function drawExtras(random: SimRandom, shape: Shape, workloads: readonly string[]): Partial<Shape> {
-  const { durable, machineVersion, credential, tuning, hasGreedyHolder, hasMemoryLimit } = shape;
+  const { durable, credential, tuning, hasGreedyHolder, hasMemoryLimit } = shape;
   const hasLargeValues = hasGreedyHolder || hasMemoryLimit || workloads.includes('imports');
   return {
     // An outage of the whole group needs disks, and clocks that are ahead would expire every ticket.
-    hasDatedJobs: random.chance(0.25) && machineVersion === null && durable > 0 && credential !== 'ticket',
+    hasDatedJobs: random.chance(0.25) && durable > 0 && credential !== 'ticket',
     // Small buffers spread the entries of a split command over many messages.
-    hasSlowCommands: random.chance(0.6) && machineVersion === null && tuning === 'small' && !hasLargeValues,
+    hasSlowCommands: random.chance(0.6) && tuning === 'small' && !hasLargeValues,
     // Few shapes can have full memory, under which batches must go on.
-    hasBatches: random.chance(hasMemoryLimit ? 0.6 : 0.3) && machineVersion === null,
+    hasBatches: random.chance(hasMemoryLimit ? 0.6 : 0.3),
   };
-}
-
-/**
- * Lets most clusters with batches start at an older version. The fault `upgrade` restarts no ephemeral
- * member, and dated jobs need version 6.
- */
-function drawUpgrade(random: SimRandom, { hasBatches, ephemeral, hasDatedJobs }: Shape): Partial<Shape> {
-  if (!hasBatches || ephemeral > 0) return {};
-  const oldest = hasDatedJobs ? 6 : 5;
-  return { machineVersion: random.pick([oldest, 6, 6, oldest, null] as const) };
 }
 
 function namesWhere<T>(all: ReadonlyMap<string, T>, matches: (each: T) => boolean): string[] {

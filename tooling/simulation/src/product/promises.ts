@@ -274,8 +274,7 @@ export const PROMISES = {
   'cancelled-runs-stop': {
     subject: 'Jobs',
     text: 'A cancelled run of a batch gains no member.',
-    conditions:
-      'Machine version 7 must be active. A put that gives only the name of the batch starts a new run.',
+    conditions: 'A put that gives only the name of the batch starts a new run.',
   },
   'steps-are-kept': {
     subject: 'Jobs',

@@ -132,17 +132,12 @@ async function runCluster(cluster: Cluster): Promise<void> {
   for (const host of [...cluster.clients, ...cluster.nodes]) host.crash();
 }
 
-/**
- * Returns the plan's solo faults in random order. An upgrade comes halfway, or before the first fault that
- * needs it.
- */
+/** Returns the plan's solo faults in random order. An upgrade comes halfway. */
 function orderSoloFaults({ plan, random }: World): string[] {
   const names = random.shuffle(
     plan.faults.filter((name) => name !== 'upgrade' && findFault(name).solo !== undefined),
   );
-  const isDue = (name: string, place: number) =>
-    2 * place >= names.length || findFault(name).minVersion !== undefined;
-  const place = names.findIndex(isDue);
+  const place = names.findIndex((_, at) => 2 * at >= names.length);
   return plan.faults.includes('upgrade') ? names.toSpliced(Math.max(0, place), 0, 'upgrade') : names;
 }
 

@@ -23,7 +23,6 @@ import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, parseStoredJson } from './job-info.ts';
 import type { JsonForm } from './json-form.ts';
-import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
 export interface BatchOptions {
@@ -63,7 +62,7 @@ export interface BatchStatus {
   readonly held: number;
   /** True if the next put with this batch's name starts a new run. */
   readonly ended: boolean;
-  /** True if the run was cancelled. A node of release 0.5.0 always reports false. */
+  /** True if the run was cancelled. */
   readonly cancelled: boolean;
 }
 
@@ -148,15 +147,12 @@ export class Batch<R = unknown> {
    * await smalti.queue('exports').putAll(['users', 'orders'], { batch });
    * await smalti.queue('reports').put('exported', { after: batch });
    * ```
-   *
-   * @throws SmaltiError `REJECTED` before version 7 of the state machine is active.
    */
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
     const [at, { name }] = [this.#storedKey, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
     const givenMs = toDuration(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS);
     const keepMs = at.whole('keepMs', Math.ceil(givenMs), 1);
-    await demandFeature(at, 'open', pickCallOptions(read));
     const { result } = await at.execute({ op: 'openbatch', name, keepMs }, pickCallOptions(read));
     return new Batch(at.client, { name, run: integerOf(result) });
   }
@@ -248,14 +244,10 @@ export function asMemberHandle(batch: Batch | undefined): Batch | undefined {
   return batch;
 }
 
-/**
- * Returns the operation for a put with this `batch` option. At machine version 6 the node may be too old to
- * decode `putstrict`. While the version is unknown the put is strict, and the node downgrades it if
- * necessary.
- */
-export function linkedPutOp(client: Backend, batch: string | Batch | undefined): 'putlinked' | 'putstrict' {
+/** Returns the operation for a put with this `batch` option. */
+export function linkedPutOp(batch: string | Batch | undefined): 'putlinked' | 'putstrict' {
   const isStrict = batch instanceof Batch && batch.run !== undefined && !ownBatchHandles.has(batch);
-  return isStrict && client.machineVersion?.() !== 6 ? 'putstrict' : 'putlinked';
+  return isStrict ? 'putstrict' : 'putlinked';
 }
 
 function toBatchMember<R>({ id, queue, state, result, reason, after }: MemberView): BatchMember<R> {

@@ -273,7 +273,7 @@ export function resolveJobTerms(where: string, options: JobOptions, base = NO_TE
 }
 
 /**
- * Like {@link resolveJobTerms}, for the options that need state machine version 4. If none of those options
+ * Like {@link resolveJobTerms}, for the options that are stored with each job as its extras. If none of them
  * is set, it returns the `NO_EXTRAS` object itself.
  */
 export function resolveJobExtras(

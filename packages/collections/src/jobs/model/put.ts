@@ -6,7 +6,6 @@ import {
   type KvResult,
   MAX_JOB_KEY_BYTES,
   MAX_LINKED_JOBS_PER_PUT,
-  NO_EXTRAS,
   type ValueOrigin,
   withValueOrigin,
 } from '@smalti/keyspace/wire';
@@ -25,7 +24,6 @@ import {
   resolveJobExtras,
   resolveJobTerms,
 } from './job-options.ts';
-import { hasVersion5 } from './queue-state.ts';
 import { checkStartWindow } from './start-window.ts';
 import type { JobTracing } from './tracing.ts';
 
@@ -35,8 +33,8 @@ import type { JobTracing } from './tracing.ts';
  */
 export interface PutResult extends Changed {
   /**
-   * The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade
-   * from state machine version 3, or if the job was not added because its batch was cancelled.
+   * The id of the job, or of the earlier job that it duplicates. It is null only if the job was not added
+   * because its batch was cancelled.
    */
   readonly id: string | null;
 }
@@ -44,8 +42,8 @@ export interface PutResult extends Changed {
 /** The result of `putAll`. `changed` is true if at least one job was added. */
 export interface PutAllResult extends Changed {
   /**
-   * One id for each value, as in {@link PutResult}. `ids` is null only during a rolling upgrade from state
-   * machine version 3, or if the jobs were not added because their batch was cancelled.
+   * One id for each value, as in {@link PutResult}. `ids` is null only if the jobs were not added
+   * because their batch was cancelled.
    */
   readonly ids: readonly string[] | null;
   /**
@@ -86,8 +84,7 @@ const SHARED_KEY_WARNINGS = {
 };
 
 /**
- * Checks the options of a put, and returns the function that builds its command. Older state machine versions
- * refuse the newer operations, so those commands are used only if an option needs them.
+ * Checks the options of a put, and returns the function that builds its command.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -130,31 +127,24 @@ export function preparePut<V>(
     );
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
   const runAt = options.runAt === undefined ? null : parseRunAt(where, options.runAt);
-  const context = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
-  // A node drops the mark for an older state machine version.
-  const trace = at.client.downgrades ? withValueOrigin(context, defaults.origin) : context;
+  const trace = withValueOrigin(defaults.tracing?.capture() ?? '', defaults.origin);
   const linked = parseLinkedFields(at, options, common.delay, runAt);
   if (linked !== null && values.length > MAX_LINKED_JOBS_PER_PUT) {
     const expected = `at most ${MAX_LINKED_JOBS_PER_PUT} with batch, after or a deadline: use several calls`;
     throw badOption(where, 'the number of values', values.length, expected);
   }
-  if (runAt !== null || replaces || trace !== '' || linked !== null) {
-    // The node draws the random part of the ids.
-    const added = { at: runAt, replaces, trace, random: '' };
-    return (payloads) => ({
-      ...(linked ?? { op: 'enqueue' }),
-      ...common,
-      extras,
-      ...dedup,
-      keys,
-      dedupKeys,
-      payloads,
-      ...added,
-    });
-  }
-  if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
-    return (payloads) => ({ op: 'putjobs', ...common, payloads });
-  return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
+  // The node draws the random part of the ids.
+  const added = { at: runAt, replaces, trace, random: '' };
+  return (payloads) => ({
+    ...(linked ?? { op: 'enqueue' }),
+    ...common,
+    extras,
+    ...dedup,
+    keys,
+    dedupKeys,
+    payloads,
+    ...added,
+  });
 }
 
 export function parseRunAt(where: string, given: Date | number | string, option = 'runAt'): number {
@@ -200,7 +190,7 @@ function parseLinkedFields<V>(at: StoredKey, options: PutOptions<V>, delayMs: nu
   const startBy = options.startBy === undefined ? null : parseRunAt(where, options.startBy, 'startBy');
   checkStartWindow(at, { delayMs, runAt, startWithin, startBy });
   return {
-    op: linkedPutOp(at.client, options.batch),
+    op: linkedPutOp(options.batch),
     batch,
     after,
     runsAnyway: onBatchFailure === 'run',
@@ -240,10 +230,7 @@ function parseDedup(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished')
   return { dedupUntil: 'finished', dedupMs } as const;
 }
 
-/**
- * Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction
- * the result is a placeholder.
- */
+/** Reads the result of a put. Within a transaction the result is a placeholder. */
 export function parsePutResult(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
     return {

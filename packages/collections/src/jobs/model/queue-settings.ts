@@ -218,7 +218,7 @@ export function parseConfigureResult(result: KvResult): {
  */
 export async function sendUntilApplied(
   at: StoredKey,
-  build: () => KvPlainCommand | Promise<KvPlainCommand>,
+  build: () => KvPlainCommand,
   what: string,
   signal: AbortSignal | undefined,
 ): Promise<KvResult> {
@@ -227,8 +227,7 @@ export async function sendUntilApplied(
   for (let isLogged = false; ; isLogged = true) {
     checkSubject();
     try {
-      const command = build();
-      return (await at.execute(command instanceof Promise ? await command : command, options)).result;
+      return (await at.execute(build(), options)).result;
     } catch (error) {
       if (isFinalError(error) && !isVersionError(error)) throw error;
       if (!isLogged)

@@ -1,5 +1,4 @@
 import type { KvResult, KvScored } from '@smalti/keyspace/wire';
-import type { Backend } from '../../backend/state-view.ts';
 import { integerOf, scoredOf } from '../../calls/results.ts';
 
 /** The state of a queue, as the query `jobs` returns it. */
@@ -31,12 +30,4 @@ export function parseQueueState(result: KvResult): QueueState {
     deadSize: deadSize === undefined ? 0 : integerOf(deadSize),
     dead: (dead === undefined ? [] : scoredOf(dead)).filter((each) => each !== null),
   };
-}
-
-/**
- * Returns true if the group is known to run state machine version 5. A node of an older release cannot even
- * decode its operations.
- */
-export function hasVersion5(client: Pick<Backend, 'machineVersion'>): boolean {
-  return (client.machineVersion?.() ?? 0) >= 5;
 }

@@ -11,7 +11,6 @@ import { abortEvent, untilAnswered, waitForAny } from '../../waiting/deadline.ts
 import { type EventStream, eventIterator } from '../../waiting/iterators.ts';
 import { RESEND_DELAY_MS } from '../model/job-options.ts';
 import { configureCommand, parseConfigureResult, sendUntilApplied } from '../model/queue-settings.ts';
-import { hasVersion5 } from '../model/queue-state.ts';
 
 /**
  * An event that reports the end of an attempt or of a job. `failed` means that the job will be retried; after
@@ -87,14 +86,15 @@ export function watchEvents(
  */
 async function startRecording(at: StoredKey, signal: AbortSignal): Promise<JobEventPage> {
   const command = configureCommand(at, { events: true });
-  for (;;) {
-    const marksSeries = hasVersion5(at.client);
+  for (let isRetry = false; ; isRetry = true) {
     const last = parseConfigureResult(
       await sendUntilApplied(at, () => command, 'record events', signal),
     ).lastSequence;
     const page = await readPage(at, 0, 0, signal);
-    const isDestroyed = page.last < last || (marksSeries && page.since === undefined);
+    const isDestroyed = page.last < last || page.since === undefined;
     if (!isDestroyed) return { ...page, last };
+    // A node of release 0.8.0 sets no `since` for as long as its group is below machine version 5.
+    if (isRetry) await waitForAny(at.client.clock, RESEND_DELAY_MS, abortEvent(signal));
   }
 }
 

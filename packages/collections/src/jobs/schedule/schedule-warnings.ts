@@ -6,7 +6,6 @@ import {
 } from '@smalti/keyspace/wire';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { FEATURE_VERSIONS } from '../model/needed-version.ts';
 import type { FiringPlan } from './plans.ts';
 import type { Spec } from './schedule-types.ts';
 
@@ -66,8 +65,8 @@ function formatIso(time: number): string {
 export class ScheduleWarnings {
   readonly #storedKey: StoredKey;
   readonly #spec: Spec;
-  /** The firing in flight, and whether its result reports what it did. */
-  #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
+  /** The firing in flight. */
+  #firing: FiringPlan | null = null;
   #warnedOffsetMs = 0;
   #backlogLimit = PILED_UP_RUNS;
   /** The group times of the last firings that found piled-up runs, and an overlap. */
@@ -76,7 +75,6 @@ export class ScheduleWarnings {
   #isOverlapping = false;
   /** True if the last firing left an occurrence that was already due. */
   #wasBehind = false;
-  #lacksVersion = false;
   /** The group time since which a newer declaration applies. It is infinite once that was logged. */
   #supersededAt: number | null = null;
 
@@ -102,27 +100,16 @@ export class ScheduleWarnings {
     );
   }
 
-  /**
-   * @param isReported is false for the command of machine version 4, which has no overlap policy and returns
-   * no `Fired`.
-   */
-  firing(plan: FiringPlan, isReported: boolean): void {
-    this.#firing = { plan, isReported };
-    if (isReported || this.#spec.overlap === 'queue' || this.#lacksVersion) return;
-    this.#lacksVersion = true;
-    this.#warn(
-      `overlap needs version ${FEATURE_VERSIONS.overlap} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
-    );
+  firing(plan: FiringPlan): void {
+    this.#firing = plan;
   }
 
   /** Receives the result of each command. */
-  answered({ record, time, leadMs = 0, fired }: ScheduleView): void {
-    if (this.#firing === null) return;
-    const { plan, isReported } = this.#firing;
+  answered({ time, leadMs = 0, fired }: ScheduleView): void {
+    const plan = this.#firing;
+    if (plan === null) return;
     this.#firing = null;
-    const isLate = this.#spec.missed === 'skip' && time - plan.at > this.#spec.graceMs;
-    const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
-    const missed = isReported ? (fired?.missed ?? 0) : expected;
+    const missed = fired?.missed ?? 0;
     if (missed > 0) this.#warn(missedText(plan, missed));
     const isBehind = isNextOccurrenceDue(plan, time - leadMs);
     const isCatchingUp = isBehind || this.#wasBehind;

@@ -10,9 +10,7 @@ import { viewOf } from '../../backend/local-view.ts';
 import { parseJson, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, waitForAny } from '../../waiting/deadline.ts';
-import { demandFeature, hasFeature } from '../model/needed-version.ts';
 import { sendUntilApplied } from '../model/queue-settings.ts';
-import { hasVersion5 } from '../model/queue-state.ts';
 import { planChange, planFiring } from './plans.ts';
 import { ScheduleWarnings } from './schedule-warnings.ts';
 import type { Timing } from './timing.ts';
@@ -66,7 +64,9 @@ export class Scheduler {
     const ending = abortEvent(signal, client.ended);
     const observation = viewOf(client).observe({ op: 'schedule', name });
     try {
-      for (let view = await this.#send(() => this.#firstDeclaration(signal), signal); !isOver(); ) {
+      // The local state may be behind, and lack the calendar offset. A declaration whose first occurrence is
+      // in the past changes no record, and returns the current view.
+      for (let view = await this.#send(() => this.#buildDeclaration([0, 0]), signal); !isOver(); ) {
         view = newerView(view, observation.current());
         this.#observeView(view, onStored);
         const now = client.time();
@@ -88,20 +88,7 @@ export class Scheduler {
     throwIfFailed(client, signal);
   }
 
-  /**
-   * The local state may be behind, and lack the calendar offset. A declaration whose first occurrence is in
-   * the past changes no record, and returns the current view.
-   */
-  #firstDeclaration(signal: AbortSignal): KvPlainCommand | Promise<KvPlainCommand> {
-    const declaration = this.#buildDeclaration([0, 0]);
-    if (!this.#timing.isInterval || hasFeature(this.#storedKey, 'an interval schedule')) return declaration;
-    return demandFeature(this.#storedKey, 'an interval schedule', { signal }).then(() => declaration);
-  }
-
-  async #send(
-    build: () => KvPlainCommand | Promise<KvPlainCommand>,
-    signal: AbortSignal,
-  ): Promise<ScheduleView> {
+  async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
     const view = parseJson<ScheduleView>(
       await sendUntilApplied(this.#storedKey, build, 'store the schedule', signal),
     );
@@ -132,27 +119,23 @@ export class Scheduler {
   /**
    * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry,
    * the function builds the command again with the current time. `now` is group time.
-   *
-   * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
    */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
     const { client, key: name } = this.#storedKey;
     const { text, spec } = this.#timing;
-    const { record } = view;
-    const leadMs = view.leadMs ?? (hasVersion5(client) ? 0 : undefined);
-    const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
+    const { record, leadMs = 0 } = view;
+    const date = (): number => Math.floor(client.time() ?? now) - leadMs;
     const declared = view.declarations.find((each) => each.spec === text);
     const refreshInMs = (declared?.until ?? 0) - this.#refreshMarginMs - now;
     const mustStart = this.#mustStart(view, now);
     if (refreshInMs <= 0 || mustStart) {
-      const correction = correctionOf(record, leadMs ?? 0, now);
-      if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
+      const correction = correctionOf(record, leadMs, now);
+      if (mustStart) this.#warnings.corrected(correction, leadMs, date());
       return () => {
         const calendar = this.#timing.calendar.continuing(record?.next, date(), correction.ms);
         const first = this.#buildDeclaration(
           calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
         );
-        if (leadMs === undefined) return first;
         const declaration = { ...first, op: 'calendardeclare', leadMs, replaces: null } as const;
         if (record === null || record.spec === text) return declaration;
         const since = this.#declarationToken ?? record.revision;
@@ -168,13 +151,12 @@ export class Scheduler {
     }
     if (record?.spec !== text || record.next === null) return refreshInMs;
     const pending = record.next;
-    const dueInMs = pending[0] + (leadMs ?? 0) - now;
+    const dueInMs = pending[0] + leadMs - now;
     if (dueInMs > 0) return Math.min(dueInMs, refreshInMs);
     return () => {
       const plan = planFiring(this.#timing, record, pending, date());
-      this.#warnings.firing(plan, leadMs !== undefined);
+      this.#warnings.firing(plan);
       const firing = { name, revision: record.revision, at: plan.at, next: plan.next };
-      if (leadMs === undefined) return { op: 'fire', ...firing };
       return { op: 'calendarfire', ...firing, leadMs, missed: plan.missed, overlap: spec.overlap };
     };
   }

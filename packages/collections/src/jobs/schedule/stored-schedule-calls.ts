@@ -24,7 +24,6 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import { tryDecodeValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, PRODUCER_OPTIONS, resolveJobExtras, resolveJobTerms } from '../model/job-options.ts';
-import { demandFeature, type Feature, hasFeature } from '../model/needed-version.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
 import { planStored } from './plans.ts';
 import { toScheduleState } from './schedule-state.ts';
@@ -36,7 +35,7 @@ import type {
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
-import { parseTiming, resolveTiming, TIMING_OPTIONS } from './timing.ts';
+import { resolveTiming, TIMING_OPTIONS } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
 
@@ -79,7 +78,6 @@ export async function setSchedules<V>(
   const { at } = queue;
   const commands: ScheduleToStore[][] = [];
   let bytes = 0;
-  let feature: Feature = 'a stored schedule';
   for (const entry of checkIterable(
     at.where,
     'the list of schedules',
@@ -88,7 +86,6 @@ export async function setSchedules<V>(
   )) {
     const checked = parseEntry(queue, entry);
     const setting = checked instanceof Promise ? await checked : checked;
-    if (parseTiming(at.where, setting.spec).isInterval) feature = 'an interval schedule';
     bytes += setting.payload.length;
     if (
       (commands.at(-1)?.length ?? SCHEDULES_PER_COMMAND) === SCHEDULES_PER_COMMAND ||
@@ -100,11 +97,10 @@ export async function setSchedules<V>(
     commands.at(-1)?.push(setting);
   }
   // A node drops the origin before the activation.
-  const marked = at.client.downgrades ? { origin: queue.defaults.origin } : {};
+  const { origin } = queue.defaults;
   return await sendEach(
     at,
-    feature,
-    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules, ...marked })),
+    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules, origin })),
     options,
   );
 }
@@ -148,17 +144,15 @@ export function deleteSchedules(
       name: at.key,
       ids: ids.slice(from, from + SCHEDULES_PER_COMMAND),
     });
-  return sendEach(at, 'a stored schedule', commands, options);
+  return sendEach(at, commands, options);
 }
 
 /** Sends one command at a time, so that other writes get their turn. */
 async function sendEach(
   at: StoredKey,
-  feature: Feature,
   commands: readonly KvPlainCommand[],
   options: CallOptions,
 ): Promise<Changed> {
-  if (!hasFeature(at, feature)) await demandFeature(at, feature, options);
   let all = null as Changed | null;
   for (const command of commands) {
     const one = await at.change(command, options);
@@ -170,8 +164,6 @@ async function sendEach(
 /** @param id null for the queue's declared schedule. */
 export async function runNow(at: StoredKey, id: Name | null, options: CallOptions): Promise<PutResult> {
   const stored = id === null ? '' : toStoredId(at, id);
-  if (!hasFeature(at, 'running a schedule by hand'))
-    await demandFeature(at, 'running a schedule by hand', options);
   const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
   const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
   const jobId = textIn(placed.result);
@@ -185,8 +177,7 @@ export async function setPaused(
   paused: boolean,
   options: CallOptions,
 ): Promise<Changed> {
-  const [stored, feature] = [toStoredId(at, id), 'pausing or resuming a schedule'] as const;
-  if (!hasFeature(at, feature)) await demandFeature(at, feature, options);
+  const stored = toStoredId(at, id);
   const placed = await at.execute({ op: 'pauseschedule', name: at.key, id: stored, paused }, options);
   if (placed.result.kind !== 'integer') throw notFoundError(at, stored);
   return { at: placed.at.index, changed: integerOf(placed.result) > 0 };
@@ -234,8 +225,6 @@ async function readPage<V>(
   count: number,
   options: ReadOptions,
 ): Promise<Page<V>> {
-  if (!hasFeature(at, 'a stored schedule'))
-    await demandFeature(at, 'a stored schedule', pickCallOptions(options));
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
   const page = parseJson<StoredSchedulePage>(json);

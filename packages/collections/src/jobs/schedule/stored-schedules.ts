@@ -14,7 +14,7 @@ import { withCron } from './with-cron.ts';
 /**
  * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, even
  * while no process that has set the schedule or works on the queue is running. The schedule's id is the `key`
- * of its jobs. All calls need state machine version 5 or later. Intervals and pauses need version 6 or later.
+ * of its jobs.
  *
  * - The runs of one schedule do not overlap unless you raise the queue's `keyConcurrency`.
  * - The leader computes the occurrences with its own time zone data, and logs the warnings, each kind at most

@@ -3,7 +3,6 @@ import type { Observation } from '../../backend/state-view.ts';
 import { valuesOf } from '../../calls/results.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { hasVersion5 } from '../model/queue-state.ts';
 
 /** Notifies the running jobs of one queue in this process when they are cancelled. */
 export class Cancellations {
@@ -51,7 +50,7 @@ export class Cancellations {
 
   #subscribe(): void {
     const { client, key: name } = this.#storedKey;
-    if (this.#subscription !== null || !hasVersion5(client)) return;
+    if (this.#subscription !== null) return;
     const observation = viewOf(client).observe({ op: 'cancelledjobs', name });
     const unlisten = observation.changed(() => {
       if (this.#listeners.size > 0) this.#notify(this.#listeners);

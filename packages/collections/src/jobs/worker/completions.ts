@@ -18,8 +18,7 @@ interface Batch {
 
 /**
  * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next request
- * for jobs (a take). If no take follows at once, the acknowledgements are sent alone. Sharing an entry
- * requires state machine version 4.
+ * for jobs (a take). If no take follows at once, the acknowledgements are sent alone.
  */
 export class Completions {
   readonly #storedKey: StoredKey;

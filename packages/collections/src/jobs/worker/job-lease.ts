@@ -18,7 +18,6 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { RENEW_SHARE, SAFE_TTL_SHARE } from '../../locks/claim.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { type Failure, toFailure } from '../model/job-error.ts';
-import { hasVersion5 } from '../model/queue-state.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { noteRefusal } from './refusals.ts';
@@ -209,8 +208,8 @@ export class JobLease {
 
   /**
    * Like {@link done}, but the acknowledgement may share one command with those of other jobs and with the
-   * next request for jobs. Sharing a command requires a tracked job, and only state machine version 4 hands
-   * out tracked jobs.
+   * next request for jobs. Sharing a command requires a tracked job, which a job that was stored under
+   * machine version 3 may not be.
    */
   doneAmong(completions: Completions, result: unknown): Promise<void> {
     const sendsResult = this.job.isMember ? result !== undefined : this.job.extras.keepResultMs > 0;
@@ -266,9 +265,7 @@ export class JobLease {
           reason,
           error: textToStored(JSON.stringify(failure.error) ?? ''),
         }
-      : hasVersion5(this.at.client)
-        ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
-        : this.command('again', delayMs, reason);
+      : { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason };
     return this.#settle(() => this.send(command, options), ready);
   }
 

@@ -14,7 +14,6 @@ import { describeJsonLoss, findJsonLoss } from '../../keys/json-losses.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import { isVersionError, noteStepError, UnrecoverableError } from '../model/job-error.ts';
 import { parseStoredJson } from '../model/job-info.ts';
-import { checkFeature } from '../model/needed-version.ts';
 import { type JobLease, JSON_RESULT_ADVICE } from './job-lease.ts';
 import { enclosingSteps, runInside } from './step-context.ts';
 
@@ -175,12 +174,6 @@ export class JobSteps {
         `${where}: a job has at most ${MAX_STEPS} steps; split it into a batch of jobs`,
       );
     if (this.#recordedCount > 0 || this.isRunning || this.#hasThrown) return;
-    try {
-      checkFeature(lease.at, 'step');
-    } catch (error) {
-      noteStepError(error);
-      throw error;
-    }
     if (lease.slots?.isCongested) {
       const text = `${where} is given back before its first step, because the group is out of memory for the steps of other jobs; it will run again`;
       throw lease.turnAway(new SmaltiError('OUT_OF_MEMORY', text, { outcome: 'not-applied' }));

@@ -68,16 +68,6 @@ describe('a deploy', () => {
     };
     expect([await runsIf(at), await runsIf(DOWN)]).toEqual([running, afterDowntime]);
   });
-
-  it('behaves as in release 0.3.0 on machine version 4', async () => {
-    const group = new Group();
-    group.version = 4;
-    group.start(...AT_10);
-    await group.until(7);
-    group.start(...AT_5);
-    await group.until(END);
-    expect([group.runs, group.log.filter((op) => op.startsWith('calendar'))]).toEqual([[], []]);
-  });
 });
 
 describe('a rollback', () => {

@@ -120,15 +120,6 @@ describe('after the clocks are set back', () => {
 });
 
 describe('beside a process of release 0.3.0', () => {
-  it('each occurrence runs once while machine version 4 is in force, and after the upgrade', async () => {
-    const group = new Group();
-    group.version = 4;
-    group.start();
-    expect(await group.runWithOldProcess(2)).toEqual([1, 2]);
-    group.version = 5;
-    expect(await group.runWithOldProcess(2)).toEqual([3, 4]);
-  });
-
   it('each occurrence runs once after a small correction: early while that process lives, and then on time', async () => {
     const group = new Group(2 * MINUTE_MS);
     group.start();

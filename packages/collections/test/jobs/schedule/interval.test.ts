@@ -83,20 +83,4 @@ describe('a declared interval', () => {
     group.setClocks(0);
     expect(await group.runFor(2)).toEqual([expect.closeTo(first - 360 + 1.5, 6)]);
   });
-
-  it('waits for machine version 6, while stored intervals and pauses are refused', async () => {
-    const group = new Group();
-    group.version = 5;
-    group.start('* * * * *');
-    await group.until(0.5);
-    const process = group.start({ everyMs, startAt: MIDNIGHT + 0.25 * MINUTE_MS });
-    const { schedules } = process.collections.queue('digests');
-    await expect(group.sim.complete(schedules.set('ada', { everyMs }, 1))).rejects.toThrow('needs version 6');
-    await expect(group.sim.complete(schedules.pause('ada'))).rejects.toThrow('needs version 6');
-    await group.until(2.5);
-    group.version = 6;
-    await group.until(5);
-    expect(group.runs).toEqual([1, 2, 3.25, 4.75]);
-    expect(warningsOf(process)).toContain('an interval schedule needs version 6');
-  });
 });

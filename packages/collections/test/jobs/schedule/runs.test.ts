@@ -109,23 +109,6 @@ describe('the option overlap', () => {
     await group.until(5.5);
     expect(warningsOf(process)).toContain('runs pile up');
   });
-
-  it('takes effect with machine version 5, and warns until then', async () => {
-    const group = new Group();
-    group.version = 4;
-    const process = group.start('* * * * *', { overlap: 'skip' });
-    const queue = process.collections.queue(QUEUE);
-    await group.sim.complete(queue.pause());
-    await group.until(2.5);
-    expect(warningsOf(process).split('\n')).toEqual([expect.stringContaining('overlap needs version 5')]);
-    await expect(group.sim.complete(process.collections.runSchedule('report'))).rejects.toThrow(
-      'needs version 5',
-    );
-    group.version = 5;
-    await group.sim.complete(queue.size());
-    await group.until(6.5);
-    expect(await group.sim.complete(queue.size())).toBe(3);
-  });
 });
 
 describe('a run by hand', () => {
@@ -226,19 +209,6 @@ describe('the recent runs', () => {
       expect(warningsOf(process)).toMatch(warning);
     },
   );
-
-  it('are empty on machine version 4, but missed occurrences are logged', async () => {
-    const group = new Group();
-    group.version = 4;
-    const process = group.start('*/5 * * * *', { missed: 'skip' });
-    await group.until(6);
-    group.setClocks(HOUR_MS + 2 * MINUTE_MS);
-    await group.runFor(0.2);
-    expect([(await readInfo(group, process)).runs, warningsOf(process)]).toEqual([
-      [],
-      expect.stringContaining('12 occurrences'),
-    ]);
-  });
 });
 
 describe('the property stored', () => {

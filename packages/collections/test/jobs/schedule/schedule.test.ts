@@ -146,7 +146,7 @@ describe('a schedule', () => {
     harness.version = 3;
     const running = run(a, runs, EVERY_10_S, { signal: stop.signal });
     await until(harness, 15);
-    harness.version = 4;
+    harness.version = 7;
     await until(harness, 25);
     stop.abort();
     await sim.complete(running);

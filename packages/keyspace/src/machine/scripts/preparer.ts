@@ -4,7 +4,7 @@ import type { ScriptEngine, ScriptMessage, ScriptOverLimit } from './engine.ts';
 import { type ForkLimits, ScriptFork } from './script-fork.ts';
 
 /** The machine version that added slow scripts and large transactions. */
-export const SLOW_SCRIPTS_SINCE = 5;
+const SLOW_SCRIPTS_SINCE = 5;
 
 /** The dependencies of a {@link ScriptPreparer}. */
 export interface ScriptPreparerDeps {

@@ -194,7 +194,7 @@ export class ScriptRun implements ScriptHost {
 
   publish(message: ScriptMessage): number {
     const { kind, channel, payload } = message;
-    if (this.#target.database.version >= /* mark: logged-messages-version */ LOGGED_MESSAGES_SINCE) {
+    if (this.#target.database.version >= LOGGED_MESSAGES_SINCE) {
       const [hasWritten, memory] = [this.#hasWritten, this.machine.memory];
       this.run({ op: 'publish', kind, channel, payload });
       // A message costs work like a write, but the memory rules ignore it: only one index is stored for all
@@ -257,7 +257,7 @@ export class ScriptRun implements ScriptHost {
       cache,
       aborted: false,
       reply,
-      messages: /* mark: script-messages */ this.#messages,
+      messages: this.#messages,
     };
   }
 }

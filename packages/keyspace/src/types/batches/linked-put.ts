@@ -3,7 +3,6 @@ import { boolean, optional, position, text, type ValueOf } from '../../operation
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, NO } from '../../operation/result.ts';
 import { type Touches, withRight } from '../../operation/touches.ts';
-import { FALLBACKS } from '../fallbacks.ts';
 import { additionError, addJobs, enqueueFields } from '../jobs/add.ts';
 import { milliseconds, record } from '../jobs/fields.ts';
 import { LINKED_JOB_WORK } from '../jobs/job-options.ts';
@@ -82,7 +81,6 @@ export const putstrict = defineCommand({
   op: 'putstrict',
   number: 207,
   since: 7,
-  fallback: FALLBACKS.putstrict,
   run: ({ system }, command) => addLinkedJobs(system, command, /* mark: strict-put */ cancelledError),
 });
 

@@ -6,7 +6,6 @@ import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight } from '../../operation/touches.ts';
 import type { Links } from '../batches/views.ts';
-import { FALLBACKS } from '../fallbacks.ts';
 import { DECLARED_ID, DECLARED_KEY } from '../schedules/run-note.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
@@ -99,7 +98,6 @@ const putjobs = defineCommand({
   batches: false,
   fields: { name: text, delay: milliseconds, terms: jobTerms, payloads: list(text) },
   events: null,
-  fallback: FALLBACKS.putjobs,
   run({ system }, { name, delay, terms, payloads }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (payloads.length === 0) return NO;
@@ -213,8 +211,8 @@ export function addJobs(
 }
 
 /**
- * Like `putjobs`, with the additional options that a fallback to version 3 would silently drop. `keys` and
- * `dedupKeys` are empty, or have one item for each payload. A deduplication key is held until its job ends,
+ * Like `putjobs`, with further options. `keys` and `dedupKeys` are empty, or have one item for each payload.
+ * A deduplication key is held until its job ends,
  * until its job starts, or for `dedupMs`, depending on the options. The result has one member for each
  * payload. The member is a job id. Its score is 1 if the job is new, or 0 if the payload is a duplicate of
  * the job with that id.

@@ -248,7 +248,7 @@ export interface TakenJobs {
   readonly expired: readonly ExpiredLease[];
 }
 
-/** Reads the result of `takejobs`, of its fallback `take`, or of `finishjobs`. */
+/** Reads the result of `takejobs`, of `take`, or of `finishjobs`. */
 export function decodeTakenJobs(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
     return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };

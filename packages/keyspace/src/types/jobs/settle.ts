@@ -3,7 +3,6 @@ import { atLeast, oneOf, position, text } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { declareRight } from '../../operation/touches.ts';
-import { FALLBACKS } from '../fallbacks.ts';
 import { milliseconds } from './fields.ts';
 import {
   decodeSteps,
@@ -91,8 +90,7 @@ const finish = defineCommand({
   batches: false,
   fields: { ...leaseFields, result: text },
   events: null,
-  fallback: FALLBACKS.finish,
-  lighter: FALLBACKS.finish,
+  lighter: (lease) => toSettle(lease, 'done'),
   run: ({ system }, command) =>
     withLeasedJob(system, command, (queue, job) =>
       queue.complete(job, command.result.length > MAX_RESULT_BYTES ? null : command.result),
@@ -114,8 +112,7 @@ const failjob = defineCommand({
   batches: false,
   fields: { ...leaseFields, delay: milliseconds, reason: text },
   events: null,
-  fallback: FALLBACKS.failjob,
-  lighter: FALLBACKS.failjob,
+  lighter: (failure) => toSettle(failure, 'again'),
   run: ({ system, time }, command) =>
     withLeasedJob(system, command, (queue, job) => {
       const { delay, reason } = command;
@@ -142,8 +139,7 @@ const bury = defineCommand({
   batches: false,
   fields: { ...leaseFields, reason: text, error: text },
   events: null,
-  fallback: FALLBACKS.bury,
-  lighter: FALLBACKS.bury,
+  lighter: (failure) => toSettle(failure, 'dead'),
   run: ({ system }, command) =>
     withLeasedJob(system, command, (queue, job) => queue.bury(job, command.reason, command.error)),
 });
@@ -195,3 +191,17 @@ const savestep = defineCommand({
 });
 
 export const settleCommands = [settle, finish, failjob, bury, progress, savestep] as const;
+
+/** Returns the `settle` that ends a lease in the same way, but stores no result and no error. */
+function toSettle(
+  {
+    name,
+    id,
+    token,
+    delay = 0,
+    reason = '',
+  }: { name: string; id: string; token: number; delay?: number; reason?: string },
+  how: 'done' | 'again' | 'dead',
+) {
+  return { op: 'settle', name, id, token, how, delay, reason };
+}

@@ -5,7 +5,6 @@ import { type KvJob, type KvResult, type KvScored, NONE } from '../../operation/
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight } from '../../operation/touches.ts';
-import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
 import {
   effectiveTerms,
@@ -154,7 +153,6 @@ const takejobs = defineCommand({
   batches: false,
   fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
   events: null,
-  fallback: FALLBACKS.takejobs,
   run({ system }, { name, terms, count, suspect }) {
     const [jobs, expired, ...notes] = takeJobs(system, new StoredQueue(system, name), terms, count, suspect);
     return {

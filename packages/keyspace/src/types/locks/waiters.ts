@@ -4,7 +4,6 @@ import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { OK } from '../../operation/result.ts';
 import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
-import { FALLBACKS } from '../fallbacks.ts';
 import { acquire, release } from './leases.ts';
 import { leaseKey, usesLock, waiterRefreshMs, waitersKey } from './lock-keys.ts';
 
@@ -47,7 +46,6 @@ const lock = defineCommand({
     next: optional(position),
   },
   events: null,
-  fallback: FALLBACKS.lock,
   run(database, { name, holder, ttl, permits, note, process, since, next }) {
     const { system, time } = database;
     const holders = contentAt(system, leaseKey(name), 'hash');
@@ -80,7 +78,6 @@ const abandon = defineCommand({
   batches: false,
   fields: { name: text, holder: text, process: text },
   events: null,
-  fallback: FALLBACKS.abandon,
   run(database, { name, holder, process }) {
     register(database.system, name, process, null, 0);
     return release.run(database, { name, holder });

@@ -1,13 +1,5 @@
 import { expect, it } from 'vitest';
-import {
-  decodeDeadJob,
-  decodeTakenJobs,
-  downgrade,
-  type KvCommand,
-  KvMachine,
-  kvCommands,
-  needsVersion,
-} from '../../../src/index.ts';
+import { decodeDeadJob, decodeTakenJobs, type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
 import { jobId, NO_HEADER } from '../../../src/types/jobs/job-record.ts';
 import { SAMPLE } from './version-4.sample.ts';
 
@@ -85,13 +77,4 @@ it('a checkpoint of version 4 opens with its waiters, suspects, options and erro
   apply({ op: 'release', name: 'l', holder: 'h1' });
   expect(apply({ ...lock, holder: 'h4', process: 'p4' }).kind).toBe('expiry');
   expect(apply({ ...lock, holder: 'h2', process: 'p2', since: 2_300 }).kind).toBe('integer');
-});
-
-it('every lock and job operation has a fallback that version 3 can run', () => {
-  const commands: KvCommand[] = [
-    ...LOG.slice(0, -1),
-    { op: 'transaction', conditions: [], steps: [LOG[0] as never] },
-  ];
-  expect(commands.map((each) => needsVersion(downgrade(each, 3)))).toEqual(commands.map(() => 3));
-  expect(commands.map((each) => downgrade(each, 4))).toEqual(commands);
 });

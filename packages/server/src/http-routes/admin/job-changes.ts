@@ -110,7 +110,7 @@ export class JobChanges {
 
   async #applyAction(jobs: readonly JobView[]): Promise<void> {
     const [name, isRetry] = [this.#queueName, this.#action === 'retry'];
-    // Jobs in the dead-letter queue have their own operation, which also works at state machine version 3.
+    // Jobs in the dead-letter queue have their own operation.
     const dead = jobs.filter(({ state }) => state === 'dead').map(({ id }) => id);
     if (dead.length > 0)
       await this.#executeAndCount({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });

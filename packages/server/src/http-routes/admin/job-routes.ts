@@ -1,7 +1,6 @@
-import { type KvCommand, type KvResult, latin1Of, needsVersion } from '@smalti/keyspace';
+import { type KvCommand, type KvResult, latin1Of } from '@smalti/keyspace';
 import { formatJobId, RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import {
-  guardedHandle,
   type KvService,
   type NodeService,
   percentEncoded,
@@ -13,7 +12,7 @@ import type { JobsChanged } from '@smalti/node/view';
 import { performance } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
-import { awaitGroup, handleOf } from '../../http-requests/group-handles.ts';
+import { awaitGroup, awaitWriteHandle, handleOf } from '../../http-requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
 import {
   notFoundText,
@@ -27,13 +26,7 @@ import { parseTimeout, wholeNumber } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import { queueView } from '../../listings/listings.ts';
 import type { AdminRoute } from './admin-route.ts';
-import {
-  cancelCommand,
-  type JobAction,
-  type JobBounds,
-  JobChanges,
-  STATES_OF_ACTION,
-} from './job-changes.ts';
+import { type JobAction, type JobBounds, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 
 /** A POST route that changes queues, jobs or schedules. */
 interface JobRoute extends Pick<AdminRoute, 'path' | 'parameters' | 'answer'> {
@@ -59,8 +52,6 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
     answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
     prepare: (context, service) => planQueuePause(context, service, 'pause'),
   },
-  // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So
-  // this is a route of its own.
   {
     path: '/admin/queues/pause-for',
     parameters: ['queue', 'for'],
@@ -257,9 +248,6 @@ function planJobChange(
       `${action} ${formatJobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
     run() {
       checkQueueExists(service, name);
-      // The selection may be empty, and the request must not look like a success at a version that cannot
-      // cancel.
-      if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
       return state === null ? changes.byId(ids ?? []) : changes.byState(state, bounds, shouldStop);
     },
   };
@@ -365,18 +353,8 @@ export function stopCondition(context: Context<HttpEnv>): () => boolean {
   return () => performance.now() >= deadline || context.req.raw.signal.aborted;
 }
 
-function checkVersion(service: KvService, command: KvCommand): void {
-  const { gateway } = service;
-  const needed = needsVersion(command);
-  if (needed > gateway.version) {
-    const text = `this change needs machine version ${needed}, but the group runs at version ${gateway.version}: upgrade all members first`;
-    throw new HttpError(409, 'REJECTED', text, 'not-applied');
-  }
-}
-
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
-  checkVersion(service, command);
-  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), service.gateway);
+  const handle = await awaitWriteHandle(context, service, { timeoutMs: parseTimeout(context) });
   const { result } = await handle.execute(command, { timeoutMs: parseTimeout(context) });
   if (result.kind === 'error') throw new HttpError(409, 'REJECTED', result.message, 'not-applied');
   return result;

@@ -22,15 +22,6 @@ export class Batch {
     return this.#steps.length;
   }
 
-  /** One batch for each command. */
-  get each(): readonly Batch[] {
-    return this.#steps.map((step, at) => {
-      const alone = new Batch();
-      alone.add(step, 0, this.#callbacks[at] as OnResult);
-      return alone;
-    });
-  }
-
   /**
    * The command to send. Several steps become a transaction without conditions, in which each succeeds or
    * fails on its own.

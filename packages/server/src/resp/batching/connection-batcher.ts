@@ -7,8 +7,6 @@ import type { LastSent, WriteBatcher } from './write-batcher.ts';
  * separate log entry.
  */
 const MAX_BATCH_BYTES = 64 * 1024;
-/** The state machine version that added transactions. */
-const TRANSACTIONS_MIN_VERSION = 2;
 /** The maximum encoding overhead of an argument and of a transaction step in the log. */
 const WORD_FRAMING_BYTES = 8;
 const STEP_OVERHEAD_BYTES = 16;
@@ -19,7 +17,6 @@ const MIN_UNPIPELINED_WAITS = 16;
 
 /** The members of the server that a connection's batcher reads. */
 interface Server {
-  readonly machineVersion: number;
   readonly maxCommandBytes: number;
   readonly connections: number;
   readonly writeBatcher: WriteBatcher;
@@ -118,24 +115,16 @@ export class ConnectionBatcher {
   }
 
   #sendAlone(batch: Batch): void {
-    const isOne = batch.size === 1 || this.#server.machineVersion >= TRANSACTIONS_MIN_VERSION;
-    for (const each of isOne ? [batch] : batch.each) {
-      this.#send(each.command, (error, result) => each.settle(error, result));
-    }
+    this.#send(batch.command, (error, result) => batch.settle(error, result));
   }
 
   /**
    * Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone.
    */
   #addToSharedBatch(): boolean {
-    const { machineVersion, connections, writeBatcher } = this.#server;
+    const { connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
-    if (
-      machineVersion < TRANSACTIONS_MIN_VERSION ||
-      connections < 2 ||
-      !writeBatcher.canTake(this.#batch.bytes)
-    )
-      return false;
+    if (connections < 2 || !writeBatcher.canTake(this.#batch.bytes)) return false;
     this.#isShared = true;
     writeBatcher.add(this.#takeBatch(), this.#lastShared, (refused) => {
       this.#isShared = false;

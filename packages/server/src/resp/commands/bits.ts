@@ -5,7 +5,7 @@ import { askList } from '../execution/reads.ts';
 import { shapeRenderer, submit } from '../execution/writes.ts';
 import { NESTED, ONLY_ELEMENT } from '../protocol/shapes.ts';
 
-const bitmapSpec = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
+const bitmapSpec = { group: 'bitmap', keys: [1, 1, 1] } as const;
 const WRITE_COPIES_NOTE = 'The value is limited to 64 MiB, and each write copies the whole value.';
 
 /** The commands that treat a string as an array of bits. */

@@ -9,8 +9,8 @@ import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.
 import { keyAndElementsRenderer, parseSide, type Side } from './lists.ts';
 import { keyAndMembersRenderer } from './sorted-sets.ts';
 
-const listSpec = { group: 'list', since: 3 } as const;
-const sortedSetSpec = { group: 'sorted-set', since: 3 } as const;
+const listSpec = { group: 'list' } as const;
+const sortedSetSpec = { group: 'sorted-set' } as const;
 const blockingFlags = ['write', 'blocking'];
 /** Timeouts in milliseconds are signed 64-bit integers. */
 const MAX_TIMEOUT_MS = 2 ** 63;

@@ -9,7 +9,7 @@ import { submit } from '../execution/writes.ts';
 import { failure } from '../protocol/reply.ts';
 import { ARRAY, COUNT, PAIRED_SCORES } from '../protocol/shapes.ts';
 
-const sortedSetSpec = { group: 'sorted-set', since: 3 } as const;
+const sortedSetSpec = { group: 'sorted-set' } as const;
 const noKeys = [0, 0, 0] as const;
 
 type CombineArguments = Pick<Extract<KvQuery, { op: 'zcombine' }>, 'how' | 'keys' | 'weights' | 'aggregate'>;

@@ -1,14 +1,9 @@
 import { isDatabase, parseInteger } from '@smalti/keyspace';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
-import { type Call, OVER_LIMIT_BYTES, type RespCommand, word } from '../context/command.ts';
-import { readMachine } from '../execution/reads.ts';
-import { refuseVersion } from '../execution/refusals.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, OK } from '../protocol/reply.ts';
-
-/** The state machine version that added databases 1 to 15. */
-const DATABASES_MIN_VERSION = 4;
 
 export const SAME_KEY_ERROR = failure('ERR source and destination objects are the same');
 const NO_SUCH_DATABASE = failure('ERR DB index is out of range');
@@ -26,7 +21,7 @@ export const databaseCommands: readonly RespCommand[] = [
     group: 'connection',
     summary: 'Selects a database, from 0 to 15.',
     differs:
-      'Databases other than 0 need machine version 4. If `SELECT` is refused, the connection is closed, so that later commands do not reach the wrong database.',
+      'If `SELECT` is refused, the connection is closed, so that later commands do not reach the wrong database.',
     inTransaction: 'twice',
     run: select,
   },
@@ -37,7 +32,6 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [1, 1, 1],
     group: 'generic',
     summary: 'Moves a key to another database.',
-    since: DATABASES_MIN_VERSION,
     run(call) {
       const target = parseDatabase(word(call, 2));
       if (typeof target === 'string') return target;
@@ -53,7 +47,6 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'server',
     summary: 'Exchanges the keys of two databases.',
-    since: DATABASES_MIN_VERSION,
     run(call) {
       const [first, second] = [parseDatabase(word(call, 1)), parseDatabase(word(call, 2))];
       if (typeof first === 'string' && first !== NO_SUCH_DATABASE)
@@ -68,7 +61,7 @@ export const databaseCommands: readonly RespCommand[] = [
     ...flushSpec,
     name: 'flushall',
     summary: 'Deletes all keys of all databases.',
-    run: flushAll,
+    run: (call) => (hasValidFlushMode(call) ? submit(call, { op: 'flushdbs' }) : SYNTAX_ERROR),
   },
   {
     ...flushSpec,
@@ -90,32 +83,9 @@ function select(call: Call): string | null {
   const { connection } = call;
   const db = parseDatabase(word(call, 1));
   if (typeof db === 'string') return db;
-  const choose = (): string => {
-    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, DATABASES_MIN_VERSION);
-    // Between MULTI and EXEC, the command is only checked.
-    if (refusal === null && !connection.transaction.open) connection.db = db;
-    return refusal ?? OK;
-  };
-  return db === 0 || connection.transaction.open ? choose() : withCurrentVersion(call, choose);
-}
-
-function flushAll(call: Call): string | null {
-  if (!hasValidFlushMode(call)) return SYNTAX_ERROR;
-  const { server } = call.connection;
-  return withCurrentVersion(call, () =>
-    submit(call, { op: server.machineVersion >= DATABASES_MIN_VERSION ? 'flushdbs' : 'flushall' }),
-  );
-}
-
-/**
- * Calls `run` once this node knows whether the group has several databases. A node that is still replaying
- * its log reports an old state machine version, so the check needs a read barrier.
- */
-function withCurrentVersion(call: Call, run: () => string | null): string | null {
-  if (call.connection.server.machineVersion >= DATABASES_MIN_VERSION || call.collect !== undefined)
-    return run();
-  call.weigh(OVER_LIMIT_BYTES);
-  return readMachine(call, run);
+  // Between MULTI and EXEC, the command is only checked.
+  if (!connection.transaction.open) connection.db = db;
+  return OK;
 }
 
 function hasValidFlushMode({ words: [, mode = 'sync', ...more] }: Call): boolean {

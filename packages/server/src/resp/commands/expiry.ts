@@ -45,7 +45,6 @@ export const expiryCommands: readonly RespCommand[] = [
     arity: -3,
     flags: writeFlags,
     summary: "Sets a key's expiry as a Unix time in seconds.",
-    since: 2,
     run: (call) => expire(call, 'seconds', 'at'),
   },
   {
@@ -54,7 +53,6 @@ export const expiryCommands: readonly RespCommand[] = [
     arity: -3,
     flags: writeFlags,
     summary: "Sets a key's expiry as a Unix time in milliseconds.",
-    since: 2,
     run: (call) => expire(call, 'milliseconds', 'at'),
   },
   {

@@ -6,7 +6,7 @@ import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { array, integer } from '../protocol/reply.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'hash' } as const;
 const UNITS = [
   { unit: 'seconds', prefix: 'h' },
   { unit: 'milliseconds', prefix: 'hp' },

@@ -7,7 +7,7 @@ import { renderFirstValue, submit } from '../execution/writes.ts';
 import { failure, integer, OK } from '../protocol/reply.ts';
 import { MAP } from '../protocol/shapes.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'hash' } as const;
 
 /** Commands that read and change fields of hashes. */
 export const hashCommands: readonly RespCommand[] = [

@@ -5,7 +5,6 @@ import { matchesEveryKey, matchesKey } from '../arguments/glob.ts';
 import { encodeCursor, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { ask, readMachine, streamedList } from '../execution/reads.ts';
-import { refuseVersion } from '../execution/refusals.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { submit } from '../execution/writes.ts';
 import { array, bulk, failure, nil, type Reply, simple } from '../protocol/reply.ts';
@@ -71,7 +70,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     group: 'generic',
     summary: "Returns the encoding of a key's value.",
     differs: 'Supports only `ENCODING`, which returns one fixed encoding for each type.',
-    since: 3,
     hasSubcommands: true,
     run: runObject,
   },
@@ -83,7 +81,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     group: 'server',
     summary: 'Returns the memory of a key and its value.',
     differs: 'Supports only `USAGE`, which returns the same estimate on every node and ignores `SAMPLES`.',
-    since: 4,
     hasSubcommands: true,
     run: withArgs(memoryUsage),
   },
@@ -103,7 +100,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, 2, 1],
     group: 'generic',
     summary: 'Renames a key, overwriting the destination.',
-    since: 3,
     run: (call) => rename(call, 'always'),
   },
   {
@@ -113,7 +109,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, 2, 1],
     group: 'generic',
     summary: 'Renames a key if the destination does not exist.',
-    since: 3,
     run: (call) => rename(call, 'nx'),
   },
   {
@@ -123,7 +118,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, 2, 1],
     group: 'generic',
     summary: "Copies a key's value to another key.",
-    since: 3,
     run: copy,
   },
   {
@@ -191,12 +185,6 @@ function runExists(call: Call): string | null {
 
 function runType(call: Call): string | null {
   const key = word(call, 1);
-  // Before state machine version 3, all values are strings and the `type` query does not exist.
-  if (call.connection.server.machineVersion < 3) {
-    return ask(call, { op: 'exists', keys: [key] }, (result, plain) => {
-      return result.kind === 'integer' ? simple(result.value === 0 ? 'none' : 'string') : plain(result);
-    });
-  }
   return ask(call, { op: 'type', key }, (result, plain) => {
     return result.kind === 'value' ? simple(result.value ?? 'none') : plain(result);
   });
@@ -237,7 +225,7 @@ function copy(call: Call): string | null {
     if (typeof target === 'string') return target;
   }
   if (target === db) return key === to ? SAME_KEY_ERROR : submit(call, { op: 'copy', key, to, when });
-  return refuseVersion(call, 'COPY with DB', 4) ?? submit(call, { op: 'copyto', key, to, target, when });
+  return submit(call, { op: 'copyto', key, to, target, when });
 }
 
 function runKeys(call: Call): string | null {

@@ -8,8 +8,8 @@ import { renderFirstValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
 import { arrayOf, firstOf, type Item } from '../protocol/shapes.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
-const twoKeysSpec = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'list' } as const;
+const twoKeysSpec = { keys: [1, 2, 1], group: 'list' } as const;
 const growFlags = ['write', 'denyoom'];
 
 export type Side = 'left' | 'right';
@@ -71,7 +71,6 @@ export const listCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'list',
     summary: 'Pops elements from the first non-empty list.',
-    since: 3,
     run(call) {
       const asked = parseMultiKeyPop(call.words, 1, ['left', 'right']);
       if (typeof asked === 'string') return asked;

@@ -1,4 +1,3 @@
-import { READ_BARRIER } from '@smalti/keyspace';
 import {
   type ChannelKind,
   matchBudget,
@@ -168,7 +167,7 @@ function whenCaughtUp(call: Call, run: () => string | null): string | null {
   const { connection } = call;
   const { link, server } = connection;
   const isCaughtUp = call.followsEntry === true || connection.caughtUpAtBytes === link.bytesRead;
-  if (isCaughtUp || !server.broker.logsMessages) return run();
+  if (isCaughtUp) return run();
   connection.caughtUpAtBytes = link.bytesRead;
   const resume = link.pause();
   void server.broker.caughtUp().then(() => {
@@ -232,16 +231,10 @@ function publish(call: Call, kind: ChannelKind): string | null {
     const count = broker.publish(kind, channel, payload);
     return typeof count === 'number' ? integer(count) : errorReply(count);
   };
-  if ((call.collect !== undefined || followsLoggedEvents(call, kind)) && broker.logsMessages) {
+  if (call.collect !== undefined || followsLoggedEvents(call, kind)) {
     return submit(call, { op: 'publish', db: 0, kind, channel, payload }, (result, plain) =>
       result.kind === 'error' ? plain(result) : integer(broker.receiversOf(kind, channel)),
     );
-  }
-  if (call.collect !== undefined) {
-    // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has
-    // been applied.
-    call.collect(READ_BARRIER, send);
-    return null;
   }
   const sendWithBackpressure = (): null => {
     const reply = send();

@@ -6,7 +6,7 @@ import { type Call, type RespCommand, word } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { ARRAY, FIELDS, firstOf, nameOrNil, PAIRED_FIELDS, PAIRED_SCORES } from '../protocol/shapes.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], since: 3, flags: ['readonly'], arity: -2 } as const;
+const oneKeySpec = { keys: [1, 1, 1], flags: ['readonly'], arity: -2 } as const;
 
 const FIRST_ITEM_SHAPE = firstOf(nameOrNil);
 

@@ -21,7 +21,6 @@ const oneKeySpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [1, 1, 1],
-  since: 3,
   inTransaction: 'script',
 } as const;
 

@@ -2,7 +2,7 @@ import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
-import { SCRIPTS_MIN_VERSION, sendScript, sha1Hex } from '../execution/script-calls.ts';
+import { sendScript, sha1Hex } from '../execution/script-calls.ts';
 import { subcommands } from '../execution/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { array, failure, integer } from '../protocol/reply.ts';
@@ -10,7 +10,7 @@ import { array, failure, integer } from '../protocol/reply.ts';
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
 
-const commonSpec = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_MIN_VERSION } as const;
+const commonSpec = { keys: [0, 0, 0], group: 'scripting' } as const;
 const evalSpec = { ...commonSpec, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 

@@ -8,8 +8,8 @@ import { failure, integer } from '../protocol/reply.ts';
 import { arrayOf, COUNT, SET } from '../protocol/shapes.ts';
 import { randomSeed } from './random-members.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
-const manyKeysSpec = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'set' } as const;
+const manyKeysSpec = { keys: [1, -1, 1], group: 'set' } as const;
 
 type Combination = 'inter' | 'union' | 'diff';
 
@@ -126,7 +126,6 @@ export const setCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'set',
     summary: 'Counts the members in the intersection of sets.',
-    since: 3,
     run: countIntersection,
   },
   {

@@ -4,7 +4,7 @@ import { askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { NESTED } from '../protocol/shapes.ts';
 
-const sortSpec = { group: 'generic', since: 4, arity: -2, keys: [1, 1, 1] } as const;
+const sortSpec = { group: 'generic', arity: -2, keys: [1, 1, 1] } as const;
 
 export const sortCommands: readonly RespCommand[] = [
   {

@@ -10,7 +10,7 @@ import { shapeRenderer, submit } from '../execution/writes.ts';
 import { array, bulk, double, nullArray } from '../protocol/reply.ts';
 import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
 
-const oneKeySpec = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'sorted-set' } as const;
 const SCORES_SHAPE = arrayOf(scoreOrNil);
 const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 
@@ -149,7 +149,6 @@ export const sortedSetCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'sorted-set',
     summary: 'Pops members from the first non-empty sorted set.',
-    since: 3,
     run(call) {
       const asked = parseMultiKeyPop(call.words, 1, ['min', 'max']);
       return typeof asked === 'string'

@@ -9,7 +9,7 @@ import { NESTED } from '../protocol/shapes.ts';
 /** Trimming with `~` removes a multiple of this many entries, as Redis does with its default node size. */
 const TRIM_STEP_ENTRIES = 100;
 
-export const streamSpec = { group: 'stream', since: 4, keys: [1, 1, 1] } as const;
+export const streamSpec = { group: 'stream', keys: [1, 1, 1] } as const;
 
 /** The commands that add, remove and return the entries of a stream. */
 export const streamCommands: readonly RespCommand[] = [

@@ -5,7 +5,6 @@ import { decimalIncrement } from '../arguments/scores.ts';
 import { ExpiryParser, parseSetOptions } from '../arguments/set-options.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
-import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 
@@ -65,7 +64,6 @@ export const stringCommands: readonly RespCommand[] = [
     arity: 2,
     flags: ['write', 'fast'],
     summary: 'Returns the value of a key, and deletes it.',
-    since: 2,
     run: (call) => submit(call, { op: 'getdel', key: word(call, 1) }),
   },
   {
@@ -74,7 +72,6 @@ export const stringCommands: readonly RespCommand[] = [
     arity: -2,
     flags: ['write', 'fast'],
     summary: 'Returns the value of a key, and sets its expiry.',
-    since: 3,
     run: getAndExpire,
   },
   {
@@ -102,7 +99,6 @@ export const stringCommands: readonly RespCommand[] = [
     keys: [1, -1, 2],
     group: 'string',
     summary: 'Atomically sets the values of several keys if none of them exists.',
-    since: 3,
     run: (call) => setAll(call, 'msetnx'),
   },
   {
@@ -153,7 +149,6 @@ export const stringCommands: readonly RespCommand[] = [
     summary: 'Increments the decimal value of a key.',
     differs:
       'Uses exact decimal arithmetic with up to 17 decimal places, whereas Redis uses binary floating point.',
-    since: 3,
     run: (call) =>
       submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: decimalIncrement(word(call, 2)) }),
   },
@@ -174,7 +169,6 @@ export const stringCommands: readonly RespCommand[] = [
     arity: 4,
     flags: ['readonly'],
     summary: 'Returns a substring of the value of a key.',
-    since: 3,
     run: getRange,
   },
   {
@@ -183,7 +177,6 @@ export const stringCommands: readonly RespCommand[] = [
     arity: 4,
     flags: ['readonly'],
     summary: 'Returns a substring of the value of a key, like GETRANGE.',
-    since: 3,
     run: getRange,
   },
   {
@@ -193,7 +186,6 @@ export const stringCommands: readonly RespCommand[] = [
     flags: ['write', 'denyoom'],
     summary: 'Overwrites part of the value of a key.',
     differs: 'The value is limited to 64 MiB.',
-    since: 3,
     run: setRange,
   },
   {
@@ -223,10 +215,7 @@ function set(call: Call): string | null {
   const [, key = '', value = ''] = call.words;
   const { at, expiry, when, get } = options;
   if (at === null) return submit(call, { op: 'set', key, value, when, expiry, get }, renderSetResult);
-  return (
-    refuseVersion(call, 'SET with an expiry', 3) ??
-    submit(call, { op: 'setat', key, value, when, at, get: get ? 'yes' : 'no' })
-  );
+  return submit(call, { op: 'setat', key, value, when, at, get: get ? 'yes' : 'no' });
 }
 
 function setAll(call: Call, op: 'mset' | 'msetnx'): string | null {

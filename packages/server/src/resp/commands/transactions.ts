@@ -8,7 +8,7 @@ import {
 import { type Call, OVER_LIMIT_BYTES, type RespCommand } from '../context/command.ts';
 import { prepareQueued, refuseQueueing } from '../execution/queued-commands.ts';
 import { readMachine } from '../execution/reads.ts';
-import { submit } from '../execution/writes.ts';
+import { afterReadBarrier, LOADING_ERROR, submit } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { failure, nullArray, OK, simple } from '../protocol/reply.ts';
 
@@ -21,9 +21,6 @@ const EXECABORT_REPLY = failure('EXECABORT Transaction discarded because of prev
  */
 const CLIENT_MEMORY_SHARE = 3 / 4;
 
-/** The first state machine version that has the `guard` command. */
-const GUARDS_MIN_VERSION = 4;
-
 const commonSpec = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
 const flags = ['noscript', 'loading', 'stale', 'fast'];
 
@@ -34,12 +31,13 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     name: 'multi',
     arity: 1,
     flags,
-    since: 2,
     summary: 'Begins a transaction: commands up to EXEC are queued.',
     differs:
       'If `MULTI` is refused, the connection is closed, so that the commands that follow do not run outside a transaction.',
     run({ connection }) {
       if (connection.transaction.open) return failure('ERR MULTI calls can not be nested');
+      // A request waits for the group by running again, which `EXEC` could not do without its queue.
+      if (!connection.isServed) return LOADING_ERROR;
       connection.transaction.begin();
       return OK;
     },
@@ -118,10 +116,9 @@ function watch(call: Call): string | null {
   call.weigh(OVER_LIMIT_BYTES);
   const keys = call.words.slice(1);
   return readMachine(call, (machine, db) => {
-    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_MIN_VERSION, db)) return OK;
+    if (transaction.watch(machine, keys, db)) return OK;
     return failure(
-      `ERR the values of the watched keys exceed maxCommandBytes (${server.maxCommandBytes}): watch fewer ` +
-        'keys, or a version key that changes with them',
+      `ERR the watched keys exceed maxCommandBytes (${server.maxCommandBytes}): watch fewer keys, or a version key that changes with them`,
     );
   });
 }
@@ -153,8 +150,12 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
       return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
     });
   };
+  // A large transaction waits for the connection's earlier commands, because together they could exceed its
+  // handle's limit.
   const sendInTurn = (conditions: readonly KvCondition[]): string | null =>
-    bytes > connection.server.maxCommandBytes ? sendWhenIdle(call, () => send(conditions)) : send(conditions);
+    bytes > connection.server.maxCommandBytes
+      ? afterReadBarrier(call, () => send(conditions))
+      : send(conditions);
   if (watched === null) return sendInTurn([]);
   const { changed, guards } = watched;
   if (!changed && guards.length > 0 && connection.isServed) {
@@ -166,28 +167,10 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
 }
 
 /**
- * Sends a large transaction once the connection's earlier commands are answered, because together they could
- * exceed its handle's limit.
- */
-function sendWhenIdle(call: Call, send: () => string | null): string | null {
-  const { connection } = call;
-  const { handle } = connection;
-  if (handle === null) return send();
-  call.weigh(OVER_LIMIT_BYTES);
-  const letGo = connection.retainHandle();
-  handle.ask(READ_BARRIER, (error) => {
-    const reply = error === null ? send() : errorReply(error);
-    letGo();
-    if (reply !== null) call.reply(reply);
-  });
-  return null;
-}
-
-/**
  * Sets guards (replicated change detectors) on the watched strings and absent keys. Then sends the
- * transaction, unless this node has seen a write to one of those keys. If the group refuses guards (before
- * state machine version 4, or out of memory), a read barrier is used instead, and the transaction compares
- * values. This fallback misses only a change that is made and undone between the barrier and the transaction.
+ * transaction, unless this node has seen a write to one of those keys. If the group refuses guards, as when
+ * it is out of memory, a read barrier is used instead, and the transaction compares values. This fallback
+ * misses only a change that is made and undone between the barrier and the transaction.
  */
 function sendUnlessChanged(
   call: Call,
@@ -226,6 +209,5 @@ function sendUnlessChanged(
     if (submit(guarding, guard, (result) => sendGuard([...results, result])) !== null) withoutGuards();
     return null;
   };
-  if (connection.server.machineVersion >= GUARDS_MIN_VERSION) sendGuard([]);
-  else withoutGuards();
+  sendGuard([]);
 }

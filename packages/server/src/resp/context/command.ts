@@ -87,8 +87,6 @@ export interface RespCommand {
   readonly summary: string;
   /** How the command differs from Redis, for the reference. */
   readonly differs?: string;
-  /** The state machine version that added the command. If absent, every version has it. */
-  readonly since?: number;
   /**
    * What happens to the command between `MULTI` and `EXEC`:
    * - `queued`, the default: `EXEC` runs it before sending the transaction, and collects its step if it has

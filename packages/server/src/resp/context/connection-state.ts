@@ -19,7 +19,7 @@ import { Transaction } from './transaction.ts';
 import type { UncachedScripts } from './uncached-scripts.ts';
 import type { WaitQueues } from './wait-queues.ts';
 
-/** `Transaction` limits the size of a transaction, by the active machine version. */
+/** `Transaction` limits the size of a transaction. */
 const LARGE_COMMAND_OPTIONS: CommandOptions = { large: true };
 
 /** The state of a connection between commands. */
@@ -267,8 +267,6 @@ export interface ServerState {
   readonly maxTransactionBytes: number;
   /** The memory that all connections may hold together, in bytes. */
   readonly maxClientBytes: number;
-  /** The state machine version that is active on this node. */
-  readonly machineVersion: number;
   readonly gateway: Gateway;
   readonly broker: TopicBroker;
   readonly httpWarning: HttpWarning;

@@ -1,4 +1,4 @@
-import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
+import type { KeyWatch, KvMachine } from '@smalti/keyspace';
 import { WORD_OVERHEAD_BYTES } from '../protocol/resp-parser.ts';
 
 /**
@@ -79,19 +79,15 @@ export class Transaction {
 
   /**
    * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a
-   * log entry.
-   *
-   * @param guarded is true if the conditions will refer to guards (replicated change detectors), instead of
-   * containing the values of strings.
+   * log entry. They will refer to guards (replicated change detectors), instead of containing values.
    */
-  watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
+  watch(machine: KvMachine, keys: readonly string[], db = 0): boolean {
     // The connection has closed while the WATCH waited.
     if (this.#isReleased) return true;
     this.#watch ??= machine.watch();
     for (const key of keys) {
-      const condition = this.#watch.add(key, db);
-      if (condition === null) continue;
-      this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
+      if (this.#watch.add(key, db) === null) continue;
+      this.#bytes += GUARD_BYTES + key.length;
       this.#wordCount += WATCH_OVERHEAD_WORDS;
       if (this.#bytes > this.#limits.maxCommandBytes) return false;
     }

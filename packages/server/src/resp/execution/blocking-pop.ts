@@ -87,7 +87,9 @@ class Waiter {
 
   #begin(): void {
     if (this.#call.connection.hasEnded) this.#finish(this.#emptyReply);
-    else if (!this.#isContended) this.#send(this.#command);
+    // A node that has not caught up knows only an old machine version, so it needs the barrier too.
+    else if (!this.#isContended && !this.#call.connection.server.gateway.isActivating)
+      this.#send(this.#command);
     else {
       afterBarrier(this.#call.connection, (error) => {
         if (error === null) this.#queues.wait(this.#position, true);

@@ -63,7 +63,7 @@ function mayOvertakeMessages(
   { published, server: { broker } }: ConnectionState,
   command: KvCommand,
 ): boolean {
-  return published !== 'nothing' && ((mayPublish(command) && broker.logsMessages) || broker.notifiesPeers);
+  return published !== 'nothing' && (mayPublish(command) || broker.notifiesPeers);
 }
 
 function competesWithWaiters({ server: { waitQueues } }: ConnectionState, command: KvCommand): boolean {

@@ -4,8 +4,8 @@ import type { Call, Render, RespCommand } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import type { QueuedCommand } from '../context/transaction.ts';
 import { failure, isFailure, zeroCopyArray } from '../protocol/reply.ts';
-import { endsWhenRefused, refuseVersion } from './refusals.ts';
-import { readOnLeader, SCRIPTS_MIN_VERSION } from './script-calls.ts';
+import { endsWhenRefused } from './refusals.ts';
+import { readOnLeader } from './script-calls.ts';
 import { isUnsupportedSubcommand } from './unsupported.ts';
 import { defaultRenderer } from './writes.ts';
 
@@ -38,8 +38,7 @@ export interface PreparedTransaction {
 export function refuseQueueing(call: Call, command: RespCommand): string | null {
   const { name, inTransaction } = command;
   if (inTransaction === 'never') return failure(`ERR Command not allowed inside a transaction: '${name}'`);
-  if (inTransaction === 'script')
-    return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_MIN_VERSION);
+  if (inTransaction === 'script') return null;
   // A refusal must stop later commands from being queued. While the transaction is open, these commands
   // change nothing.
   const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;

@@ -1,49 +1,13 @@
 import { type Call, fitsArity, type RespCommand, wrongArity } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
-import { LOADING_ERROR } from './writes.ts';
 
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
-/**
- * The time that a cluster gets to leave machine version 1 if a member may be too old, before a refusal asks
- * for an upgrade.
- */
-const VERSION_ACTIVATION_MS = 5_000;
-
-/**
- * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine
- * version is too old; otherwise null.
- */
-export function findRefusal(
-  { words, connection }: Call,
-  { name, arity, flags, since }: RespCommand,
-): string | null {
+/** Returns an error reply if the arity is wrong or the client has not authenticated; otherwise null. */
+export function findRefusal({ words, connection }: Call, { name, arity, flags }: RespCommand): string | null {
   if (!fitsArity(arity, words)) return failure(wrongArity(name));
-  if (!connection.authenticated && !flags.includes('no_auth')) return NO_AUTH;
-  return since === undefined ? null : refuseVersion({ connection }, name.toUpperCase(), since);
-}
-
-/** Returns an error reply if the active state machine version is below `since`; otherwise null. */
-export function refuseVersion(
-  { connection }: Pick<Call, 'connection'>,
-  what: string,
-  since: number,
-): string | null {
-  if (connection.server.machineVersion >= since) return null;
-  // A node that is still replaying its log reports an old version, so only an online node may blame the
-  // group.
-  if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
-  // A new cluster is online at version 1 until every member has reported its newest version.
-  const { machineVersion, gateway } = connection.server;
-  const { onlineMs } = connection.service;
-  if (gateway.isActivating || (machineVersion === 1 && onlineMs < VERSION_ACTIVATION_MS))
-    return failure(
-      `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment, or see machineVersion in /status`,
-    );
-  return failure(
-    `ERR ${what} needs version ${since} of the state machine: upgrade all members first; see machineVersion in /status`,
-  );
+  return connection.authenticated || flags.includes('no_auth') ? null : NO_AUTH;
 }
 
 /*

@@ -4,8 +4,6 @@ import type { Call } from '../context/command.ts';
 import { bulk } from '../protocol/reply.ts';
 import { submit } from './writes.ts';
 
-/** The first state machine version that has scripts. */
-export const SCRIPTS_MIN_VERSION = 4;
 const PCALL_SCRIPT = 'return redis.pcall(unpack(ARGV))';
 const PCALL_SCRIPT_SHA = sha1Hex(PCALL_SCRIPT);
 
@@ -32,7 +30,6 @@ export function sendScript(
   const { protocol } = call.connection;
   return submit(call, request, (result, plain) => {
     if (result.kind !== 'values') return plain(result);
-    call.connection.server.broker.publishForScript(result.values);
     const reply = result.values[0] ?? '';
     return protocol === 3 ? reply : toResp2(reply);
   });

@@ -2,9 +2,6 @@
 import type { KvCommand, KvPlainCommand, KvResult } from '@smalti/keyspace';
 import type { ConnectionState } from '../context/connection-state.ts';
 
-/** The machine version that added the operation `expirenew`. */
-const EXPIRE_NEW_MIN_VERSION = 6;
-
 /** A command that adds items to one key. */
 export type Refill = Extract<KvPlainCommand, { readonly op: 'push' | 'zadd' }>;
 
@@ -41,11 +38,11 @@ export function toPopResult(command: KvCommand, answer: KvResult): PopResult {
  * group handle of its own, because that of the connection is closed. It bypasses the memory check, because a
  * refusal would lose the items.
  */
-export function putBack({ service, server }: ConnectionState, refill: Refill, { expiries }: PopResult): void {
+export function putBack({ service }: ConnectionState, refill: Refill, { expiries }: PopResult): void {
   const handle = service.group?.handle();
   const { db = 0, key } = refill;
   const expiry = expiries.get(key);
-  const at = expiry?.kind === 'expiry' && server.machineVersion >= EXPIRE_NEW_MIN_VERSION ? expiry.at : null;
+  const at = expiry?.kind === 'expiry' ? expiry.at : null;
   const size = refill.op === 'push' ? refill.values.length : refill.items.length;
   const command: KvCommand =
     at === null

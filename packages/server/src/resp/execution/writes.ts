@@ -1,9 +1,16 @@
-import { type KvCommand, type KvQuery, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
+import {
+  type KvCommand,
+  type KvQuery,
+  type KvResult,
+  OUT_OF_MEMORY,
+  READ_BARRIER,
+  TOO_MUCH_WORK,
+} from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import type { OnResult } from '../batching/batch.ts';
 import { type Call, OVER_LIMIT_BYTES, type Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
-import { bulk, double, failure, integer, nil, OK, type Protocol } from '../protocol/reply.ts';
+import { bulk, double, failure, integer, nil, OK, type Protocol, toLatin1 } from '../protocol/reply.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from '../protocol/shapes.ts';
 import { mayPublish, mustWait, sendInTurn } from './ordering.ts';
 
@@ -30,8 +37,33 @@ export function submit(call: Call, given: KvCommand, render: Render = renderAsIs
     return null;
   }
   if (!call.connection.isServed) return LOADING_ERROR;
+  // A node that has not caught up knows only an old machine version, for which the gateway would refuse.
+  if (call.connection.server.gateway.isActivating)
+    return afterReadBarrier(call, () => sendOrQueue(call, command, render));
+  return sendOrQueue(call, command, render);
+}
+
+function sendOrQueue(call: Call, command: KvCommand, render: Render): null | string {
   if (!mustWait(call.connection, command)) return send(call, command, render);
   return sendInTurn({ call, command, render, plain: defaultRenderer(call), send });
+}
+
+/**
+ * Calls `run` once this node has caught up, and the connection's earlier commands are answered. Later
+ * requests wait for the reply.
+ */
+export function afterReadBarrier(call: Call, run: () => string | null): string | null {
+  const { connection } = call;
+  const { handle } = connection;
+  if (handle === null) return run();
+  call.weigh(OVER_LIMIT_BYTES);
+  const letGo = connection.retainHandle();
+  handle.ask(READ_BARRIER, (error) => {
+    const reply = error === null ? run() : errorReply(error, call.number !== undefined);
+    letGo();
+    answer(call, reply);
+  });
+  return null;
 }
 
 /**
@@ -78,7 +110,10 @@ function hasScript(command: KvCommand): boolean {
 
 /** A refused command was not sent, so its sequence number, if it has one, is not used up. */
 function refusalReply(gateway: Gateway, command: KvCommand, refusal: Refusal): string {
-  if (refusal.refused === 'version') return errorReply(gateway.errorOf(refusal));
+  if (refusal.refused === 'version') {
+    const error = gateway.errorOf(refusal);
+    return error.retryable ? failure(toLatin1(`LOADING ${error.message}`)) : errorReply(error);
+  }
   gateway.count(refusal);
   const aborted = command.op === 'transaction' ? EXECABORT_PREFIX : '';
   return failure(aborted + (refusal.refused === 'memory' ? OUT_OF_MEMORY : TOO_MUCH_WORK).message);

@@ -56,17 +56,13 @@ export const BATCH_BUGS: readonly Bug[] = [
       marks: { 'run-retention': '1_000' },
     },
   }),
-  ...bugsFor(
-    forced(['batches'], ['upgrade', 'crash'], { clients: 2, machineVersion: 6 }),
-    /^cancelled-runs-stop:/,
-    {
-      'cancelled-run-grows': {
-        what: 'A cancelled run accepts members after an upgrade',
-        seed: 2,
-        marks: { 'final-cancel-since': '8' },
-      },
+  ...bugsFor(forced(['batches'], ['crash'], { clients: 2 }), /^cancelled-runs-stop:/, {
+    'cancelled-run-grows': {
+      what: 'A cancelled run accepts members',
+      seed: 2,
+      marks: { 'final-cancel-since': '8' },
     },
-  ),
+  }),
   ...bugsFor(runBatchSeed, /^deadlines-hold:/, {
     'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
   }),

@@ -6,7 +6,6 @@ const DEFAULT_SHAPE: Shape = {
   ephemeral: 0,
   clients: 0,
   isEmbedded: true,
-  machineVersion: null,
   tuning: 'quick',
   hasArchive: false,
   maxDelayMs: 10,

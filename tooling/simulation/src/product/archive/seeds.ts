@@ -110,7 +110,6 @@ export function drawArchivePlan(number: number): Plan {
     ephemeral: 0,
     clients: 0,
     isEmbedded: false,
-    machineVersion: null,
     tuning: 'default',
     hasArchive: true,
     maxDelayMs: 10,

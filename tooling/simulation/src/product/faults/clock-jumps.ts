@@ -39,7 +39,7 @@ export function pushGroupTimeAhead(cluster: Cluster, ms: number): Promise<void> 
 
 /** The wall clocks of all nodes jump ahead several times, and are then corrected. */
 export const faults: Record<string, Fault> = {
-  /** Each jump is longer than a lease. From state machine version 4 on, it ends none. */
+  /** Each jump is longer than a lease, but ends none. */
   'clock-jump': {
     solo: 'gentle',
     suits: suitsShape,

@@ -59,15 +59,13 @@ export const faults: Record<string, Fault> = {
     inject: (cluster) => restartOne(cluster, cluster.world.random.pick([0, 50, 300])),
   },
   /**
-   * All members restart with the newest release, one after the other. A service gets edited code, or replaces
-   * its machine from `defineMachine`.
+   * The members of a service restart one after the other. They get edited code, or replace their machine from
+   * `defineMachine`.
    */
   upgrade: {
     solo: 'gentle',
     suits: () => false,
-    isMandatoryFor: ({ machineVersion }) => machineVersion !== null && machineVersion !== 4,
     async inject(cluster) {
-      cluster.machineVersion = null;
       if (cluster.deployment !== null) cluster.deployment.startsPredecessor = false;
       for (const node of cluster.durable) {
         await restart(cluster, node, 1_000);

@@ -1,10 +1,9 @@
 import type { Fault } from '../plan.ts';
 
-/** The durable members are restarted one at a time, with the newest release. */
+/** The durable members are restarted one at a time. */
 export const fault: Fault = {
   suits: ({ durable }) => durable > 0,
   async inject(cluster) {
-    cluster.machineVersion = null;
     for (const node of cluster.world.random.shuffle(cluster.durable)) {
       await cluster.withHosts([node], 1, async (free) => {
         if (free.length === 0) return;

@@ -2,13 +2,11 @@ import { statusOf } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
 
 /**
- * The ephemeral members are replaced with the newest release, one at a time, as Kubernetes replaces the pods
- * of a deployment.
+ * The ephemeral members are replaced one at a time, as Kubernetes replaces the pods of a deployment.
  */
 export const fault: Fault = {
   suits: ({ ephemeral }) => ephemeral > 0,
   async inject(cluster) {
-    cluster.machineVersion = null;
     for (const old of cluster.ephemeral) {
       // Overlapping rollouts each add a replacement for the same member, so the cluster would grow without
       // bound.

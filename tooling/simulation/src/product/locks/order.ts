@@ -93,17 +93,13 @@ export class LockOrderChecker {
   /**
    * Returns the time from which the waiter must be in the lock's wait queue. Registering takes at most two
    * calls. The startup of the waiter's process, or a burst of calls from that process, can delay them. After
-   * a fault, the waiter may not register again until its next refresh. State machine version 3 has no wait
-   * queue.
+   * a fault, the waiter may not register again until its next refresh.
    */
   #queuedSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
     const { calm, callMs } = this.#cluster;
-    const { checkedSince: calmSince, upgradedAt } = calm;
+    const { checkedSince: calmSince } = calm;
     if (!app.isOpen) return Number.POSITIVE_INFINITY;
-    const sentAt = Math.max(
-      arrivedAt < calmSince ? calmSince + refreshMs : arrivedAt,
-      upgradedAt + this.#ttlMs,
-    );
+    const sentAt = arrivedAt < calmSince ? calmSince + refreshMs : arrivedAt;
     return Math.max(sentAt, app.readyAt, app.backlogUntil) + 2 * callMs;
   }
 

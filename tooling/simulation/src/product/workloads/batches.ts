@@ -45,9 +45,7 @@ export const workload: Workload = {
     'opened run',
     'put into a cancelled run',
     'dropped results',
-    'run that spans an upgrade',
   ],
-  usesVersion: 6,
   isDemandedBy: ({ hasBatches }) => hasBatches === true,
   create: (cluster) => new BatchWorkload(cluster),
 };

@@ -9,7 +9,6 @@ const KEYS = ['a', 'b'];
  * leave out of a checkpoint.
  */
 export const workload: Workload = {
-  minVersion: 4,
   situations: ['call flush'],
   excludes: ['registers', 'redis', 'transactions', 'watches', 'imports', 'jobs', 'slow-commands'],
   create: (cluster) => ({

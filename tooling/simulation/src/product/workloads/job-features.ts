@@ -42,7 +42,6 @@ interface LoggedJob {
  * queue's events.
  */
 export const workload: Workload = {
-  usesVersion: 4,
   situations: [
     'completed job',
     'dead job',

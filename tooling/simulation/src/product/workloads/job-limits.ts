@@ -19,7 +19,6 @@ const QUEUE_OPTIONS = {
 
 /** Puts keyed jobs and awaits their results, works on them under a rate limit, and uses a rate limiter. */
 export const workload: Workload = {
-  usesVersion: 4,
   situations: [
     'job result',
     'job behind its key',
@@ -29,7 +28,7 @@ export const workload: Workload = {
   ],
   // Full memory drops results.
   excludes: ['full-memory', 'full-node'],
-  faults: { 'queue-pause': { suits: canBeCalm, minVersion: 4 } },
+  faults: { 'queue-pause': { suits: canBeCalm } },
   create: (cluster) => new JobLimits(cluster),
 };
 

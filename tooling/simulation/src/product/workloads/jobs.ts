@@ -38,11 +38,6 @@ type Kind = 'healthy' | 'flaky' | 'failing' | 'poison' | 'endless';
 interface TrackedJob {
   readonly kind: Kind;
   readonly queue: QueueName;
-  /**
-   * False if the job was put at state machine version 3, which stores no options and counts a lost lease as a
-   * failure.
-   */
-  readonly hasOptions: boolean;
   outcome: 'unknown' | 'acknowledged' | 'refused';
   /** How often the handler has thrown on purpose, as the job's `Kind` requires. */
   throws: number;
@@ -61,7 +56,7 @@ interface TrackedJob {
  */
 export const workload: Workload = {
   situations: ['job run', 'lost job lease', 'job running at a close', 'crash by poison'],
-  faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
+  faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0 } },
   create: (cluster) => new JobWorkload(cluster),
 };
 
@@ -86,7 +81,7 @@ class JobWorkload implements RunningWorkload {
       });
     const put = (): Promise<void> => {
       const kind = random.pick<Kind>(['healthy', 'healthy', 'healthy', 'healthy', 'flaky', 'failing']);
-      const kinds: Kind[] = [kind === 'failing' && this.#cluster.version < 4 ? 'flaky' : kind, 'healthy'];
+      const kinds: Kind[] = [kind, 'healthy'];
       return this.#put(app, random.pick(QUEUE_NAMES), kinds, random.pick([0, 0, 700, 3_000]), {
         priority: random.below(3),
       });
@@ -165,17 +160,17 @@ class JobWorkload implements RunningWorkload {
     delayMs: number,
     terms: object,
   ): Promise<void> {
-    const hasOptions = this.#cluster.version >= 4;
     const jobs = kinds.map((kind): TrackedJob => {
       const counts = { throws: 0, lostLeases: 0, leasedAt: null, runs: new Set<never>() };
-      return { kind, queue, hasOptions, outcome: 'unknown', hasCompleted: false, isOver: false, ...counts };
+      return { kind, queue, outcome: 'unknown', hasCompleted: false, isOver: false, ...counts };
     });
     const values = jobs.map((job) => this.#jobs.push(job) - 1);
     const put = async (): Promise<void> => {
       try {
         await this.#queueOf(app, queue).putAll(values, {
           delayMs,
-          ...(hasOptions && { ...PUT_OPTIONS, ...terms }),
+          ...PUT_OPTIONS,
+          ...terms,
         });
         for (const job of jobs) job.outcome = 'acknowledged';
       } catch (error) {
@@ -238,18 +233,18 @@ class JobWorkload implements RunningWorkload {
     }
   }
 
-  #checkStart(app: App, job: Job<number>, { runs, hasOptions, throws, outcome }: TrackedJob): void {
+  #checkStart(app: App, job: Job<number>, { runs, throws, outcome }: TrackedJob): void {
     const { world, calm, callMs } = this.#cluster;
     const beganAt = world.sim.now;
     world.count('job run');
     if (outcome === 'refused') world.fail('jobs-run', `the refused job ${job.value} runs`);
-    if (hasOptions && job.failures > throws)
+    if (job.failures > throws)
       world.fail(
         'jobs-die-for-cause',
         `job ${job.value} was charged ${job.failures} failures, but has thrown ${throws} times`,
       );
     for (const { app: other, job: earlier } of [...runs].filter((run) => run.app.isRunning)) {
-      if (!earlier.ended && !earlier.lost && beganAt > calm.jumpedAt + LEASE_MS)
+      if (!earlier.ended && !earlier.lost)
         world.fail('one-job-holder', `${other.id} and ${app.id} run job ${job.value} at once`);
       if (
         other.hasTimedOut &&

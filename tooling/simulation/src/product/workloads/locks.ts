@@ -59,7 +59,7 @@ export const workload: Workload = {
     'holder with unawaited writes',
     'write that only the token stops',
   ],
-  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
+  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0 } },
   create: (cluster) => new LockWorkload(cluster),
 };
 
@@ -191,8 +191,7 @@ class LockWorkload implements RunningWorkload {
 
   /** Calls `run`, which must reject if its work has outlasted the lease, and only after a loss. */
   async #checkRun(lock: Lock, work: (held: Held) => Promise<void>): Promise<void> {
-    const { world, calm } = this.#cluster;
-    const calledAt = world.sim.now;
+    const { world } = this.#cluster;
     let finished: Held | undefined;
     const isRejected = await lock
       .run(async (held) => {
@@ -209,8 +208,7 @@ class LockWorkload implements RunningWorkload {
           return true;
         },
       );
-    // Under state machine version 3, a jump of group time ends leases early.
-    if (!this.#outlastedTokens.delete(finished?.token ?? 0) || calm.jumpedAt >= calledAt) return;
+    if (!this.#outlastedTokens.delete(finished?.token ?? 0)) return;
     world.count('run that outlasts its lease');
     if (!isRejected)
       world.fail('runs-report-losses', 'run resolved although its lease ended during its work');
@@ -244,7 +242,7 @@ class LockWorkload implements RunningWorkload {
   }
 
   #onWorkBegun(work: Work, askedAt: number): void {
-    const [{ world, calm }, { app, lock, held }] = [this.#cluster, work];
+    const [{ world }, { app, lock, held }] = [this.#cluster, work];
     const beganAt = world.sim.now;
     world.count('grant');
     lock.workedAt.set(app, beganAt);
@@ -266,18 +264,14 @@ class LockWorkload implements RunningWorkload {
       if (this.#mustKeepLease(app, lock, beganAt))
         world.fail('leases-are-kept', `${app.id} lost ${lock.name} without a fault`);
       // A holder gives its lock up a little before the TTL, to allow for clocks that run at different rates.
-      if (heldMs < 0.8 * lock.ttlMs && app.isOpen && calm.jumpedAt < askedAt)
+      if (heldMs < 0.8 * lock.ttlMs && app.isOpen)
         world.fail('leases-last', `${app.id} has lost ${lock.name} after ${heldMs} ms of ${lock.ttlMs}`);
     });
   }
 
-  /**
-   * Returns true if the holder would still act on its lock. Under state machine version 3, a jump of group
-   * time ends leases early.
-   */
-  #stillActsOnLock({ app, lock, held }: Work): boolean {
-    const { world, calm } = this.#cluster;
-    if (!app.isAlive || world.sim.now < calm.jumpedAt + lock.ttlMs) return false;
+  /** Returns true if the holder would still act on its lock. */
+  #stillActsOnLock({ app, held }: Work): boolean {
+    if (!app.isAlive) return false;
     try {
       held.check();
       return true;

@@ -1,7 +1,6 @@
 import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
 import { type Job, type PutOptions, UnrecoverableError, type WorkQueue } from 'smalti';
 import { type App, collect } from '../app.ts';
-import { statusOf } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 import type { PromiseName } from '../promises.ts';
 
@@ -51,10 +50,8 @@ export const workload: Workload = {
   situations: KINDS.map((kind) => `call ${kind} job`),
   isDemandedBy: ({ hasQueueControls }) => hasQueueControls === true,
   create(cluster) {
-    const { world, prefix, shape } = cluster;
+    const { world, prefix } = cluster;
     const queueOf = <V>({ smalti }: App, name: string) => smalti.queue<V>(prefix + name, MANY_ATTEMPTS);
-    const hasVersion = (version: number) =>
-      cluster.nodes.some((node) => (statusOf(node)?.machineVersion.inForce ?? 0) >= version);
     const verify = (promise: PromiseName, holds: boolean, text: string) => holds || world.fail(promise, text);
     const starts: { id: string; key: string | undefined; time: number; number: number }[] = [];
     const bans: StartBan[] = [];
@@ -135,11 +132,7 @@ export const workload: Workload = {
     const order = async (app: App): Promise<void> => {
       const queue = queueOf<Task>(app, 'limited');
       const [runAt, putAt] = [Math.ceil(world.wallNow) + DELAY_MS, world.sim.now];
-      // Machine version 5 turns a date into a delay at the put, so a clock that is a year behind delays the
-      // job by a year.
-      const keepsDates = hasVersion(6) || !world.clocks.mayBeBehind(putAt);
-      const kinds = KINDS.map((kind) => (kind === 'dated' && !keepsDates ? 'postponed' : kind));
-      const values = [0, 1].map(() => ({ kind: app.random.pick(kinds), number: orderCount++, runAt, putAt }));
+      const values = [0, 1].map(() => ({ kind: app.random.pick(KINDS), number: orderCount++, runAt, putAt }));
       const { jobIds = [] } = await app.smalti.transaction((tx) => {
         for (const value of values) {
           const options: PutOptions = value.kind === 'dated' ? { runAt } : {};
@@ -278,10 +271,6 @@ export const workload: Workload = {
           observeStep(step, result?.kind === 'results' ? result.results[place] : undefined, time);
       },
       async run(app) {
-        // A worker that cannot store its limits would hold up the calls of the other workloads for as long as
-        // the upgrade is missing.
-        if (shape.machineVersion !== null) while (!hasVersion(5)) await app.sleep(500);
-        if (!app.isOpen) return;
         await Promise.all([
           queueOf<Task>(app, 'limited').work(
             (job) =>
@@ -293,12 +282,11 @@ export const workload: Workload = {
           queueOf<never>(app, 'debounced').work((job) => refresh(app, job), { concurrency: 2 }),
           app.loop(5_000, async () => {
             const step = app.random.pick([order, order, debounce, debounce, debounce, pause, empty]);
-            if (hasVersion(5)) await step(app);
+            await step(app);
           }),
         ]);
       },
       async check(app) {
-        if (!hasVersion(5)) return;
         await world.eventually('jobs-run', 300_000, async () => {
           await world.sleep(1_000);
           const left = (await queueOf(app, 'limited').size()) + (await queueOf(app, 'debounced').size());

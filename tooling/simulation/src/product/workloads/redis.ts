@@ -12,7 +12,6 @@ const INCREMENT_SCRIPT =
  * Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`.
  */
 export const workload: Workload = {
-  minVersion: 4,
   situations: ['call string incr', 'call string cas'],
   create(cluster) {
     const history = new History(cluster, 'string');

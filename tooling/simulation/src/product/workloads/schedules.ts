@@ -1,6 +1,4 @@
-import { SmaltiError } from '@smalti/core';
 import type { App } from '../app.ts';
-import { statusOf } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 
 const PERIOD_MS = 5_000;
@@ -23,7 +21,6 @@ const MAX_CORRECTION_MS = 3 * 3_600_000;
  * short-lived schedules are paused and resumed.
  */
 export const workload: Workload = {
-  usesVersion: 5,
   situations: ['call occurrence', 'call resume schedule'],
   // An hour of occurrences would only lengthen the run.
   excludes: ['session-expiry'],
@@ -95,32 +92,23 @@ export const workload: Workload = {
         expression,
         ...options,
       });
-      try {
-        await schedules.setAll([
-          entryOf('stored', CRON_EXPRESSION, { graceMs: GRACE_MS }),
-          entryOf('stored and changing', app.random.pick(ALTERNATING_CRONS), {
-            overlap: app.random.pick(OVERLAP_POLICIES),
-          }),
-          entryOf('by hand', CRON_EXPRESSION, { overlap: 'latest' }),
-        ]);
-        isStored = true;
-        requested.add(`${(await schedules.runNow('by hand')).id}`);
-      } catch (error) {
-        if (!(error instanceof SmaltiError && error.message.includes('needs version 5'))) throw error;
-      }
+      await schedules.setAll([
+        entryOf('stored', CRON_EXPRESSION, { graceMs: GRACE_MS }),
+        entryOf('stored and changing', app.random.pick(ALTERNATING_CRONS), {
+          overlap: app.random.pick(OVERLAP_POLICIES),
+        }),
+        entryOf('by hand', CRON_EXPRESSION, { overlap: 'latest' }),
+      ]);
+      isStored = true;
+      requested.add(`${(await schedules.runNow('by hand')).id}`);
     };
     /** Each pause has a schedule of its own, so that no late call of an earlier round can end it. */
     const storeAndPause = async (app: App): Promise<void> => {
       const { schedules } = digestsOf(app);
       const id = `paused interval ${pausedCount++}`;
-      try {
-        await schedules.set('stored interval', INTERVAL, 'stored interval', {
-          overlap: app.random.pick(OVERLAP_POLICIES),
-        });
-      } catch (error) {
-        if (error instanceof SmaltiError && error.message.includes('needs version 6')) return;
-        throw error;
-      }
+      await schedules.set('stored interval', INTERVAL, 'stored interval', {
+        overlap: app.random.pick(OVERLAP_POLICIES),
+      });
       await schedules.set(id, INTERVAL, id);
       await app.sleep(app.random.between(0, 1.5 * INTERVAL.everyMs));
       await schedules.pause(id);
@@ -187,9 +175,6 @@ export const workload: Workload = {
           const lost = [...requested].find((id) => !ran.has(id));
           return lost === undefined ? null : `the run ${lost} was requested by hand, but has not run`;
         });
-        // Schedules follow clocks that were set back only from machine version 5.
-        const version = statusOf(cluster.nodes[0] as never)?.machineVersion.inForce ?? 0;
-        if (version < 5 && cluster.maxClockErrorMs > 0) return;
         let errorMs: number | null = null;
         void app.attempt(
           app.smalti.schedule(`${prefix}new`, CRON_EXPRESSION, ({ value }) => {
@@ -201,7 +186,7 @@ export const workload: Workload = {
             ? null
             : `a new schedule runs ${errorMs} ms early`,
         );
-        if (version >= 6 && cluster.shape.hasMemoryLimit) await runWhileFull(app);
+        if (cluster.shape.hasMemoryLimit) await runWhileFull(app);
         if (!isStored) return;
         await world.eventually('schedules-follow-clocks', 60_000, async () => {
           const nextAt = (await app.attempt(digestsOf(app).schedules.get('stored')))?.nextAt;

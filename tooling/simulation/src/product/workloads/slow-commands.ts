@@ -91,8 +91,6 @@ export const workload: Workload = {
           cutOffLeader(cluster, (app, kind) => increment(app, new RedisClient(cluster, app), kind)),
       },
       async run(app) {
-        // A new group activates its state machine version a moment after its first election.
-        while (cluster.version < 5) await app.sleep(100);
         const redis = new RedisClient(cluster, app);
         return app.loop(
           () => cluster.scalePause(2_000),

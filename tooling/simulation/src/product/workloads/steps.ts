@@ -1,7 +1,6 @@
 import type { Job } from 'smalti';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
 
@@ -55,12 +54,6 @@ class StepWorkload implements RunningWorkload {
           this.#enqueuedIds.add(String((await queue.put(app.random.pick(['branches', 'race'] as const))).id)),
       ),
     ]);
-  }
-
-  observe({ command }: Entry): void {
-    if (command?.op !== 'failjob' && command?.op !== 'settle' && command?.op !== 'bury') return;
-    if (command.name === this.#name && command.reason.includes('needs version'))
-      this.#cluster.world.fail('steps-move-on', `an upgrade has cost an attempt: ${command.reason}`);
   }
 
   async check(app: App): Promise<void> {

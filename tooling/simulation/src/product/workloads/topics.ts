@@ -9,7 +9,6 @@ interface Message {
 
 /** Publishes numbered messages, and subscribes to them in every process. */
 export const workload: Workload = {
-  minVersion: 4,
   situations: ['call receive'],
   create({ world }) {
     let lastNumber = 0;

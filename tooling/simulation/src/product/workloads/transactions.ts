@@ -53,11 +53,10 @@ export const workload: Workload = {
       if (!applied) world.fail('serializable', 'a transaction without conditions was not applied');
     };
     const increment = (app: App): Promise<void> => {
-      // State machine version 3 has no fair locks, so a process can starve.
-      const [calledAt, isFair] = [world.sim.now, cluster.version >= 4];
+      const calledAt = world.sim.now;
       let [attempts, value] = [0, 0];
       const next = (count = 0): number => {
-        if (++attempts > MAX_ATTEMPTS && isFair && calm.isSince(calledAt))
+        if (++attempts > MAX_ATTEMPTS && calm.isSince(calledAt))
           world.fail(
             'calls-succeed',
             `a contended call of ${app.id} needed more than ${MAX_ATTEMPTS} attempts`,
@@ -77,7 +76,7 @@ export const workload: Workload = {
       };
       uncertain++;
       const call = app.random.chance(0.5) ? bankOf(app).update(counter, next) : transfer(app, next);
-      return app.attemptStrictly(call.then(committed, failed), (_, isLate) => isLate || !isFair);
+      return app.attemptStrictly(call.then(committed, failed), (_, isLate) => isLate);
     };
     const wave = (app: App, calls: number) =>
       Promise.all(Array.from({ length: calls }, () => increment(app)));
