@@ -1,3 +1,4 @@
+import { parseIsoTime } from '@smalti/core-internal';
 import {
   formatJobId,
   type JobExtras,
@@ -75,7 +76,6 @@ const CONFLICTING_OPTIONS = {
 const MIN_RUN_AT_MS = 1e11;
 /** A greater `runAt` would be after the year 5000, so it is probably in microseconds. */
 const MAX_RUN_AT_MS = 1e14;
-const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i;
 
 const SHARED_KEY_WARNINGS = {
   key: 'unrelated jobs may wait for each other',
@@ -148,9 +148,9 @@ export function preparePut<V>(
 }
 
 export function parseRunAt(where: string, given: Date | number | string, option = 'runAt'): number {
-  const text = typeof given === 'string' ? given.trim() : '';
-  const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
-  const isDate = ISO_DATE.test(text) || (typeof given === 'object' && !Array.isArray(given));
+  const isoTime = typeof given === 'string' ? parseIsoTime(given.trim()) : null;
+  const ms = isoTime ?? Number(given);
+  const isDate = isoTime !== null || (typeof given === 'object' && !Array.isArray(given));
   if ((isDate || ms >= MIN_RUN_AT_MS) && ms <= MAX_RUN_AT_MS) return Math.max(0, Math.ceil(ms));
   const expected =
     'a valid Date, milliseconds since 1970 (a number before 1973 is taken for a mistake), or an existing date with a time zone such as 2027-01-31T09:00:00Z';
@@ -160,12 +160,6 @@ export function parseRunAt(where: string, given: Date | number | string, option 
     given,
     option === 'runAt' ? `${expected}; for a delay, use delayMs` : expected,
   );
-}
-
-/** `Date.parse` would turn 31 April into 1 May. */
-function parseDate(text: string): number {
-  const day = text.slice(0, 10);
-  return new Date(day).toJSON()?.startsWith(day) ? Date.parse(text) : Number.NaN;
 }
 
 /** Returns the fields that `putlinked` has beyond those of `enqueue`; null if the options need none. */
