@@ -1,10 +1,1 @@
-export type { KvCommand, KvInteger, KvQuery, KvResult } from '@smalti/keyspace';
-export {
-  KvCapture,
-  type KvGroup,
-  type KvHandle,
-  KvMachine,
-  type KvService,
-  type NodeSettings,
-  type ServerLimits,
-} from '@smalti/server';
+export { type KvCommand, type KvInteger, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';

@@ -10,6 +10,7 @@ export { runRestore } from './backup/run-restore.ts';
 export { runBench } from './bench/run-bench.ts';
 export { runCopy } from './copy/run-copy.ts';
 export { type CopiedCluster, indexStampFor } from './dump/index-stamp.ts';
+export { type CommandDescription, commandDescriptions } from './program/command-descriptions.ts';
 export { type Actions, runProgram } from './program/program.ts';
 export { runRecover } from './recover/run-recover.ts';
 export type { AdminCommand, AdminSettings } from './settings/admin-settings.ts';

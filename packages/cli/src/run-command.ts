@@ -1,5 +1,5 @@
 import { checkOptions } from '@smalti/core-internal';
-import type { NodeDeps } from '@smalti/node';
+import type { NodeDeps } from '@smalti/node/internal';
 import { NODE_DEPS_FIELDS, PROGRAM_PLUGINS } from '@smalti/node/internal';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';

@@ -3,9 +3,9 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSyn
 import { join } from 'node:path';
 import { type GroupId, silentLogger, toPeerId } from '@smalti/core';
 import { promisify } from '@smalti/fixtures/checkpoints';
-import type { CheckpointStoreContext, LogStoreContext, StoreContext } from '@smalti/node';
 import { DirectoryStores, NodePlugins } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import type { CheckpointStoreContext, LogStoreContext, StoreContext } from '@smalti/raft';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 

@@ -1,8 +1,8 @@
-import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
+import { type CallOptions, continuous, Notifier } from '@smalti/collections/internal/backend';
 import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { abortedError, InFlightMap, SESSION_IDLE_MS } from '@smalti/core-internal';
-import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
+import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/internal/wire';
 import type { CrashBackoff } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';

@@ -1,4 +1,4 @@
-import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/backend';
+import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
 import { synchronous, wrongResult } from '@smalti/core/internal';
 import { ANY_SERVICE, type OptionNames } from '@smalti/core-internal';

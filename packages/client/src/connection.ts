@@ -1,4 +1,9 @@
-import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@smalti/collections/backend';
+import {
+  type CallOptions,
+  continuous,
+  Notifier,
+  type ReadConsistency,
+} from '@smalti/collections/internal/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { abortedError } from '@smalti/core-internal';

@@ -1,4 +1,4 @@
-import { continuous } from '@smalti/collections/backend';
+import { continuous } from '@smalti/collections/internal/backend';
 import type { Clock } from '@smalti/core';
 import type { ClientPlatform } from './platform.ts';
 import { TicketFetcher } from './ticket-fetcher.ts';

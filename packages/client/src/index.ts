@@ -1,5 +1,5 @@
-export { cborCodec, UnrecoverableError } from '@smalti/collections/backend';
-export type * from '@smalti/collections/types';
+export { cborCodec, UnrecoverableError } from '@smalti/collections/internal/backend';
+export type * from '@smalti/collections/internal/types';
 export { bytesCodec, type Codec, RejectCommand, SmaltiError, textCodec } from '@smalti/core';
 export { type ConnectOptions, connectService, connectSmalti } from './connect.ts';
 export type { ConnectionStatus } from './connection-status.ts';

@@ -1,4 +1,4 @@
-import { endWith } from '@smalti/collections/backend';
+import { endWith } from '@smalti/collections/internal/backend';
 import { compareBytes, onAbort } from '@smalti/core';
 import { ClosableIterator } from '@smalti/core-internal';
 import { valueCodec } from '@smalti/machine/internal';

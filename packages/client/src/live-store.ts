@@ -3,7 +3,7 @@
  * React's `useSyncExternalStore`. Equal queries share one store, and its query runs only while the store has
  * listeners.
  */
-import { badOption } from '@smalti/collections/backend';
+import { badOption } from '@smalti/collections/internal/backend';
 import {
   backoffMs,
   compareBytes,
@@ -13,7 +13,7 @@ import {
   type Timer,
   withJitter,
 } from '@smalti/core';
-import { latin1Of } from '@smalti/keyspace/wire';
+import { latin1Of } from '@smalti/keyspace/internal/wire';
 import { valueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import { Listeners } from './listeners.ts';

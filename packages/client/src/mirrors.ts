@@ -6,11 +6,17 @@ import {
   type MirrorOptions,
   Notifier,
   toText,
-} from '@smalti/collections/backend';
+} from '@smalti/collections/internal/backend';
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { abortedError } from '@smalti/core-internal';
-import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
+import {
+  Fifo,
+  type KvQuery,
+  type KvResult,
+  type MirroredQuery,
+  mirrorTypeOf,
+} from '@smalti/keyspace/internal/wire';
 import { defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
 

@@ -7,9 +7,15 @@ import {
   type Placed,
   type ReadConsistency,
   type RemoteBackend,
-} from '@smalti/collections/backend';
+} from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
-import { isRenewal, type KvCondition, type KvQuery, type KvResult, kvResults } from '@smalti/keyspace/wire';
+import {
+  isRenewal,
+  type KvCondition,
+  type KvQuery,
+  type KvResult,
+  kvResults,
+} from '@smalti/keyspace/internal/wire';
 import { lostPagesError } from './calls.ts';
 import type { Connection } from './connection.ts';
 import type { Answer } from './protocol/frames.ts';

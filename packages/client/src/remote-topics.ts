@@ -1,5 +1,5 @@
-import { bytesOf, type TopicPort } from '@smalti/collections/backend';
-import { latin1Of } from '@smalti/keyspace/wire';
+import { bytesOf, type TopicPort } from '@smalti/collections/internal/backend';
+import { latin1Of } from '@smalti/keyspace/internal/wire';
 import type { Connection } from './connection.ts';
 
 /** A subscription remembers this many origins of messages. Each start of a node that publishes adds one. */

@@ -1,4 +1,4 @@
-import { type CallOptions, type ReadOptions, readOptions } from '@smalti/collections/backend';
+import { type CallOptions, type ReadOptions, readOptions } from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core-internal';
 import type { CallFunction, CallsOf, InputOf, MachineQuery, ResultOf } from '@smalti/machine';

@@ -9,7 +9,7 @@ import {
   READ_OPTIONS,
   type ReadOptions,
   readOptions,
-} from '@smalti/collections/backend';
+} from '@smalti/collections/internal/backend';
 import { type Codec, onAbort, SmaltiError } from '@smalti/core';
 import { checkedCodec, givenInputOf } from '@smalti/core-internal';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';

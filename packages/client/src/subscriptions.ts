@@ -6,9 +6,9 @@ import {
   type FeedStart,
   type Listen,
   Notifier,
-} from '@smalti/collections/backend';
+} from '@smalti/collections/internal/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
-import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
+import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/internal/wire';
 import type { CrashBackoff } from './crash-backoff.ts';
 import type { Link } from './link.ts';
 import { type Answer, type Change, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { kvResults } from '@smalti/keyspace/wire';
+import { kvResults } from '@smalti/keyspace/internal/wire';
 import { expect, it } from 'vitest';
 import type { CallKind } from '../src/calls.ts';
 import { type OutgoingRequest, toWireFailure } from '../src/protocol/frames.ts';

@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { kvResults } from '@smalti/keyspace/wire';
+import { kvResults } from '@smalti/keyspace/internal/wire';
 import { expect, it } from 'vitest';
 import { Connection } from '../src/connection.ts';
 import type { ClientPlatform, SocketEvents } from '../src/platform.ts';

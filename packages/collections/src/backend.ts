@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/collections/backend`, for `@smalti/client` and the server that the client connects
- * to. Unlike the main entry point it does not load the state machine. Programs should not import it.
+ * The entry point `@smalti/collections/internal/backend`, for `@smalti/client` and the server that the client
+ * connects to. Unlike the main entry point it does not load the state machine. Programs should not import it.
  */
 
 export { onAbort } from '@smalti/core';

@@ -1,5 +1,5 @@
 /*
- * The entry point `@smalti/collections/cron`, for nodes and simulations. It imports the cron library
+ * The entry point `@smalti/collections/internal/cron`, for nodes and simulations. It imports the cron library
  * statically. Programs should not import it.
  */
 import * as cronCode from './jobs/schedule/cron-code.ts';

@@ -1,37 +1,12 @@
 export {
-  type Change,
-  type Changes,
-  conditionBytes,
-  expiryOf,
-  KvCapture,
   type KvCommand,
   type KvCondition,
-  type KvContext,
-  type KvExpireIf,
   type KvInteger,
-  type KvItem,
-  type KvJob,
   KvMachine,
   type KvPlainCommand,
   type KvQuery,
   type KvResult,
-  type KvScored,
-  type KvSetIf,
-  type KvStep,
-  type KvTransaction,
-  kvCommands,
-  kvQueries,
-  kvResults,
-  MAX_HASH,
-  MemberScan,
-  MemberScans,
-  needsMemory,
-  needsVersion,
-  parseInteger,
-  textOf,
 } from '@smalti/keyspace';
-export type { KeyspaceClient, TopicListener, TopicPort } from './backend/keyspace-client.ts';
-export type { Placed } from './calls/results.ts';
 export { Collections } from './facade/collections.ts';
 export { Batch } from './jobs/model/batch.ts';
 export { UnrecoverableError } from './jobs/model/job-error.ts';

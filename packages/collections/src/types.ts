@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/collections/types`. This package, `@smalti/client` and `smalti` export all these
- * types, so programs need not import it.
+ * The entry point `@smalti/collections/internal/types`. This package, `@smalti/client` and `smalti` export
+ * all these types, so programs need not import it.
  */
 
 export type { Mirror, MirrorOptions } from './backend/state-view.ts';

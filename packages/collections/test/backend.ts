@@ -1,6 +1,7 @@
 import type { SimNode } from '@smalti/simulator';
+import type { KeyspaceClient } from '../src/backend/keyspace-client.ts';
 import type { Backend } from '../src/backend/state-view.ts';
-import { Collections, type KeyspaceClient, type KvMachine } from '../src/index.ts';
+import { Collections, type KvMachine } from '../src/index.ts';
 
 /** A member of a test's group, and the simulated process that it runs in. */
 export interface HarnessMember {

@@ -1,6 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
-import { type Collections, type KeyspaceClient, KvMachine } from '../src/index.ts';
+import type { KeyspaceClient } from '../src/backend/keyspace-client.ts';
+import { type Collections, KvMachine } from '../src/index.ts';
 import { backend } from './backend.ts';
 
 export const CLUSTER = 'c1'.repeat(16);

@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/keyspace/wire`: the part of the keyspace that a client needs. It runs in browsers,
- * and must not import the operation table or the machine except as types.
+ * The entry point `@smalti/keyspace/internal/wire`: the part of the keyspace that a client needs. It runs in
+ * browsers, and must not import the operation table or the machine except as types.
  */
 
 export { OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';

@@ -1,6 +1,6 @@
 /*
- * The entry point `@smalti/machine/offline` lets the command line read and build the state of a defined
- * machine without its definition. It may change in any release.
+ * The entry point `@smalti/machine/internal/offline` lets the command line read and build the state of a
+ * defined machine without its definition. It may change in any release.
  */
 import { type AnyStateMachine, RejectCommand, type StateMachine, withoutCopies } from '@smalti/core';
 import { ENCODING_ID, HIDDEN_PREFIX, MEMBER_NAME_PATTERN } from './declaration/handler-table.ts';

@@ -39,6 +39,7 @@ export {
 } from './data-directory/restore-target.ts';
 export { CopyFailed } from './data-directory/store-copy.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
+export type { MemberOptions } from './embedded/generated/options.ts';
 export { memberSettings, parseKeys } from './embedded/member-options.ts';
 export { openMember } from './embedded/open-member.ts';
 export { catchUpHint } from './gateway/catch-up-hint.ts';
@@ -58,6 +59,7 @@ export { findBacklog } from './memory/backlog.ts';
 export { paceCollector } from './memory/collector-pace.ts';
 export { nodeTrouble } from './memory/kv-memory.ts';
 export { allMetrics, histogramBounds } from './metrics/all-metrics.ts';
+export { type MetricDescription, metricDescriptions } from './metrics/metric-reference.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';
 export { isLoopback, splitAddress } from './network/address.ts';
@@ -126,7 +128,16 @@ export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
 export { printable, printableKey } from './settings/printable.ts';
-export { formatDefault, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
+export {
+  formatDefault,
+  SETTING_ROWS,
+  SETTINGS,
+  type ServerLimits,
+  type Setting,
+  type SettingKey,
+  type SettingNames,
+  settingNames,
+} from './settings/schema.ts';
 export type {
   AllSettings,
   MemberSettings,

@@ -1,5 +1,6 @@
 import { cursor, toClusterId, toGroupId } from '@smalti/core';
-import { type KvCommand, KvMachine, streamId } from '@smalti/keyspace';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { streamId } from '@smalti/keyspace/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { CheckpointCutter } from '@smalti/raft/internal';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-import type { Protocols } from '@smalti/node';
+import type { Protocols } from '@smalti/node/internal';
 import { processHeap, type ServedSettings, usesKeyspace } from '@smalti/node/internal';
 import type { HttpLimits } from './http/http-server.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts';

@@ -9,7 +9,7 @@ export type {
   SmaltiClient,
 } from '@smalti/client';
 export { cborCodec, UnrecoverableError } from '@smalti/collections';
-export type * from '@smalti/collections/types';
+export type * from '@smalti/collections/internal/types';
 export {
   type ApplyContext,
   bytesCodec,
@@ -61,7 +61,6 @@ export type {
   HandWrittenMachine,
   MachineContext,
   MachineOpener,
-  MemberOptions as SmaltiOptions,
   NodeMachine,
   Plugins,
   SyncChoice,
@@ -69,6 +68,7 @@ export type {
   SyncSettings,
 } from '@smalti/node';
 export { type IssuedGrants, type IssueTicketOptions, issueTicket, type NamePrefix } from '@smalti/node';
+export type { MemberOptions as SmaltiOptions } from '@smalti/node/internal';
 export { connectService, connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { openSmalti, sharedSmalti } from './open-smalti.ts';

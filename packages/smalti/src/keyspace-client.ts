@@ -1,4 +1,5 @@
-import type { KeyspaceClient, KvMachine, KvResult } from '@smalti/collections';
+import type { KvMachine, KvResult } from '@smalti/collections';
+import type { KeyspaceClient } from '@smalti/collections/internal';
 import type { Clock, Logger } from '@smalti/core';
 import type { Member } from '@smalti/node';
 import { typedTopics } from '@smalti/node/internal';

@@ -1,4 +1,4 @@
-import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/backend';
+import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/internal/backend';
 import { compareBytes, onAbort, type SmaltiError, type StateMachine } from '@smalti/core';
 import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core-internal';
 import { type MachineCommand, type MachineQuery, valueCodec } from '@smalti/machine';

@@ -1,4 +1,4 @@
-import { type CallOptions, readOptions } from '@smalti/collections/backend';
+import { type CallOptions, readOptions } from '@smalti/collections/internal/backend';
 import { checkOptionsObject } from '@smalti/core-internal';
 
 /**

@@ -51,7 +51,7 @@ export type {
   Transport,
 } from '@smalti/core';
 export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvResult } from '@smalti/keyspace';
-export type { QueueCounters, StringCondition } from '@smalti/keyspace/wire';
+export type { QueueCounters, StringCondition } from '@smalti/keyspace/internal/wire';
 export type { EntryMessage } from '@smalti/log-replay';
 export type {
   CallFunction,

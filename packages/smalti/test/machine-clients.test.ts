@@ -7,7 +7,7 @@ import {
 import { anyInput } from '@smalti/config/any-input';
 import { silentLogger } from '@smalti/core';
 import type { InputSchema, MachineQuery } from '@smalti/machine';
-import type { MemberOptions } from '@smalti/node';
+import type { MemberOptions } from '@smalti/node/internal';
 import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';

@@ -9,7 +9,7 @@ import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import type { ClientSessionId } from '@smalti/core-internal';
-import { HTTP_ROUTES } from '@smalti/server/reference';
+import { HTTP_ROUTES } from '@smalti/server/internal/reference';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type ConnectOptions,

@@ -2,14 +2,9 @@ import { allocateWithHeadroom, DecodeError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { smalti } from '../src/generated/messages.js';
-import {
-  decodeMessage,
-  encodeMessage,
-  type GroupMessage,
-  MAX_FORWARDED,
-  MAX_OFFERS,
-  MAX_TERM_ROWS,
-} from '../src/index.ts';
+import { encodeMessage } from '../src/group-message.ts';
+import { decodeMessage, type GroupMessage } from '../src/index.ts';
+import { MAX_FORWARDED, MAX_OFFERS, MAX_TERM_ROWS } from '../src/limits.ts';
 
 const { GroupMessage: Schema } = smalti.group.v1;
 const big = 2 ** 53 - 1;

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Keyspace from '@smalti/keyspace';
+import type * as Internals from '@smalti/keyspace/internal';
 import {
   CALLS,
   jobEndingCommands,
@@ -48,8 +49,8 @@ export interface RecordedCalls {
 }
 
 /** The part of a release's keyspace, or of today's, that runs a call. */
-type KeyspaceModule = Pick<typeof Keyspace, 'KvMachine' | 'kvCommands' | 'kvQueries'>;
-type OperationRow = (typeof Keyspace.operations)[number];
+type KeyspaceModule = Pick<typeof Keyspace & typeof Internals, 'KvMachine' | 'kvCommands' | 'kvQueries'>;
+type OperationRow = (typeof Internals.operations)[number];
 
 const TIME = 1_700_000_000_000;
 /** The number of random calls of each operation, from which the recorded ones are chosen. */
@@ -86,7 +87,10 @@ export function withDocuments(result: Keyspace.KvResult): object {
  */
 export async function recordCalls(release: Release, source: string): Promise<void> {
   const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
-  const keyspace: typeof Keyspace = await load('keyspace/dist/index.js');
+  const keyspace: typeof Keyspace & typeof Internals = {
+    ...(await load('keyspace/dist/index.js')),
+    ...(await load('keyspace/dist/internal.js')),
+  };
   const { encodeClientFrame, encodeNodeFrame, encodePlain } = await load('client/dist/internal.js');
   const { operations, isQueryOpcode, kvCommands, kvQueries, kvResults } = keyspace;
   const { version } = new keyspace.KvMachine();

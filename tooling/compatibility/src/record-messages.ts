@@ -35,7 +35,7 @@ export function withBytes(value: unknown): unknown {
 /** Records the bytes that the release sends for each kind of message. */
 export async function recordMessages(release: Release, source: string): Promise<void> {
   const load = (path: string) => import(pathToFileURL(join(source, 'packages', path)).href);
-  const { encodeMessage } = await load('wire/dist/index.js');
+  const { encodeMessage } = await load('wire/dist/internal.js');
   const { encodeHandshake } = await load('core/dist/building-blocks/transport/index.js');
   const { compressor } = (await load('platform-node/dist/index.js')).nodePlatform();
   const keep = (all: readonly object[], encode: (message: unknown) => Uint8Array): RecordedMessage[] =>

@@ -9,7 +9,8 @@ import {
   type OutgoingRequest,
   type Request,
 } from '@smalti/client/internal';
-import * as keyspace from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
+import { kvCommands, kvQueries, kvResults } from '@smalti/keyspace/internal';
 import { describe, expect, it } from 'vitest';
 import { type RecordedCall, type RecordedCalls, runCall, withDocuments } from '../src/record-calls.ts';
 import { fromHex, toHex, withBytes } from '../src/record-messages.ts';
@@ -17,13 +18,13 @@ import { hasClient, LAST_RELEASE, RELEASES, type Release, recordedJson } from '.
 import { findRemoved, reduceDocument } from '../src/surface/observation.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
-const { kvCommands, kvQueries, kvResults, KvMachine } = keyspace;
+const keyspace = { kvCommands, kvQueries, KvMachine };
 
 /**
  * Reduces a result to what a client relies on in any machine version: its kind, and the names and types of
  * its fields.
  */
-function reduceToShape(result: keyspace.KvResult) {
+function reduceToShape(result: KvResult) {
   return { kind: result.kind, fields: reduceDocument(withDocuments(result)) };
 }
 
@@ -58,7 +59,7 @@ describe(`the client protocol of ${LAST_RELEASE.version}`, () => {
 
   it.each(operations)('%s has the same names on the wire', (_, calls) => {
     for (const { isQuery, sent, logged } of calls) {
-      const call = decodePlain(fromHex(sent)) as keyspace.KvCommand & keyspace.KvQuery;
+      const call = decodePlain(fromHex(sent)) as KvCommand & KvQuery;
       const codec = isQuery ? kvQueries : kvCommands;
       // Today's node reads the release's client, and today's client sends what the release's node reads.
       expect(toHex(codec.encode(call))).toBe(logged);

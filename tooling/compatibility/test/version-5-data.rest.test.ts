@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
-import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace';
+import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { decodeEnvelope } from '@smalti/raft/internal';
 import { openWal } from '@smalti/storage-wal';

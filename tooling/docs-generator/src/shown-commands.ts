@@ -1,5 +1,5 @@
 /** Checks the `smalti` commands that documents show in code blocks. */
-import type { CommandDescription } from '@smalti/server/reference';
+import type { CommandDescription } from '@smalti/server/internal/reference';
 
 const SHELL_BLOCK_PATTERN = /^( *)```sh\n([\s\S]*?)^\1```/gm;
 const COMMAND_PATTERN = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readDocuments, repositoryRoot } from '@smalti/repo-checks';
-import { commandDescriptions } from '@smalti/server/reference';
+import { commandDescriptions } from '@smalti/server/internal/reference';
 import { expect, it } from 'vitest';
 import { wrongCommands } from '../src/shown-commands.ts';
 

@@ -8,7 +8,8 @@ import {
 } from '@smalti/core';
 import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { tappedGroup } from '@smalti/simulation/tapped-group';
-import { decodeMessage, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
+import { decodeMessage, type GroupMessage } from '@smalti/wire';
+import { OLDEST_GROUP_PROTOCOL } from '@smalti/wire/internal';
 
 /**
  * The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded

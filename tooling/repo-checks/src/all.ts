@@ -1,6 +1,5 @@
 /** The checks that need no build, keyed by the name that appears in the report. */
 
-import { checkCoreRoot } from './core-exports.ts';
 import {
   checkCycles,
   checkDependenciesDeclared,
@@ -13,6 +12,7 @@ import { checkFolderCycles, checkFrozenFolders, checkLayers } from './layout.ts'
 import { checkManifests } from './manifests.ts';
 import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
+import { checkPublicNames } from './public-names.ts';
 import type { Repository, Violation } from './repository.ts';
 import { checkRootManifest } from './root-manifest.ts';
 import { checkBlockTags, checkFileNames, checkIndexFiles } from './style.ts';
@@ -24,7 +24,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'packages import only allowed packages': (repository) => checkZones(repository),
   'every published package has its row in the table': (repository) => checkEveryPackageHasZone(repository),
   'packages are imported by their entry points': checkEntryPoints,
-  'the root of core exports only its public names': checkCoreRoot,
+  'packages export exactly their listed public names': checkPublicNames,
   'libraries that are imported are declared': checkDependenciesDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),

@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { isInternal } from './manifests.ts';
 import { type Package, TSC, type Violation } from './repository.ts';
 
 /** The source of a consumer's host types: the `dom` library or `@types/node`. */
@@ -44,7 +45,7 @@ export function checkConsumer(root: string, published: readonly Package[], host:
       .flatMap(({ manifest }) => entryPoints(manifest))
       // The adapters need their frameworks' types, with which the test of the `smalti` package compiles them.
       .filter((entry) => !entry.startsWith('smalti/adapters/'))
-      .filter((entry) => host === 'Node.js' || !entry.endsWith('/internal'));
+      .filter((entry) => host === 'Node.js' || !isInternal(entry));
     writeFileSync(join(scratch, 'package.json'), '{"type":"module"}');
     writeFileSync(join(scratch, 'main.ts'), entries.map((entry) => `import '${entry}';\n`).join(''));
     const compilerOptions = {

@@ -7,9 +7,10 @@ import { parse } from './parse.ts';
 import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
-/** Only Smalti's own packages depend on this package. */
-export const CORE_INTERNAL = '@smalti/core-internal';
-const SOURCE_CONDITION = '@smalti/source';
+export const SOURCE_CONDITION = '@smalti/source';
+
+/** Returns true for a package or an entry point that only Smalti's own packages may import. */
+export const isInternal = (specifier: string): boolean => /^@?smalti\b.*[/-]internal(\/|$)/.test(specifier);
 
 /** The adapters package imports no other Smalti package, and its types extend those of Node.js frameworks. */
 export const ADAPTERS = '@smalti/adapters';
@@ -66,8 +67,8 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
 const STANDALONE_PACKAGES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
 /**
- * The packages that plugin authors copy or depend on. `auto-sync` is not one of them, because it hosts other
- * strategies as a node does.
+ * The packages that plugin authors copy or depend on, and that therefore import only what those authors can.
+ * `docs/internals/architecture.md` gives the reasons for the plugins that are not among them.
  */
 const MODEL_PLUGINS = /^packages\/(storage-.*|transport-.*|platform-.*|log-replay|snapshot-sync|sync-kit)$/;
 
@@ -109,16 +110,13 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   for (const entry of invalidEntryPoints(manifest.exports))
     problems.push(`exports '${entry}' is not ${SOURCE_CONDITION}, types, default, all for one module`);
 
-  const internalsUser = repository.files.find(
-    (file) =>
-      file.path.startsWith(`${folder}/src/`) &&
-      parse(file).imports.some(({ name }) => name === `${core}/internal`),
-  );
-  if (internalsUser !== undefined)
-    expect(
-      !MODEL_PLUGINS.test(folder),
-      `${internalsUser.path} imports ${core}/internal, which a plugin may not`,
-    );
+  const internals = repository.files
+    .filter(({ path }) => path.startsWith(`${folder}/src/`))
+    .flatMap((file) => parse(file).imports.map(({ name }) => ({ path: file.path, name })))
+    .filter(({ name }) => isInternal(name));
+  for (const { path, name } of internals)
+    expect(!MODEL_PLUGINS.test(folder), `${path} imports ${name}, which a plugin may not`);
+  const internalsUser = internals.find(({ name }) => name.startsWith(core));
 
   // Peer dependencies use a separate pnpm catalog, because the user's program supplies its own version of
   // them.

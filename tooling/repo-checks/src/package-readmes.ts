@@ -1,5 +1,5 @@
 import { extractExamples, parseCodeBlocks } from './docs.ts';
-import { CORE_INTERNAL, publishedPackages } from './manifests.ts';
+import { isInternal, publishedPackages } from './manifests.ts';
 import type { Repository, SourceFile, Violation } from './repository.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { Repository, SourceFile, Violation } from './repository.ts';
  * the tests compile.
  */
 export function checkPackageReadmes(repository: Repository): Violation[] {
-  const installable = publishedPackages(repository).filter(({ manifest }) => manifest.name !== CORE_INTERNAL);
+  const installable = publishedPackages(repository).filter(({ manifest }) => !isInternal(manifest.name));
   return installable.flatMap(({ folder, manifest: { name }, readme = '' }) => {
     const document = { path: `${folder}/README.md`, text: readme };
     const messages: string[] = [];

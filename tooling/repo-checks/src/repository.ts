@@ -21,7 +21,11 @@ export interface Package {
   readonly manifest: Manifest;
   /** The text of the package's README.md, if it has one. */
   readonly readme?: string | undefined;
+  /** The text of the package's {@link PUBLIC_NAMES_FILE}, if it has one. */
+  readonly publicNames?: string | undefined;
 }
+
+export const PUBLIC_NAMES_FILE = 'public-names.txt';
 
 export interface SourceFile {
   /** Relative to the root, with forward slashes. */
@@ -67,9 +71,12 @@ export function readRepository(root: string = repositoryRoot): Repository {
     .sort()
     .map((path) => {
       const folder = path.slice(0, -'/package.json'.length);
-      const readmePath = join(root, folder, 'README.md');
-      const readme = existsSync(readmePath) ? readFileSync(readmePath, 'utf8') : undefined;
-      return { folder, manifest: readManifest(root, path), readme };
+      const read = (name: string): string | undefined => {
+        const file = join(root, folder, name);
+        return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+      };
+      const manifest = readManifest(root, path);
+      return { folder, manifest, readme: read('README.md'), publicNames: read(PUBLIC_NAMES_FILE) };
     });
   const files = packages
     .flatMap(({ folder }) => sourcePaths(root, folder))

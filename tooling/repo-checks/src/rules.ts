@@ -222,7 +222,7 @@ export const style = {
   /** The only star exports in an `index.ts`, by file. Their target lists the types of the typed API. */
   starExports: new Map([
     ['packages/collections/src/index.ts', "export type * from './types.ts';"],
-    ['packages/client/src/index.ts', "export type * from '@smalti/collections/types';"],
-    ['packages/smalti/src/index.ts', "export type * from '@smalti/collections/types';"],
+    ['packages/client/src/index.ts', "export type * from '@smalti/collections/internal/types';"],
+    ['packages/smalti/src/index.ts', "export type * from '@smalti/collections/internal/types';"],
   ]),
 } as const;

@@ -3,6 +3,13 @@ import type { Manifest, Package, Repository } from '../src/repository.ts';
 const core = { '@smalti/core': 'workspace:^' };
 const RAFT_LAYOUT = '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n';
 
+const PUBLIC_NAMES: Record<string, string[]> = {
+  '@smalti/core': ['Clock', 'toTerm'],
+  '@smalti/wire': ['encode'],
+  '@smalti/raft': ['group'],
+  '@smalti/storage-wal': ['wal'],
+};
+
 function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Package {
   const name = `@smalti/${folder.split('/')[1]}`;
   const manifest = {
@@ -22,7 +29,8 @@ function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Packa
     publishConfig: { access: 'public', provenance: true },
     ...fields,
   };
-  return { folder, manifest, readme: sampleReadme(name) };
+  const publicNames = PUBLIC_NAMES[name]?.map((each) => `${name} ${each}\n`).join('');
+  return { folder, manifest, readme: sampleReadme(name), publicNames };
 }
 
 function sampleReadme(name: string): string {

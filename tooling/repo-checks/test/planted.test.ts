@@ -140,7 +140,7 @@ describe('packages', () => {
       ),
     );
     const elsewhere = {
-      'packages/core/src/index.ts': `export { term as toTerm } from './term.ts';`,
+      'packages/core/src/index.ts': `export { type Clock, term as toTerm } from './term.ts';`,
       'packages/core/src/term.ts': `export { term } from './index.ts';`,
     };
     expect(findViolations(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
@@ -273,10 +273,13 @@ describe('manifests', () => {
 });
 
 it.each([
-  ['core/src/index.ts', `export { term } from './term.ts';`, 'term is not a public name'],
+  ['core/src/index.ts', `export { term } from './term.ts';`, "'@smalti/core term' is not listed"],
+  ['core/src/index.ts', `export type { Clock } from './term.ts';`, "'@smalti/core toTerm' is not exported"],
+  ['wire/src/index.ts', `export * from '@smalti/core';`, "'@smalti/wire toTerm' is not listed"],
+  ['storage-wal/src/a.ts', `import '@smalti/core-internal';`, 'which a plugin may not'],
   ['raft/src/a.ts', `import '@smalti/core/internal';`, 'core must be in dependencies and no peer'],
   ['storage-wal/src/a.ts', `import '@smalti/core/internal';`, 'which a plugin may not'],
-])('guards the exports of core against %s with %s', (path, text, message) => {
+])('guards the public names and the internals against %s with %s', (path, text, message) => {
   const repository = sampleRepo({
     [`packages/${path}`]: text,
   });

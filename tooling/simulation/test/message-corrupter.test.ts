@@ -1,6 +1,7 @@
 import type { Index, Term } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { decodeMessage, encodeMessage } from '@smalti/wire';
+import { decodeMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 import { expect, it } from 'vitest';
 import { MessageCorrupter } from '../src/world/message-corrupter.ts';
 

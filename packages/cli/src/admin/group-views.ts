@@ -1,6 +1,6 @@
 import { formatBytes } from '@smalti/core-internal';
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
+import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/internal/view';
 import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, printable, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';

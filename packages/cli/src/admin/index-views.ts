@@ -1,4 +1,4 @@
-import type { IndexReport } from '@smalti/node/view';
+import type { IndexReport } from '@smalti/node/internal/view';
 import { NONE, printable } from '../terminal/format.ts';
 import { formatTable } from './job-views.ts';
 

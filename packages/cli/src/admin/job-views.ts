@@ -1,5 +1,5 @@
 import { formatBytes } from '@smalti/core-internal';
-import { DEFAULT_QUEUE_LIMITS, type QueueLimitsView } from '@smalti/keyspace/wire';
+import { DEFAULT_QUEUE_LIMITS, type QueueLimitsView } from '@smalti/keyspace/internal/wire';
 import type {
   BatchListing,
   Excerpt,
@@ -14,7 +14,7 @@ import type {
   ScheduleFacts,
   ScheduleListing,
   StoredScheduleListing,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
 import {
   NONE,

@@ -1,4 +1,4 @@
-import type { TaskListing } from '@smalti/node/view';
+import type { TaskListing } from '@smalti/node/internal/view';
 import type { NodeAnswer } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';

@@ -1,4 +1,4 @@
-import type { QueueListing, QueueSummary } from '@smalti/node/view';
+import type { QueueListing, QueueSummary } from '@smalti/node/internal/view';
 import { type Failure, sendRequest } from '../requests/http-request.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import { printable } from '../terminal/format.ts';

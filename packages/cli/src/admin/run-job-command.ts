@@ -6,7 +6,7 @@ import type {
   Listing,
   QueueListing,
   ScheduleListing,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import { type AdminRequest, asList, type Body, type Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';

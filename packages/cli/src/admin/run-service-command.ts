@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { showCommand, UsageError } from '@smalti/node/internal';
-import type { RowListing, ServiceOutline } from '@smalti/node/view';
+import type { RowListing, ServiceOutline } from '@smalti/node/internal/view';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import type {

@@ -1,4 +1,4 @@
-import type { TaskHold, TaskListing, UnhandledTasks } from '@smalti/node/view';
+import type { TaskHold, TaskListing, UnhandledTasks } from '@smalti/node/internal/view';
 import type { TaskFilter } from '../settings/job-command.ts';
 import { NONE, printable, printableKey, timeCell } from '../terminal/format.ts';
 import { formatTable, truncateCell } from './job-views.ts';

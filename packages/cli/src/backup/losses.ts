@@ -1,7 +1,7 @@
 /** Finds the moments at which a cluster lost much of its data, so that an operator can choose `--to`. */
 import type { ArchivedCheckpoint, ArchivedHistory, DatedEntries, LogPoint } from '@smalti/backup';
 import { DecodeError, type Entry, EntryKind, payloadOf } from '@smalti/core';
-import { kvCommands } from '@smalti/keyspace';
+import { kvCommands } from '@smalti/keyspace/internal';
 import { decodeEnvelope } from '@smalti/raft/internal';
 
 /** A command that empties a database, with its index and calendar time. */

@@ -11,7 +11,7 @@ import {
   SWITCH_KEY,
   summarizeTasks,
   type TaskSummary,
-} from '@smalti/machine/offline';
+} from '@smalti/machine/internal/offline';
 import { declaredMachine, UsageError } from '@smalti/node/internal';
 import { openStoredState, replayWrites } from '../dump/stored-state.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';

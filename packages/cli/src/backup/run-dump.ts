@@ -1,7 +1,7 @@
 import { chunksOfDownload, openBackup } from '@smalti/backup/internal';
 import { onAbort, SmaltiError } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
-import { definedNameOf } from '@smalti/machine/offline';
+import { definedNameOf } from '@smalti/machine/internal/offline';
 import { UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { StateSection } from '@smalti/raft/internal';

@@ -4,7 +4,7 @@ import { isBackup } from '@smalti/backup/internal';
 import { type Entry, EntryKind, payloadOf, SmaltiError, toNetworkId } from '@smalti/core';
 import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { decodeMachineVersion, versionsOf } from '@smalti/core-internal';
-import type { TaskSummary } from '@smalti/machine/offline';
+import type { TaskSummary } from '@smalti/machine/internal/offline';
 import {
   auditCreation,
   declaredMachine,

@@ -2,7 +2,7 @@
 import { type ChunkName, cursor } from '@smalti/core';
 import { type CheckpointRoot, TreeBuilder } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
-import { type StoredRow, signatureOf } from '@smalti/machine/offline';
+import { type StoredRow, signatureOf } from '@smalti/machine/internal/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint, type Founding } from '@smalti/raft';
 import { StateSection } from '@smalti/raft/internal';

@@ -4,7 +4,7 @@
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { isOptionsObject } from '@smalti/core-internal';
-import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/offline';
+import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/internal/offline';
 import { cell } from '../terminal/format.ts';
 
 /** Format 2 adds the activation to the header. A state without one is still written in format 1. */

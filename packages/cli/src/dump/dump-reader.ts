@@ -12,7 +12,7 @@ import {
   type StoredRow,
   toJsonRow,
   toStoredRow,
-} from '@smalti/machine/offline';
+} from '@smalti/machine/internal/offline';
 import type { BackupFile } from '../backup-file/backup-file.ts';
 import { printable } from '../terminal/format.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';

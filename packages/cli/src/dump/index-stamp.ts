@@ -9,7 +9,7 @@ import {
   recordingMachine,
   STAMP_KEY,
   stampCommand,
-} from '@smalti/machine/offline';
+} from '@smalti/machine/internal/offline';
 import type { GroupStores } from '@smalti/raft';
 import { checkpointRows, openStoredState, type ReplayPlatform, replay } from './stored-state.ts';
 

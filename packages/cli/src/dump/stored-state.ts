@@ -26,7 +26,7 @@ import {
   isRebuiltKey,
   recordingMachine,
   type StoredRow,
-} from '@smalti/machine/offline';
+} from '@smalti/machine/internal/offline';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import type { GroupStores, Platform } from '@smalti/raft';
 import { OfflineReplay, SessionTable, SessionTableReader, StateSection } from '@smalti/raft/internal';

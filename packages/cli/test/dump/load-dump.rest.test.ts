@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { defineMachine, defineService } from '@smalti/machine';
-import { holdCommand } from '@smalti/machine/offline';
+import { holdCommand } from '@smalti/machine/internal/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runVerify } from '../../src/backup/run-backup.ts';

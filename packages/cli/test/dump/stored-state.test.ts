@@ -14,7 +14,7 @@ import { encodeActivation, encodeMachineVersion, sessionKeyAt } from '@smalti/co
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { defineMachine, defineService, mapOf } from '@smalti/machine';
 import { Form, valueCodec } from '@smalti/machine/internal';
-import { ENTRY_KEY_RANGE, STAMP_KEY, toJsonRow } from '@smalti/machine/offline';
+import { ENTRY_KEY_RANGE, STAMP_KEY, toJsonRow } from '@smalti/machine/internal/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import {
   CheckpointCutter,

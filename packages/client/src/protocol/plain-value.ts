@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '@smalti/keyspace/wire';
+import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '@smalti/keyspace/internal/wire';
 
 /*
  * The keyspace's commands, queries and conditions travel as self-describing values, and not in the encoding

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Random, SmaltiError } from '@smalti/core';
-import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/wire';
+import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import type { CallOptions, ReadConsistency } from '../calls/call-options.ts';
 import type { Placed } from '../calls/results.ts';
 

@@ -9,7 +9,7 @@ import {
   type QueuePart,
   queueKey,
   waitersKey,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { type Listen, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { Change, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/wire';
+import type { Change, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import type { Listen } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';

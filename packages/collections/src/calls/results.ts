@@ -1,5 +1,10 @@
 import { type Cursor, type ErrorCode, SmaltiError } from '@smalti/core';
-import { type KvCondition, type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+import {
+  type KvCondition,
+  type KvResult,
+  type KvScored,
+  OUT_OF_MEMORY,
+} from '@smalti/keyspace/internal/wire';
 import { toText } from './stored-text.ts';
 
 /** A result, with the log position at which it was computed. */

@@ -1,5 +1,5 @@
 import { type Codec, SmaltiError } from '@smalti/core';
-import { Latin1Writer, latin1Of } from '@smalti/keyspace/wire';
+import { Latin1Writer, latin1Of } from '@smalti/keyspace/internal/wire';
 
 /**
  * A name or a key: a string, which is stored as UTF-8, or bytes. A string with a lone surrogate is refused.

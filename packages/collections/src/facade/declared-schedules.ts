@@ -1,6 +1,6 @@
 import { type Codec, jsonCodec } from '@smalti/core';
 import { abortedError } from '@smalti/core-internal';
-import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
+import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';

@@ -6,7 +6,7 @@ import type {
   KvResult,
   KvStep,
   MirroredQuery,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {
   Backend,

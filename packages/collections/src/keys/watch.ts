@@ -1,6 +1,6 @@
 import { onAbort, SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
+import type { KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {
   Backend,

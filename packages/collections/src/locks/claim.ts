@@ -1,4 +1,4 @@
-import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/wire';
+import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { subjectGuard, throwIfError } from '../calls/results.ts';

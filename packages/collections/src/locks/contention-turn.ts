@@ -1,6 +1,10 @@
 import { SmaltiError, type Timer } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
+import {
+  MAX_LOCK_NAME_BYTES,
+  TRANSACTION_LOCK_PREFIX,
+  TRANSACTION_LOCK_TTL_MS,
+} from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';

@@ -1,7 +1,7 @@
 // `Held` is `AsyncDisposable`, and a consumer without the Node.js types has no other source for that type. /
 // <reference lib="esnext.disposable" preserve="true" />
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
-import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
+import { type KvCondition, leaseKey } from '@smalti/keyspace/internal/wire';
 import { isFinalError, processFailure } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { abortEvent, waitForAny } from '../waiting/deadline.ts';

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/wire';
+import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/internal/wire';
 import { badOption, readOptions } from '../calls/option-checks.ts';
 import { type Name, textToStored, toStored, toText } from '../calls/stored-text.ts';
 

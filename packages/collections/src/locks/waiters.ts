@@ -1,4 +1,4 @@
-import { waiterRefreshMs } from '@smalti/keyspace/wire';
+import { waiterRefreshMs } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { textIn } from '../calls/results.ts';

@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core-internal';
-import type { KvResult } from '@smalti/keyspace/wire';
+import type { KvResult } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';

@@ -1,6 +1,6 @@
 import type { OptionNames } from '@smalti/core-internal';
-import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
-import { textOf } from '@smalti/keyspace/wire';
+import type { KvPlainCommand, KvResult } from '@smalti/keyspace/internal/wire';
+import { textOf } from '@smalti/keyspace/internal/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { checkNextGiven } from '../calls/option-checks.ts';

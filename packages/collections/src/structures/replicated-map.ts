@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import { isOptionsObject, type OptionNames } from '@smalti/core-internal';
-import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
+import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/internal/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkIterable, checkNextGiven, isIterable } from '../calls/option-checks.ts';

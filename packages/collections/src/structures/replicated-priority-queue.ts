@@ -8,7 +8,7 @@ import {
   type KvResult,
   type KvScored,
   type KvStep,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import type { Backend, FeedChange } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, READ_OPTIONS, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkIterable, checkNextGiven } from '../calls/option-checks.ts';

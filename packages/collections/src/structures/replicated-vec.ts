@@ -1,4 +1,4 @@
-import type { KvResult } from '@smalti/keyspace/wire';
+import type { KvResult } from '@smalti/keyspace/internal/wire';
 import type { Backend, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import { addDecimals, type KvStep, parseDecimal } from '@smalti/keyspace/wire';
+import { addDecimals, type KvStep, parseDecimal } from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, subjectGuard, textIn } from '../calls/results.ts';

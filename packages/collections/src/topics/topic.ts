@@ -2,7 +2,7 @@
 
 import { onAbort, SmaltiError } from '@smalti/core';
 import { ClosableIterator, type OptionNames } from '@smalti/core-internal';
-import { Fifo } from '@smalti/keyspace/wire';
+import { Fifo } from '@smalti/keyspace/internal/wire';
 import type { TopicListener, TopicPort } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions } from '../calls/call-options.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
+import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/internal/wire';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';

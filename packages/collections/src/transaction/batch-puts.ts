@@ -1,4 +1,4 @@
-import type { KvStep } from '@smalti/keyspace/wire';
+import type { KvStep } from '@smalti/keyspace/internal/wire';
 import { toText } from '../calls/stored-text.ts';
 import type { Job } from '../jobs/worker/job.ts';
 

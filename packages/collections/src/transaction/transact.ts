@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/wire';
+import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/internal/wire';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../calls/call-options.ts';

@@ -1,4 +1,4 @@
-import { OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+import { OUT_OF_MEMORY } from '@smalti/keyspace/internal/wire';
 import { describe, expect, it } from 'vitest';
 import { throwIfError } from '../../src/calls/results.ts';
 import { setUp, take } from '../support.ts';

@@ -1,5 +1,6 @@
-import { type KvCommand, withUntrustedJobs } from '@smalti/keyspace';
-import { NO_TERMS } from '@smalti/keyspace/wire';
+import type { KvCommand } from '@smalti/keyspace';
+import { withUntrustedJobs } from '@smalti/keyspace/internal';
+import { NO_TERMS } from '@smalti/keyspace/internal/wire';
 import { describe, expect, it } from 'vitest';
 import type { Schema, WorkOptions } from '../../src/index.ts';
 import { markHandled, threeProcesses, warningsOf } from '../locks/lock-harness.ts';

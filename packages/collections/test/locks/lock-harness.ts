@@ -1,15 +1,9 @@
 import { delayZeroTimers } from '@smalti/config/late-timers';
 import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smalti/core';
-import { priorityOf } from '@smalti/keyspace';
+import { needsVersion, priorityOf } from '@smalti/keyspace/internal';
 import { type SimNode, SimRandom, Simulation } from '@smalti/simulator';
-import {
-  type Collections,
-  type KeyspaceClient,
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  needsVersion,
-} from '../../src/index.ts';
+import type { KeyspaceClient } from '../../src/backend/keyspace-client.ts';
+import { type Collections, type KvCommand, KvMachine, type KvResult } from '../../src/index.ts';
 import { backend } from '../backend.ts';
 
 /** The default one-way latency between a process and the group, in milliseconds. */

@@ -1,4 +1,4 @@
-import { leaseKey } from '@smalti/keyspace/wire';
+import { leaseKey } from '@smalti/keyspace/internal/wire';
 import { expect, it } from 'vitest';
 import type { Held } from '../../src/index.ts';
 import { markHandled, pause, threeProcesses } from './lock-harness.ts';

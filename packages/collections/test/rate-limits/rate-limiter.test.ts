@@ -1,4 +1,4 @@
-import { demandsOf } from '@smalti/keyspace';
+import { demandsOf } from '@smalti/keyspace/internal';
 import { describe, expect, it } from 'vitest';
 import type { KvCommand } from '../../src/index.ts';
 import { threeProcesses, warningsOf } from '../locks/lock-harness.ts';

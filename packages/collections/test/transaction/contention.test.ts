@@ -1,4 +1,4 @@
-import { OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+import { OUT_OF_MEMORY } from '@smalti/keyspace/internal/wire';
 import { expect, it, vi } from 'vitest';
 import type { CallOptions } from '../../src/index.ts';
 import { markHandled, type Process, pause, threeProcesses } from '../locks/lock-harness.ts';

@@ -1,6 +1,7 @@
 import type { Bond, BondCredentials, BondEvents, Lane, Transport, TransportGroup } from '@smalti/core';
 import type { Simulation } from '@smalti/simulator';
-import { decodeMessage, encodeMessage } from '@smalti/wire';
+import { decodeMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 
 /** A strategy's message in transit between two nodes. */
 export interface TransitMessage {

@@ -1,21 +1,14 @@
 import assert from 'node:assert/strict';
 import type { ApplyContext } from '@smalti/core';
 import type { CheckpointBase } from '@smalti/raft/internal';
-import {
-  type Changes,
-  demandsOf,
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  type KvResult,
-  type KvStep,
-  kvCommands,
-  latin1Of,
-  type Right,
-  type ScriptEngine,
-  type Touches,
-  touchesOf,
-} from '../../src/index.ts';
+import { type Changes } from '../../src/storage/changes/changes.ts';
+import { demandsOf, touchesOf } from '../../src/machine/demands.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../../src/index.ts';
+import { type KvStep } from '../../src/machine/types.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { latin1Of } from '../../src/storage/values/latin1-bytes.ts';
+import { type Right, type Touches } from '../../src/operation/touches.ts';
+import { type ScriptEngine } from '../../src/machine/scripts/engine.ts';
 import { ScriptFork } from '../../src/machine/scripts/script-fork.ts';
 import { DATA_TYPES } from '../../src/storage/data-types.ts';
 import { textItem } from '../../src/storage/items/value.ts';

@@ -1,5 +1,6 @@
 import type { Snapshot, SnapshotItem } from '@smalti/core';
-import { KvMachine, latin1Of } from '../../src/index.ts';
+import { KvMachine } from '../../src/index.ts';
+import { latin1Of } from '../../src/storage/values/latin1-bytes.ts';
 import { keyOfHead } from '../../src/storage/items/collection-key.ts';
 import {
   databaseOf,

@@ -1,12 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  KvMachine,
-  type KvStep,
-  kvCommands,
-  kvQueries,
-  needsVersion,
-} from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { kvCommands, kvQueries } from '../../src/machine/codecs.ts';
+import { needsVersion } from '../../src/machine/requirements.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 import { hexItems, restored } from './restored.ts';
 
 const set = (db: number, key: string, expiry: number | 'never' = 'never') =>

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { expiryOf, type KvMachine, textOf } from '../../src/index.ts';
+import type { KvMachine } from '../../src/index.ts';
+import { expiryOf, textOf } from '../../src/storage/values/item.ts';
 
 /** Returns the state digest that nodes report: the SHA-256 of all items in order. */
 export function digestOf(machine: KvMachine): string {

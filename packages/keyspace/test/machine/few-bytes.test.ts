@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { KvMachine, type KvStep } from '../../src/index.ts';
+import { KvMachine } from '../../src/index.ts';
 import { EntryBudget } from '../../src/machine/entry-budget.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 import { ANSWER_TOO_LARGE } from '../../src/operation/result.ts';
 
 it('many steps that request much data get a small result, quickly', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, type KvCondition, KvMachine, needsVersion } from '../../src/index.ts';
+import { type KvCommand, type KvCondition, KvMachine } from '../../src/index.ts';
+import { needsVersion } from '../../src/machine/requirements.ts';
 import { GUARD_TTL_MS } from '../../src/types/keys/guards.ts';
 
 function set(key: string, value: string, expiry: number | 'never' = 'never'): KvCommand {

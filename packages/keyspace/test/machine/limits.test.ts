@@ -1,16 +1,11 @@
 import { DecodeError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  type KvLimits,
-  KvMachine,
-  type KvStep,
-  kvCommands,
-  needsVersion,
-  OUT_OF_MEMORY,
-  TOO_MUCH_WORK,
-} from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../../src/machine/budget.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { needsVersion } from '../../src/machine/requirements.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 
 const HIGH_LIMITS: KvLimits = { work: 1e9, allowance: 1e12, spent: 0, spare: 0 };
 const MAX = 2 ** 32 - 1;

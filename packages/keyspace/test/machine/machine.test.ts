@@ -3,18 +3,16 @@ import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   type KvCommand,
-  type KvExpireIf,
   KvMachine,
   type KvPlainCommand,
   type KvQuery,
   type KvResult,
-  type KvSetIf,
-  type KvTransaction,
-  kvCommands,
-  kvQueries,
-  kvResults,
 } from '../../src/index.ts';
-import type { StringCondition } from '../../src/machine/types.ts';
+import { kvCommands, kvQueries } from '../../src/machine/codecs.ts';
+import type { KvTransaction, StringCondition } from '../../src/machine/types.ts';
+import { kvResults } from '../../src/operation/result-codec.ts';
+import type { KvExpireIf } from '../../src/types/keys/operations.ts';
+import type { KvSetIf } from '../../src/types/strings/set.ts';
 import { digestOf } from './digest-of.ts';
 import { KvModel, type StringQuery } from './model.ts';
 

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type KvStep, needsMemory } from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { needsMemory } from '../../src/machine/requirements.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 import { restored } from './restored.ts';
 
 const key = fc.constantFrom('a', 'b', 'a longer key');

@@ -1,5 +1,11 @@
-import type { KvCommand, KvInteger, KvResult, KvStep, KvTransaction } from '../../src/index.ts';
-import type { KvPlainCommand, KvQuery, StringCondition } from '../../src/machine/types.ts';
+import type { KvCommand, KvInteger, KvResult } from '../../src/index.ts';
+import type {
+  KvPlainCommand,
+  KvQuery,
+  KvStep,
+  KvTransaction,
+  StringCondition,
+} from '../../src/machine/types.ts';
 
 type CommandName =
   | 'set'

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, needsVersion, operations } from '../../src/index.ts';
-import { isQueryOpcode } from '../../src/machine/operations.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { isQueryOpcode, operations } from '../../src/machine/operations.ts';
+import { needsVersion } from '../../src/machine/requirements.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const increment = { op: 'incrby', key: 'k', delta: 1 } as const;

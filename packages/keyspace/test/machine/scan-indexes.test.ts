@@ -1,7 +1,8 @@
 import { crc32OfLatin1 } from '@smalti/core/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, MemberScans } from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { MemberScans } from '../../src/machine/member-scans.ts';
 
 const memberNames = (from: number, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `m${from + at}`);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { touchesOf } from '../../src/index.ts';
+import { touchesOf } from '../../src/machine/demands.ts';
 import { PortableBuffer } from '../../src/storage/values/portable-buffer.ts';
 
 describe('the names that an operation touches', () => {

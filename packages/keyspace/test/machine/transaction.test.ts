@@ -1,15 +1,10 @@
 import { DecodeError, RejectCommand } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  type KvCondition,
-  KvMachine,
-  type KvStep,
-  type KvTransaction,
-  kvCommands,
-  kvResults,
-} from '../../src/index.ts';
+import { type KvCommand, type KvCondition, KvMachine } from '../../src/index.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import type { KvStep, KvTransaction } from '../../src/machine/types.ts';
+import { kvResults } from '../../src/operation/result-codec.ts';
 import { digestOf } from './digest-of.ts';
 import { KvModel } from './model.ts';
 import { VERSION_1 } from './version-1.sample.ts';

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type KvStep, withUntrustedJobs } from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { withUntrustedJobs } from '../../src/machine/random-job-ids.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 import { decodeJobNotes, decodeTakenJobs, NO_EXTRAS, NO_TERMS, valueOriginOf } from '../../src/wire.ts';
 
 const PUT = { name: 'q', delay: 0, payloads: ['1'] };

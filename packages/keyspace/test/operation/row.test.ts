@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { isBatchable, type KvCommand, type KvQuery, lighten, priorityOf } from '../../src/index.ts';
+import type { KvCommand, KvQuery } from '../../src/index.ts';
+import { isBatchable, priorityOf } from '../../src/machine/demands.ts';
+import { lighten } from '../../src/machine/requirements.ts';
 import { text } from '../../src/operation/fields.ts';
 import { defineCommand, defineQuery } from '../../src/operation/operation.ts';
 import { OK } from '../../src/operation/result.ts';

@@ -1,13 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import {
-  decodeTakenJobs,
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  kvCommands,
-  TOO_MUCH_WORK,
-} from '../../src/index.ts';
+import { type KvCommand, KvMachine, type KvQuery } from '../../src/index.ts';
+import { TOO_MUCH_WORK } from '../../src/machine/budget.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../src/types/jobs/job-options.ts';
+import { decodeTakenJobs } from '../../src/types/jobs/job-record.ts';
 import { BATCHES_SAMPLE, OPENED_RUNS_SAMPLE } from './batches.sample.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

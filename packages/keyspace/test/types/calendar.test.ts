@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, needsVersion } from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { needsVersion } from '../../src/machine/requirements.ts';
 import type { ScheduleView } from '../../src/wire.ts';
 import { VERSION_5_ITEMS } from './calendar.sample.ts';
 

@@ -1,6 +1,8 @@
 import { DecodeError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, withUntrustedJobs } from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { withUntrustedJobs } from '../../src/machine/random-job-ids.ts';
 import {
   decodeJobNotes,
   decodeTakenJobs,

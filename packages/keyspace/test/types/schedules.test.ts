@@ -1,13 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import {
-  decodeTakenJobs,
-  demandsOf,
-  type KvCommand,
-  KvMachine,
-  kvCommands,
-  NO_TERMS,
-  needsMemory,
-} from '../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
+import { kvCommands } from '../../src/machine/codecs.ts';
+import { demandsOf } from '../../src/machine/demands.ts';
+import { needsMemory } from '../../src/machine/requirements.ts';
+import { NO_TERMS } from '../../src/types/jobs/job-options.ts';
+import { decodeTakenJobs } from '../../src/types/jobs/job-record.ts';
 import { NO_EXTRAS, type StoredSchedulePage } from '../../src/wire.ts';
 import {
   PAUSE_COMMAND,

@@ -3,7 +3,7 @@
 // overlay takes precedence over the view's item with the same key.
 import type { CheckpointView } from '@smalti/core';
 import { CHECK_HEAP } from '@smalti/core-internal';
-import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
+import { OrderedTree, textOrder } from '@smalti/keyspace/internal/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 
 /** The memory of a change besides its bytes: its record, two string headers and its slots in the trees. */

@@ -1,7 +1,7 @@
 // This file implements the store of a machine without paging, which keeps all its keys and values in memory.
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { LOSSLESS } from '@smalti/core-internal';
-import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
+import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/internal/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */

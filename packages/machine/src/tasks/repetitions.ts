@@ -9,7 +9,7 @@ import {
   planStored,
   resolveTiming,
   type Timing,
-} from '@smalti/collections/cron';
+} from '@smalti/collections/internal/cron';
 import { type ApplyContext, compareBytes, SmaltiError } from '@smalti/core';
 import { checkOptions, isOptionsObject, type ServiceHost } from '@smalti/core-internal';
 import {
@@ -17,7 +17,7 @@ import {
   judgeOccurrence,
   type Occurrence,
   type StoredScheduleRecord,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { parseInput, tryEncode } from '../declaration/call-input.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { Repetition, ScheduledTask, TaskListOptions } from '../declaration/service-types.ts';

@@ -2,7 +2,7 @@
 // not running, as in a dump or a backup. To *hold* the tasks is to keep all of them from starting. The
 // functions need no definition of the service, and take the keys and values of the store, which are binary
 // strings.
-import { parseTiming } from '@smalti/collections/cron';
+import { parseTiming } from '@smalti/collections/internal/cron';
 import { isBytes } from '@smalti/core/internal';
 import { isOptionsObject } from '@smalti/core-internal';
 import { encodeWrites } from '../formats/service-codecs.ts';

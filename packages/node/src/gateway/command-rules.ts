@@ -1,15 +1,15 @@
 import type { AnyStateMachine, Codec } from '@smalti/core';
 import { isBytes, synchronous, wrongResult } from '@smalti/core/internal';
 import { checkedCodec, copyOf } from '@smalti/core-internal';
+import type { KvCommand } from '@smalti/keyspace';
 import {
   type Demands,
   demandsOf,
   KV_BASE_VERSION,
-  type KvCommand,
   needsVersion,
   priorityOf,
   sizeOf,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/internal';
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 
 /**

@@ -8,18 +8,17 @@ import {
   type StateMachine,
 } from '@smalti/core';
 import { isActivated } from '@smalti/core-internal';
+import type { KvCommand, KvMachine } from '@smalti/keyspace';
 import {
   type Demands,
   ELEMENT_WORK,
-  type KvCommand,
   type KvLimits,
-  type KvMachine,
   lighten,
   mayFree,
   TOO_MUCH_WORK,
   withRandomJobIds,
   withUntrustedJobs,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/internal';
 import { GroupError, timingScale } from '@smalti/raft';
 import { type AnyGroup, isKeyspace } from '../machine/node-machine.ts';
 import { type KvMemory, memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../memory/kv-memory.ts';

@@ -1,11 +1,5 @@
-import {
-  completedJobs,
-  type Demands,
-  type KvCommand,
-  type KvMachine,
-  type KvTransaction,
-  lighten,
-} from '@smalti/keyspace';
+import type { KvCommand, KvMachine } from '@smalti/keyspace';
+import { completedJobs, type Demands, type KvTransaction, lighten } from '@smalti/keyspace/internal';
 import { type KvMemory, UNSHARED_FRACTION } from '../memory/kv-memory.ts';
 
 /**

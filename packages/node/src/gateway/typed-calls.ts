@@ -1,5 +1,6 @@
 import type { Clock, SmaltiError, StateMachine } from '@smalti/core';
-import { type KvCommand, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import { READ_BARRIER } from '@smalti/keyspace/internal';
 import { processHeap } from '@smalti/platform-node/internal';
 import type { Answer, CallOptions, Consistency, Executed, Group, GroupHandle } from '@smalti/raft';
 import { CallQueue } from './call-queue.ts';

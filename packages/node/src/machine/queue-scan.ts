@@ -1,5 +1,5 @@
 import type { KvMachine, KvQuery } from '@smalti/keyspace';
-import type { QueueView } from '@smalti/keyspace/wire';
+import type { QueueView } from '@smalti/keyspace/internal/wire';
 
 /**
  * The metrics and the out-of-memory advice examine at most this many queues, because the scan blocks the

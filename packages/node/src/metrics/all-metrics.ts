@@ -1,4 +1,4 @@
-import { SCRIPT_LIMITS } from '@smalti/keyspace';
+import { SCRIPT_LIMITS } from '@smalti/keyspace/internal';
 import type { LaneTraffic } from '@smalti/raft/internal';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { MAX_QUEUES_SCANNED } from '../machine/queue-scan.ts';

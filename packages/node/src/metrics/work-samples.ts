@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
-import type { KvMachine, LockView } from '@smalti/keyspace';
-import type { QueueView } from '@smalti/keyspace/wire';
+import type { KvMachine } from '@smalti/keyspace';
+import type { LockView } from '@smalti/keyspace/internal';
+import type { QueueView } from '@smalti/keyspace/internal/wire';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { percentEncoded, queryJson, scanQueues, storedText } from '../machine/queue-scan.ts';
 import { askForWorkers, type ClusterWorkers } from '../peer-queries/cluster-workers.ts';

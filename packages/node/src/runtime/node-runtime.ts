@@ -7,7 +7,8 @@ import {
   silentMeter,
 } from '@smalti/core';
 import { checkMachineDescriptor, runDetached, serviceOf } from '@smalti/core-internal';
-import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/keyspace';
+import { ScriptPreparer } from '@smalti/keyspace/internal';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import { type Heap, processHeap } from '@smalti/platform-node/internal';
 import type {

@@ -7,10 +7,11 @@ import {
   pileUpText,
   planStored,
   type StoredPlan,
-} from '@smalti/collections/cron';
+} from '@smalti/collections/internal/cron';
 import { type Clock, type Logger, type Random, SmaltiError, type Timer } from '@smalti/core';
-import { type KvCommand, type KvMachine, type KvResult, latin1Of } from '@smalti/keyspace';
-import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/wire';
+import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
+import { latin1Of } from '@smalti/keyspace/internal';
+import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/internal/wire';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import { guardedHandle } from '../gateway/guarded-group.ts';
 import type { KvGroup, KvHandle, KvService } from '../service/node-service.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from '@smalti/core';
-import type { ScriptEngine } from '@smalti/keyspace';
+import type { ScriptEngine } from '@smalti/keyspace/internal';
 import type { NodeTls } from '../network/node-tls.ts';
 import type { KvService, NodeService, ServerCounts } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isUint8Array } from 'node:util/types';
 import { type GroupId, type Preference, toClusterId, toGroupId, toNetworkId, toPeerId } from '@smalti/core';
 import { isAddress, MAX_ADDRESS_BYTES } from '@smalti/core/internal';
-import { normalizeEventFlags } from '@smalti/keyspace';
+import { normalizeEventFlags } from '@smalti/keyspace/internal';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/raft/internal';
 import { hostNameOf, isLoopback, splitAddress } from '../network/address.ts';

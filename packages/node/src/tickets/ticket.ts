@@ -1,11 +1,6 @@
 import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
-import {
-  type KvCommand,
-  type KvQuery,
-  type Right,
-  TRANSACTION_LOCK_PREFIX,
-  touchesOf,
-} from '@smalti/keyspace';
+import type { KvCommand, KvQuery } from '@smalti/keyspace';
+import { type Right, TRANSACTION_LOCK_PREFIX, touchesOf } from '@smalti/keyspace/internal';
 import { checkGrants, NAMED_GRANTS, NameMatcher, type PatternGrant } from './grants.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { Fifo } from '@smalti/keyspace';
+import { Fifo } from '@smalti/keyspace/internal';
 import type { TopicMessageId, TopicPeer, When } from '@smalti/raft';
 
 /** The topic of a fence. Its payload is a log index in decimal. */

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
+import { type NotificationSink, READ_BARRIER } from '@smalti/keyspace/internal';
 import type { GroupTopics, TopicMessageId, TopicPeer } from '@smalti/raft';
 import type { GatewayDeps } from '../gateway/gateway.ts';
 import { isKeyspace } from '../machine/node-machine.ts';

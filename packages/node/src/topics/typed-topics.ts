@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import { abortedError } from '@smalti/core-internal';
-import { READ_BARRIER } from '@smalti/keyspace';
+import { READ_BARRIER } from '@smalti/keyspace/internal';
 import type { CallOptions } from '@smalti/raft';
 import type { TypedCalls } from '../gateway/typed-calls.ts';
 import type { ChannelListener, TopicBroker } from './topic-broker.ts';

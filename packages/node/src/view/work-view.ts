@@ -4,9 +4,9 @@
  * Texts come from users.
  */
 
-import type { BatchView, QueueLimitsView } from '@smalti/keyspace/wire';
+import type { BatchView, QueueLimitsView } from '@smalti/keyspace/internal/wire';
 
-export type { QueueLimitsView, Rate } from '@smalti/keyspace/wire';
+export type { QueueLimitsView, Rate } from '@smalti/keyspace/internal/wire';
 
 export type JobState = 'waiting' | 'delayed' | 'running' | 'dead' | 'completed' | 'cancelled';
 

@@ -4,14 +4,8 @@
  * reports the state that it has recovered, and deletes that state.
  */
 import { silentLogger } from '@smalti/core';
-import {
-  isQueryOpcode,
-  type KvCommand,
-  type KvResult,
-  type KvStep,
-  operations,
-  TOO_MUCH_WORK,
-} from '@smalti/keyspace';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { isQueryOpcode, type KvStep, operations, TOO_MUCH_WORK } from '@smalti/keyspace/internal';
 import { openMember } from '../../src/embedded/open-member.ts';
 import { guardedGroup } from '../../src/gateway/guarded-group.ts';
 import { BIG_KEY, expensiveArguments, memberName, times } from './expensive-arguments.ts';

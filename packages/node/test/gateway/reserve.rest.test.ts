@@ -1,4 +1,5 @@
-import { completedJobs, jobsKey, type KvCommand, KvMachine, type KvStep, streamId } from '@smalti/keyspace';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { completedJobs, jobsKey, type KvStep, streamId } from '@smalti/keyspace/internal';
 import { describe, expect, it, vi } from 'vitest';
 import { Gateway } from '../../src/gateway/gateway.ts';
 import { gatewayDeps } from './gateway-deps.ts';

@@ -1,6 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { demandsOf, type KvCommand, KvMachine, NO_TERMS } from '@smalti/keyspace';
-import { NO_EXTRAS, type QueueView } from '@smalti/keyspace/wire';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { demandsOf, NO_TERMS } from '@smalti/keyspace/internal';
+import { NO_EXTRAS, type QueueView } from '@smalti/keyspace/internal/wire';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { ScheduleService } from '../../src/schedules/schedule-service.ts';

@@ -1,5 +1,5 @@
 import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
-import type { Right } from '@smalti/keyspace';
+import type { Right } from '@smalti/keyspace/internal';
 import { expect, it } from 'vitest';
 import { Ticket } from '../../src/tickets/ticket.ts';
 

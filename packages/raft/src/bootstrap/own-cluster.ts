@@ -10,7 +10,8 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { keyOf, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
-import { GROUP_PROTOCOL, type GroupMessage } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import { GROUP_PROTOCOL } from '@smalti/wire/internal';
 import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';

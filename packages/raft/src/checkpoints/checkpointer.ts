@@ -18,7 +18,7 @@ import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import { type EntryDraft, memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import { type CheckpointOutcome, checkStoreSupports, decodeOutcome } from '@smalti/core-internal';
-import type { CheckpointReport } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { QuarantineReason } from '../api/errors.ts';

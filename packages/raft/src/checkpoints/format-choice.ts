@@ -8,7 +8,7 @@ import {
   NEWEST_CHECKPOINT_VERSION,
 } from '@smalti/core/internal';
 import { storeCheckpointVersion } from '@smalti/core-internal';
-import type { CheckpointReport } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import { DEFAULT_OVERLAY_BYTES, type ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { MemberReports } from '../members/member-reports.ts';

@@ -1,5 +1,5 @@
 import type { Cursor, Index, MemberKey, SmaltiError, TransportGroup } from '@smalti/core';
-import type { CheckpointReport } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import type { QuarantineReason } from '../api/errors.ts';
 import type { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';

@@ -1,5 +1,5 @@
 import type { Bond } from '@smalti/core';
-import type { Greeting } from '@smalti/wire';
+import type { Greeting } from '@smalti/wire/internal';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import type { GenerationExchange } from '../rollback/generation-exchange.ts';
 

@@ -8,7 +8,7 @@ import {
   type SnapshotStore,
 } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
-import type { CheckpointReport } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import { AncestryKeeper } from '../ancestry/ancestry-keeper.ts';
 import { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';

@@ -1,6 +1,6 @@
 import { DecodeError, memberKey, type Preference, toIncarnation, toPeerId } from '@smalti/core';
 import { isAddress } from '@smalti/core/internal';
-import type * as wire from '@smalti/wire';
+import type * as wire from '@smalti/wire/internal';
 import type { MemberChange } from '../engine/membership/membership.ts';
 
 const CHANGE_KINDS = ['add', 'promote', 'demote', 'remove'] as const;

@@ -7,7 +7,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
-import type { Memory } from '@smalti/wire';
+import type { Memory } from '@smalti/wire/internal';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
 import type { GroupContext } from '../context/context.ts';
 import { hasQuorum, votersOf } from '../engine/state/quorum.ts';

@@ -1,6 +1,7 @@
 import { type Bond, type PeerId, SmaltiError } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
-import { type GroupMessage, MAX_QUESTION_BYTES } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import { MAX_QUESTION_BYTES } from '@smalti/wire/internal';
 import type { Answerer, GroupQuestions } from '../api/questions.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';

@@ -1,5 +1,5 @@
 import type { ChunkName, Index, MemberKey } from '@smalti/core';
-import type { CheckpointReport } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import type { GroupContext } from '../context/context.ts';
 import { type EntryName, sameEntry } from '../formats/skip.ts';
 

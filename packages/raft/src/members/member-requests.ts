@@ -1,6 +1,7 @@
 import { type Configuration, type Index, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS, keyOf, memberId, membersOf, wrongResult } from '@smalti/core/internal';
-import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import { MAX_ADDRESSES } from '@smalti/wire/internal';
 import { errorWithCause } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';

@@ -8,7 +8,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { isAddress, MAX_ADDRESS_BYTES, membersOf } from '@smalti/core/internal';
-import { MAX_MEMBER_CHANGES } from '@smalti/wire';
+import { MAX_MEMBER_CHANGES } from '@smalti/wire/internal';
 import type { AdminOperation, AdminOperationOptions, AuditCallback } from '../api/admin-operations.ts';
 import type { ChangeOptions, LeaveOptions, Members, NewMember } from '../api/members.ts';
 import type { CallOptions } from '../api/options.ts';

@@ -1,6 +1,6 @@
 import type { Bond, MemberKey } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
-import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire';
+import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire/internal';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';

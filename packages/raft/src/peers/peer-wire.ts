@@ -10,7 +10,8 @@ import {
   ownBytes,
 } from '@smalti/core';
 import { type Framer, lendTo } from '@smalti/core/internal';
-import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
+import { decodeMessage, type GroupMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';
 import { PeerTraffic } from './peer-traffic.ts';

@@ -11,7 +11,7 @@ import {
   toHex,
 } from '@smalti/core';
 import { membersOf } from '@smalti/core/internal';
-import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
+import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire/internal';
 import type { SurvivingReplica } from './surviving-replica.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { Bond, Entry, GroupLog, MemberKey, Term } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
-import type { Greeting, Mark } from '@smalti/wire';
+import type { Greeting, Mark } from '@smalti/wire/internal';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { isVoter, votersOf } from '../engine/state/quorum.ts';

@@ -1,5 +1,5 @@
 import type { Bond } from '@smalti/core';
-import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire';
+import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire/internal';
 import type { TopicInterest, TopicMessageId, TopicPeer } from '../api/topics.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 

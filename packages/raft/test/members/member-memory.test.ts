@@ -6,7 +6,8 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import type { GroupMessage, Memory } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import type { Memory } from '@smalti/wire/internal';
 import { describe, expect, it } from 'vitest';
 import type { MemoryUse } from '../../src/api/memory.ts';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';

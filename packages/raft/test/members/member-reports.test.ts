@@ -1,5 +1,6 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
-import type { CheckpointReport, GroupMessage } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import type { CheckpointReport } from '@smalti/wire/internal';
 import { describe, expect, it } from 'vitest';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { MemberReports } from '../../src/members/member-reports.ts';

@@ -1,6 +1,7 @@
 import type { Bond, Index } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
-import { encodeMessage, type GroupMessage } from '@smalti/wire';
+import type { GroupMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Bonds } from '../../src/peers/bonds.ts';
 import { clusterTag, PeerWire } from '../../src/peers/peer-wire.ts';

@@ -9,7 +9,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
-import type { Greeting, Mark } from '@smalti/wire';
+import type { Greeting, Mark } from '@smalti/wire/internal';
 import { describe, expect, it } from 'vitest';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { Bonds } from '../../src/peers/bonds.ts';

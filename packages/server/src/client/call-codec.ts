@@ -1,16 +1,14 @@
 import { decodePlain } from '@smalti/client/internal';
-import { BARRIER, type FeedSubject } from '@smalti/collections/backend';
+import { BARRIER, type FeedSubject } from '@smalti/collections/internal/backend';
 import { type Codec, RejectCommand, SmaltiError } from '@smalti/core';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import {
-  type KvCommand,
-  type KvQuery,
-  type KvResult,
   type KvTransaction,
   kvCommands,
   kvQueries,
   kvResults,
   MAX_ANSWER_BYTES,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/internal';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { isOverLimit } from './query-limiter.ts';
 

@@ -1,7 +1,8 @@
 import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
 import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
 import type { ClientSessionId, CommandId } from '@smalti/core-internal';
-import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
+import type { KvQuery, KvResult } from '@smalti/keyspace';
+import { Fifo, READ_BARRIER } from '@smalti/keyspace/internal';
 import { type Gateway, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, Executed, GroupHandle } from '@smalti/raft';
 import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';

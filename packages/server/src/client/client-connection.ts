@@ -14,7 +14,7 @@ import {
 } from '@smalti/client/internal';
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core-internal';
-import { Fifo } from '@smalti/keyspace';
+import { Fifo } from '@smalti/keyspace/internal';
 import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';

@@ -1,6 +1,6 @@
 import { MAX_SUBSCRIPTIONS, type Publish, tooManySubscriptions } from '@smalti/client/internal';
 import type { SmaltiError } from '@smalti/core';
-import { Fifo, latin1Of } from '@smalti/keyspace/wire';
+import { Fifo, latin1Of } from '@smalti/keyspace/internal/wire';
 import type { TopicBroker } from '@smalti/node/internal';
 import type { TopicMessageId } from '@smalti/raft';
 import { transferMs } from '../shares/costs.ts';

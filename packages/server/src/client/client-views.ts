@@ -16,19 +16,12 @@ import {
   observedKeys,
   type Placed,
   workersIn,
-} from '@smalti/collections/backend';
+} from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
 import type { DefinedCall } from '@smalti/core-internal';
-import {
-  type KvMachine,
-  type KvQuery,
-  type KvResult,
-  type KvStream,
-  kvResults,
-  operations,
-  textOf,
-} from '@smalti/keyspace';
-import type { JobPage } from '@smalti/keyspace/wire';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import { type KvStream, kvResults, operations, textOf } from '@smalti/keyspace/internal';
+import type { JobPage } from '@smalti/keyspace/internal/wire';
 import { usesKeyspace } from '@smalti/node/internal';
 import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';

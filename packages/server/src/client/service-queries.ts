@@ -1,5 +1,5 @@
 import type { QueryHooks } from '@smalti/core-internal';
-import { Fifo } from '@smalti/keyspace';
+import { Fifo } from '@smalti/keyspace/internal';
 import type { Tenant } from '../shares/tenant.ts';
 
 /** The service reports the result of a query and the position of the state that it read, or an error. */

@@ -10,7 +10,7 @@ import {
   ServiceReason,
   type TrackedQuery,
 } from '@smalti/core-internal';
-import { Fifo } from '@smalti/keyspace';
+import { Fifo } from '@smalti/keyspace/internal';
 import { valueCodec } from '@smalti/machine/internal';
 import { hideException } from '../shares/holder-privacy.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';

@@ -1,4 +1,4 @@
-import { isKeyType } from '@smalti/keyspace';
+import { isKeyType } from '@smalti/keyspace/internal';
 import {
   type KvDemoMode,
   type KvService,
@@ -9,7 +9,7 @@ import {
   toIndexReport,
   usesKeyspace,
 } from '@smalti/node/internal';
-import type { DemoFault } from '@smalti/node/view';
+import type { DemoFault } from '@smalti/node/internal/view';
 import { type Context, Hono } from 'hono';
 import { checkToken, hasToken } from '../http-requests/admin-token.ts';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';

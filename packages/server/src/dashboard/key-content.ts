@@ -1,12 +1,6 @@
-import {
-  decodeStreamEntry,
-  type KvMachine,
-  type KvPage,
-  type KvQuery,
-  MAX_STREAM_ID,
-  streamId,
-} from '@smalti/keyspace';
-import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
+import type { KvMachine, KvQuery } from '@smalti/keyspace';
+import { decodeStreamEntry, type KvPage, MAX_STREAM_ID, streamId } from '@smalti/keyspace/internal';
+import type { EntryView, KeyContent, KeyType } from '@smalti/node/internal/view';
 import { MAX_NAME_BYTES, summarizeKey } from './key-pages.ts';
 
 /** The number of entries per page. */

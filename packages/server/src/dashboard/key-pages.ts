@@ -1,5 +1,6 @@
-import { isKeyType, type KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
-import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import { isKeyType } from '@smalti/keyspace/internal';
+import type { KeyPage, KeySummary, KeyType } from '@smalti/node/internal/view';
 
 /** The number of keys per page. */
 const KEYS_PER_PAGE = 50;

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Cursor } from '@smalti/core';
-import { READ_BARRIER } from '@smalti/keyspace';
+import { READ_BARRIER } from '@smalti/keyspace/internal';
 import { guardedHandle, type KvHandle, type KvService, type NodeService } from '@smalti/node/internal';
 import { type CallOptions, type Group, GroupError, type GroupHandle } from '@smalti/raft';
 import type { Context } from 'hono';

@@ -1,4 +1,4 @@
-import { parseJobId } from '@smalti/keyspace/wire';
+import { parseJobId } from '@smalti/keyspace/internal/wire';
 import { checks, percentEncoded, storedText } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { badRequest } from './http-error.ts';

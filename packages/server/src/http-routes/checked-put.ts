@@ -1,6 +1,6 @@
 /** The commands of a `PUT`, which must not replace a collection with a string. */
 import type { KvCommand, KvPlainCommand, KvResult } from '@smalti/keyspace';
-import { WRONG_TYPE } from '@smalti/keyspace/wire';
+import { WRONG_TYPE } from '@smalti/keyspace/internal/wire';
 import { HttpError } from '../http-requests/http-error.ts';
 
 export type SetCommand = Extract<KvPlainCommand, { readonly op: 'set' }>;

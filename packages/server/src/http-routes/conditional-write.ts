@@ -1,14 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import {
-  conditionBytes,
-  guardConditions,
-  type KvCommand,
-  type KvCondition,
-  type KvMachine,
-  type KvPlainCommand,
-  type KvResult,
-  textOf,
-} from '@smalti/keyspace';
+import type { KvCommand, KvCondition, KvMachine, KvPlainCommand, KvResult } from '@smalti/keyspace';
+import { conditionBytes, guardConditions, textOf } from '@smalti/keyspace/internal';
 import { HttpError, toHttpError } from '../http-requests/http-error.ts';
 import {
   computeEtag,

@@ -1,6 +1,6 @@
-import { JOB_STATES } from '@smalti/keyspace/wire';
+import { JOB_STATES } from '@smalti/keyspace/internal/wire';
 import { askForWorkers, calendarTimeOf, type KvService } from '@smalti/node/internal';
-import type { Listing } from '@smalti/node/view';
+import type { Listing } from '@smalti/node/internal/view';
 import { type Context, Hono } from 'hono';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { checkWeakRead, staleStateNotices } from '../http-requests/group-handles.ts';

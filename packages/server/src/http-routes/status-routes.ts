@@ -11,7 +11,7 @@ import {
   readUnhandledTasks,
   whyNotServing,
 } from '@smalti/node/internal';
-import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/view';
+import type { IndexReport, TaskHold, UnhandledTasks } from '@smalti/node/internal/view';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { HttpError, notReady, onlyGetError } from '../http-requests/http-error.ts';

@@ -1,7 +1,7 @@
 import type { SelectedTasks } from '@smalti/core-internal';
 import { toTagged } from '@smalti/machine/internal';
 import { type NodeService, readTaskHold, readUnhandledTasks } from '@smalti/node/internal';
-import type { TaskListing } from '@smalti/node/view';
+import type { TaskListing } from '@smalti/node/internal/view';
 import { Hono } from 'hono';
 import { hasToken } from '../http-requests/admin-token.ts';
 import { sameOriginOnly } from '../http-requests/cross-origin.ts';

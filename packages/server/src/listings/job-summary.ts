@@ -1,6 +1,6 @@
-import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/wire';
+import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/internal/wire';
 import { storedText } from '@smalti/node/internal';
-import type { Excerpt, JobSummary } from '@smalti/node/view';
+import type { Excerpt, JobSummary } from '@smalti/node/internal/view';
 import { nameFields } from './queue-summary.ts';
 
 const MAX_REASON_BYTES = 4_096;

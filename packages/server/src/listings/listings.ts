@@ -1,5 +1,6 @@
-import { nextOccurrenceOf } from '@smalti/collections/cron';
-import type { KvMachine, KvQuery, KvResult, LockView } from '@smalti/keyspace';
+import { nextOccurrenceOf } from '@smalti/collections/internal/cron';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import type { LockView } from '@smalti/keyspace/internal';
 import {
   type BatchPage,
   type BatchView,
@@ -9,7 +10,7 @@ import {
   type RunReference,
   SCHEDULE_QUEUE_PREFIX,
   type StoredSchedulePage,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { type ClusterWorkers, percentEncoded, queryJson, storedText } from '@smalti/node/internal';
 import type {
   BatchListing,
@@ -21,7 +22,7 @@ import type {
   ScheduleFacts,
   ScheduleListing,
   StoredScheduleListing,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import { jobSummary, toExcerpt } from './job-summary.ts';
 import { nameFields, queueSummary } from './queue-summary.ts';
 import { scheduleFacts } from './schedule-summary.ts';

@@ -1,6 +1,6 @@
-import { type QueueView, queueLimitsView } from '@smalti/keyspace/wire';
+import { type QueueView, queueLimitsView } from '@smalti/keyspace/internal/wire';
 import { type ClusterWorkers, percentEncoded, storedText } from '@smalti/node/internal';
-import type { Named, QueueSummary } from '@smalti/node/view';
+import type { Named, QueueSummary } from '@smalti/node/internal/view';
 
 /**
  * Describes a queue.

@@ -1,6 +1,6 @@
-import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/wire';
+import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/internal/wire';
 import { storedText } from '@smalti/node/internal';
-import type { RunSummary, ScheduleFacts } from '@smalti/node/view';
+import type { RunSummary, ScheduleFacts } from '@smalti/node/internal/view';
 import { parseObject, stringOr } from './job-summary.ts';
 import { nameFields } from './queue-summary.ts';
 

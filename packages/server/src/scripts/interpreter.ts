@@ -1,6 +1,6 @@
 import { createHash, randomInt } from 'node:crypto';
 import { brotliDecompressSync } from 'node:zlib';
-import { ScriptOverLimit } from '@smalti/keyspace';
+import { ScriptOverLimit } from '@smalti/keyspace/internal';
 import type { Protocol } from '../resp/protocol/reply.ts';
 import { LUA_BINARY, PAUSABLE_LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';

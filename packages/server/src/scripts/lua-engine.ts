@@ -7,7 +7,7 @@ import {
   type ScriptEngine,
   type ScriptHost,
   ScriptOverLimit,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/internal';
 import { failure } from '../resp/protocol/reply.ts';
 import { FUEL_PER_SLICE, Interpreter, type LuaHost } from './interpreter.ts';
 import { ScriptClient } from './script-client.ts';

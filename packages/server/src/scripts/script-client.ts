@@ -1,4 +1,4 @@
-import type { KvStep, ScriptHost } from '@smalti/keyspace';
+import type { KvStep, ScriptHost } from '@smalti/keyspace/internal';
 import { TABLE } from '../resp/commands/table.ts';
 import { type Call, fitsArity, type Render, type RespCommand } from '../resp/context/command.ts';
 import type { ConnectionState } from '../resp/context/connection-state.ts';

@@ -1,4 +1,5 @@
-import type { KvMachine, KvStream } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/keyspace';
+import type { KvStream } from '@smalti/keyspace/internal';
 import type { KvService } from '@smalti/node/internal';
 import { queueMicrotask } from '@smalti/platform-node/internal';
 import { largestOf } from './shares.ts';

@@ -3,15 +3,8 @@ import { inspect } from 'node:util';
 import { encodePlain } from '@smalti/client/internal';
 import { THOROUGH } from '@smalti/config/thorough';
 import { SmaltiError } from '@smalti/core';
-import {
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  kvCommands,
-  kvQueries,
-  operations,
-  touchesOf,
-} from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvResult } from '@smalti/keyspace';
+import { kvCommands, kvQueries, operations, touchesOf } from '@smalti/keyspace/internal';
 import type { NodeService } from '@smalti/node/internal';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';

@@ -7,7 +7,8 @@ import {
   MAX_SUBSCRIPTIONS,
   type OutgoingRequest,
 } from '@smalti/client/internal';
-import { type KvCommand, MAX_ANSWER_BYTES } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {

@@ -1,12 +1,5 @@
-import {
-  isQueryOpcode,
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  kvCommands,
-  kvQueries,
-  operations,
-} from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvQuery } from '@smalti/keyspace';
+import { isQueryOpcode, kvCommands, kvQueries, operations } from '@smalti/keyspace/internal';
 import fc from 'fast-check';
 
 export type Row = (typeof operations)[number];

@@ -1,6 +1,7 @@
 import { encodePlain, type OutgoingRequest } from '@smalti/client/internal';
 import type { TicketGrants } from '@smalti/core';
-import { type KvCommand, operations, touchesOf } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { operations, touchesOf } from '@smalti/keyspace/internal';
 import { askForWorkers, GRANTS } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isQuery, randomOperations } from './random-operations.ts';

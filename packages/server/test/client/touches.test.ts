@@ -1,5 +1,5 @@
-import { operations, type Touches, touchesOf } from '@smalti/keyspace';
-import { type BatchView, CALENDAR_KEY } from '@smalti/keyspace/wire';
+import { operations, type Touches, touchesOf } from '@smalti/keyspace/internal';
+import { type BatchView, CALENDAR_KEY } from '@smalti/keyspace/internal/wire';
 import { queryJson } from '@smalti/node/internal';
 import { describe, expect, it, vi } from 'vitest';
 import { WorkFixture } from '../support/work-fixture.ts';

@@ -1,5 +1,6 @@
 import { encodePlain } from '@smalti/client/internal';
-import { type KvCommand, KvMachine, type KvStream } from '@smalti/keyspace';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import type { KvStream } from '@smalti/keyspace/internal';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { UnfinishedReads } from '../../src/shares/unfinished-reads.ts';
 import { follow, member, outcomeOf, RawClient, ticketFor, useMember } from './test-endpoint.ts';

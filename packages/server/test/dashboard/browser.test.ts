@@ -1,5 +1,5 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import type { BackupReport, ClusterView, DemoNode, MemberView, NodeReport } from '@smalti/node/view';
+import type { BackupReport, ClusterView, DemoNode, MemberView, NodeReport } from '@smalti/node/internal/view';
 import { describe, expect, it } from 'vitest';
 import {
   decodeText,

@@ -8,7 +8,7 @@ import type {
   QueueListing,
   ScheduleListing,
   StoredScheduleListing,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import { describe, expect, it } from 'vitest';
 import { ADMIN_TOKEN, toStored, WorkFixture } from '../support/work-fixture.ts';
 

@@ -1,4 +1,5 @@
-import { isQueryOpcode, type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { isQueryOpcode, type KvStep, needsMemory, operations } from '@smalti/keyspace/internal';
 import { expect, it } from 'vitest';
 import { TABLE } from '../../src/resp/commands/table.ts';
 import type { Call, RespCommand } from '../../src/resp/context/command.ts';

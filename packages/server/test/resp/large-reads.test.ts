@@ -1,5 +1,6 @@
 import { silentLogger } from '@smalti/core';
-import { type KvCommand, type KvPage, KvStream } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { type KvPage, KvStream } from '@smalti/keyspace/internal';
 import { replaceTimers } from '@smalti/platform-node/internal';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { scheduleStep } from '../../src/resp/execution/time-slices.ts';

@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { KvStream } from '@smalti/keyspace';
+import { KvStream } from '@smalti/keyspace/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';

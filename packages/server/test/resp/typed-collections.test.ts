@@ -1,4 +1,5 @@
-import { Collections, type KeyspaceClient } from '@smalti/collections';
+import { Collections } from '@smalti/collections';
+import type { KeyspaceClient } from '@smalti/collections/internal';
 import { silentLogger } from '@smalti/core';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';

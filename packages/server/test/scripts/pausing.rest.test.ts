@@ -1,5 +1,6 @@
 import { type ApplyContext, silentLogger } from '@smalti/core';
-import { type KvCommand, KvMachine, type KvStep, ScriptPreparer } from '@smalti/keyspace';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { type KvStep, ScriptPreparer } from '@smalti/keyspace/internal';
 import { beforeAll, expect, it } from 'vitest';
 import { LuaEngine } from '../../src/scripts/lua-engine.ts';
 import { sha1Hex } from './script-calls.ts';

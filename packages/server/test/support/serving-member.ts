@@ -1,4 +1,5 @@
-import type { Member, MemberOptions, NodeDeps } from '@smalti/node';
+import type { Member } from '@smalti/node';
+import type { MemberOptions, NodeDeps } from '@smalti/node/internal';
 import { openMember } from '@smalti/node/internal';
 import { protocols } from '../../src/protocols.ts';
 

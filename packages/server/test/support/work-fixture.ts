@@ -1,6 +1,7 @@
 import { silentLogger } from '@smalti/core';
-import { decodeTakenJobs, type KvCommand } from '@smalti/keyspace';
-import { NO_EXTRAS } from '@smalti/keyspace/wire';
+import type { KvCommand } from '@smalti/keyspace';
+import { decodeTakenJobs } from '@smalti/keyspace/internal';
+import { NO_EXTRAS } from '@smalti/keyspace/internal/wire';
 import { Access, type AuditOrder } from '@smalti/node/internal';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from './fake-group.ts';

@@ -1,4 +1,4 @@
-import { toText } from '@smalti/collections/backend';
+import { toText } from '@smalti/collections/internal/backend';
 import {
   decodeTakenJobs,
   effectiveTerms,
@@ -7,7 +7,7 @@ import {
   type KvResult,
   type KvStep,
   TRANSACTION_LOCK_PREFIX,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import type { SimProcess, Simulation } from '@smalti/simulator';
 
 /**

@@ -1,6 +1,6 @@
 import { decodePlaced } from '@smalti/client/internal';
-import type { Placed } from '@smalti/collections';
-import type { KvCommand, KvResult } from '@smalti/keyspace/wire';
+import type { Placed } from '@smalti/collections/internal';
+import type { KvCommand, KvResult } from '@smalti/keyspace/internal/wire';
 import type { SimProcess } from '@smalti/simulator';
 import type { HeldLeases } from './held-leases.ts';
 import type { Host, RandomFaults } from './random-faults.ts';

@@ -3,7 +3,8 @@ import type { DefinedClient, MachineClient, ServiceClient, SmaltiClient } from '
 import { SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core-internal';
 import type { MachineDefinition, ServiceDefinition } from '@smalti/machine';
-import type { HandWrittenMachine, MemberOptions, Plugins } from '@smalti/node';
+import type { HandWrittenMachine, Plugins } from '@smalti/node';
+import type { MemberOptions } from '@smalti/node/internal';
 import { memberSettings } from '@smalti/node/internal';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { ServiceMember } from '../service-member.ts';

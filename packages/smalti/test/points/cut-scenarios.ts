@@ -3,7 +3,7 @@
  * scenario once for each of its frames.
  */
 import type { CallKind, OutgoingRequest, SmaltiClient } from '@smalti/client/internal';
-import type { ObservedQuery } from '@smalti/collections/backend';
+import type { ObservedQuery } from '@smalti/collections/internal/backend';
 import type { SmaltiError } from '@smalti/core';
 import { expect } from 'vitest';
 import type { Collections } from '../../src/index.ts';

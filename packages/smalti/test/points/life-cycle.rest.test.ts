@@ -4,7 +4,7 @@ import { delayZeroTimers } from '@smalti/config/late-timers';
 import { Leaks } from '@smalti/config/leaks';
 import { THOROUGH } from '@smalti/config/thorough';
 import { type AnyStateMachine, SmaltiError, silentLogger, toPeerId } from '@smalti/core';
-import type { MemberOptions } from '@smalti/node';
+import type { MemberOptions } from '@smalti/node/internal';
 import { openMember } from '@smalti/node/internal';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemoryStore, memoryStore } from '@smalti/storage-memory';

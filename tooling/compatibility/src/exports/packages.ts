@@ -16,7 +16,7 @@ export function readBuiltDeclarations(root: string): Map<string, string> {
     if (manifest.private === true) continue;
     for (const [entry, target] of Object.entries(manifest.exports ?? {})) {
       // An `internal` entry point is for this repository's packages and may change in any release.
-      if (typeof target === 'string' || ['./internal', './offline'].includes(entry)) continue;
+      if (typeof target === 'string' || /\binternal\b/.test(manifest.name + entry)) continue;
       texts.set(manifest.name + entry.slice(1), rollUp(join(root, path, '..', target.types)));
     }
   }

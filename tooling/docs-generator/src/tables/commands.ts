@@ -2,7 +2,7 @@ import {
   type CommandDescription,
   commandDescriptions,
   redisCommandDescriptions,
-} from '@smalti/server/reference';
+} from '@smalti/server/internal/reference';
 import { code, escapeTags, table } from '../markdown.ts';
 
 type Flag = CommandDescription['flags'][number];

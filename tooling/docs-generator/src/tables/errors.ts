@@ -1,5 +1,5 @@
 import { ERROR_CATALOGUE, type ErrorDescription } from '@smalti/core-internal';
-import { HTTP_ERROR_CATALOGUE } from '@smalti/server/reference';
+import { HTTP_ERROR_CATALOGUE } from '@smalti/server/internal/reference';
 import { code, table } from '../markdown.ts';
 
 const TABLE_HEADER = ['code', 'it means', 'do'];

@@ -1,4 +1,4 @@
-import { HTTP_ROUTES } from '@smalti/server/reference';
+import { HTTP_ROUTES } from '@smalti/server/internal/reference';
 import { code, table } from '../markdown.ts';
 
 export function httpRoutesTable(): string {

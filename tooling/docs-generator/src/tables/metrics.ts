@@ -1,4 +1,4 @@
-import { metricDescriptions } from '@smalti/server/reference';
+import { metricDescriptions } from '@smalti/server/internal/reference';
 import { parse } from 'yaml';
 import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';

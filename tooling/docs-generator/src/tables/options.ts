@@ -1,4 +1,4 @@
-import { settingNames } from '@smalti/server/reference';
+import { settingNames } from '@smalti/server/internal/reference';
 import { Declarations } from '../declarations.ts';
 import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';

@@ -10,7 +10,7 @@ export const API_INDEX = `${API_FOLDER}/README.md`;
  * types still get entries when a public signature uses them.
  */
 const UNLISTED =
-  /\/(internal|offline)$|^create-|^@smalti\/(cli|collections|core-internal|keyspace|node|server|wire)(\/|$)/;
+  /\/internal(\/|$)|^create-|^@smalti\/(cli|collections|core-internal|keyspace|node|server|wire)(\/|$)/;
 
 /**
  * An export of this entry point gets an entry only if a public signature uses it, or another entry point
@@ -240,7 +240,15 @@ export const APPLICATION_API: Part = {
       file: 'machines.md',
       title: 'Hand-written state machines',
       guides: { 'Hand-written state machines': 'toolkit/hand-written-machines.md' },
-      main: ['StateMachine', 'ApplyContext', 'SnapshotStateMachine', 'Snapshot'],
+      main: [
+        'StateMachine',
+        'ApplyContext',
+        'BatchingMachine',
+        'TimedMachine',
+        'CalendarMachine',
+        'SnapshotStateMachine',
+        'Snapshot',
+      ],
       sources: ['core/contracts/machine/'],
     },
     {
@@ -302,7 +310,7 @@ const TOOLKIT_API: Part = {
       file: 'sync-kit.md',
       title: 'Building blocks for sync strategies',
       guides: { 'Write a sync strategy': 'toolkit/state-sync.md' },
-      main: ['asyncSession', 'AsyncSessionContext', 'EntrySession', 'EntryServer'],
+      main: ['asyncSession', 'AsyncSessionContext', 'importItems'],
       sources: ['sync-kit/'],
     },
     {
@@ -329,9 +337,9 @@ const TOOLKIT_API: Part = {
     },
     {
       file: 'checkpoints.md',
-      title: 'Checkpoint trees and client sessions',
+      title: 'Checkpoint trees',
       guides: { Checkpoints: 'reference/checkpoints.md' },
-      main: ['CheckpointCutter', 'ChunkPlan', 'SessionTable'],
+      main: ['ChunkPlan', 'walkTree', 'verifyCheckpoint'],
       sources: ['core/building-blocks/checkpoint/'],
     },
     {

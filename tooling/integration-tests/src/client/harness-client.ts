@@ -1,6 +1,7 @@
 import { type ClientSocket, Connection, remoteBackend, type SocketEvents } from '@smalti/client/internal';
-import type { KeyspaceClient, KvCommand, KvMachine, KvQuery } from '@smalti/collections';
-import type { RemoteBackend } from '@smalti/collections/backend';
+import type { KvCommand, KvMachine, KvQuery } from '@smalti/collections';
+import type { KeyspaceClient } from '@smalti/collections/internal';
+import type { RemoteBackend } from '@smalti/collections/internal/backend';
 import { SmaltiError, silentMeter } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { Access, Gateway, type NodeService, TopicBroker, WorkerCounts } from '@smalti/node/internal';

@@ -1,6 +1,7 @@
 import { deepStrictEqual, fail, ok } from 'node:assert';
-import { decodeTakenJobs, type KvCommand, KvMachine, type KvResult, needsVersion } from '@smalti/keyspace';
-import { NO_EXTRAS, type RunReference } from '@smalti/keyspace/wire';
+import { type KvCommand, KvMachine, type KvResult } from '@smalti/keyspace';
+import { decodeTakenJobs, needsVersion } from '@smalti/keyspace/internal';
+import { NO_EXTRAS, type RunReference } from '@smalti/keyspace/internal/wire';
 import { BatchOracle, KEEP_RUN_MS } from '@smalti/simulation/batch-oracle';
 import { SimRandom } from '@smalti/simulator';
 

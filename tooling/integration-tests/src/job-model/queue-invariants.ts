@@ -1,6 +1,7 @@
 import { ok } from 'node:assert';
-import { decodeTakenJobs, type KvCommand, type KvMachine, type KvResult } from '@smalti/keyspace';
-import type { JobPage, JobView } from '@smalti/keyspace/wire';
+import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
+import { decodeTakenJobs } from '@smalti/keyspace/internal';
+import type { JobPage, JobView } from '@smalti/keyspace/internal/wire';
 
 type Command<Op> = Extract<KvCommand, { readonly op: Op }>;
 

@@ -1,13 +1,6 @@
 import { deepStrictEqual, ok } from 'node:assert';
-import {
-  decodeTakenJobs,
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  type KvResult,
-  kvResults,
-  parseJobId,
-} from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
+import { decodeTakenJobs, kvResults, parseJobId } from '@smalti/keyspace/internal';
 import {
   decodeJobNotes,
   JOB_STATES,
@@ -15,7 +8,7 @@ import {
   type JobPage,
   NO_EXTRAS,
   type QueueView,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { Simulation } from '@smalti/simulator';
 import { QueueInvariants } from './queue-invariants.ts';
 import { LIVE_STATES, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';

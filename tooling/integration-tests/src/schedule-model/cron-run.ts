@@ -1,13 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert';
-import { parseTiming, planChange, planFiring, planStored } from '@smalti/collections/cron';
-import {
-  decodeTakenJobs,
-  demandsOf,
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  NO_TERMS,
-} from '@smalti/keyspace';
+import { parseTiming, planChange, planFiring, planStored } from '@smalti/collections/internal/cron';
+import { type KvCommand, KvMachine, type KvResult } from '@smalti/keyspace';
+import { decodeTakenJobs, demandsOf, NO_TERMS } from '@smalti/keyspace/internal';
 import {
   correctionOf,
   decodeJobNotes,
@@ -22,7 +16,7 @@ import {
   type ScheduleView,
   type StoredSchedulePage,
   type StoredScheduleRecord,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { type SimRandom, Simulation } from '@smalti/simulator';
 
 const STEPS = 500;

@@ -1,6 +1,7 @@
 import { ok } from 'node:assert';
-import { decodeTakenJobs, type KvCommand, KvMachine, NO_TERMS } from '@smalti/keyspace';
-import type { Occurrence, ScheduleView } from '@smalti/keyspace/wire';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { decodeTakenJobs, NO_TERMS } from '@smalti/keyspace/internal';
+import type { Occurrence, ScheduleView } from '@smalti/keyspace/internal/wire';
 import { Simulation } from '@smalti/simulator';
 
 const name = 's';

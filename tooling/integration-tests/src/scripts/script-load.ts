@@ -2,14 +2,8 @@
  * The scripts, the load and the checks that the scripting scenarios share. A small engine stands in for Lua.
  */
 import type { ApplyContext, SmaltiError } from '@smalti/core';
-import {
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  type KvResult,
-  type ScriptEngine,
-  type ScriptHost,
-} from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
+import type { ScriptEngine, ScriptHost } from '@smalti/keyspace/internal';
 import type { GroupHandle } from '@smalti/raft';
 import { check } from '../scripted-cluster.ts';
 import type { WholeCluster } from '../whole-cluster.ts';

@@ -4,7 +4,8 @@
  */
 import type { Collections } from '@smalti/collections';
 import type { SmaltiError } from '@smalti/core';
-import { type KvCommand, KvMachine, type KvQuery, type KvResult, type ScriptEngine } from '@smalti/keyspace';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
+import type { ScriptEngine } from '@smalti/keyspace/internal';
 import { decodeMessage } from '@smalti/wire';
 import { check } from '../scripted-cluster.ts';
 import { WholeCluster } from '../whole-cluster.ts';

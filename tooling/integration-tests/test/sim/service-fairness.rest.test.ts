@@ -10,7 +10,8 @@ import {
   mapOf,
   type ReadonlyMachineMap,
 } from '@smalti/machine';
-import { decodeMessage, encodeMessage } from '@smalti/wire';
+import { decodeMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 import { describe, expect, it } from 'vitest';
 import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 

@@ -1,4 +1,4 @@
-import { kvCommands, kvResults } from '@smalti/collections';
+import { kvCommands, kvResults } from '@smalti/keyspace/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
 import { CollectionsModel } from '../workloads/collections-model.ts';
 

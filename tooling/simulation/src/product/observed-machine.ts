@@ -1,5 +1,6 @@
-import { type Changes, type KvCommand, type KvContext, KvMachine, type KvResult } from '@smalti/collections';
+import { type KvCommand, KvMachine, type KvResult } from '@smalti/collections';
 import type { Snapshot } from '@smalti/core';
+import type { Changes, KvContext } from '@smalti/keyspace/internal';
 
 /** A command of a committed log entry. A tick has no command. */
 export interface Entry {

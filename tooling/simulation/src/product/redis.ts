@@ -5,8 +5,13 @@ import type { Socket } from 'node:net';
 import type { ClientSocket } from '@smalti/client/internal';
 import { encodeCommand, type Reply, readReply } from '@smalti/config/resp-client';
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { type PausableEngine, type Script, type ScriptEngine, ScriptOverLimit } from '@smalti/keyspace';
-import type { Protocols } from '@smalti/node';
+import {
+  type PausableEngine,
+  type Script,
+  type ScriptEngine,
+  ScriptOverLimit,
+} from '@smalti/keyspace/internal';
+import type { Protocols } from '@smalti/node/internal';
 import { protocols } from '@smalti/server';
 import type { RespServer } from '@smalti/server/internal';
 import type { TestHosts } from 'smalti/internal';

@@ -1,4 +1,5 @@
-import type { KvCommand, KvResult, KvStep } from '@smalti/collections';
+import type { KvCommand, KvResult } from '@smalti/collections';
+import type { KvStep } from '@smalti/keyspace/internal';
 import { StreamsModel } from './streams-model.ts';
 
 /** A member's value or score, and its expiry time. */

@@ -1,4 +1,5 @@
-import { type KvPlainCommand, type KvStep, kvCommands } from '@smalti/collections';
+import type { KvPlainCommand } from '@smalti/collections';
+import { type KvStep, kvCommands } from '@smalti/keyspace/internal';
 import type { SimRandom } from '@smalti/simulator';
 import type { Workload } from './workload.ts';
 

@@ -1,4 +1,5 @@
-import type { KvResult, KvStep } from '@smalti/collections';
+import type { KvResult } from '@smalti/collections';
+import type { KvStep } from '@smalti/keyspace/internal';
 
 /**
  * A stream with at most one consumer group. An ID is its milliseconds times 2^64, plus its sequence number.

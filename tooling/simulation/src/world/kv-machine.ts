@@ -1,4 +1,4 @@
-import { KvMachine as Keyspace, kvCommands, kvResults } from '@smalti/collections';
+import { KvMachine as Keyspace } from '@smalti/collections';
 import {
   type ApplyContext,
   ByteReader,
@@ -9,6 +9,7 @@ import {
   type SnapshotSpan,
   type SnapshotStateMachine,
 } from '@smalti/core';
+import { kvCommands, kvResults } from '@smalti/keyspace/internal';
 import { EMPTY_HISTORY, emptyValues, extendHistory, type HistoryDigest, KvSnapshot } from './kv-snapshot.ts';
 
 /** A client's write. Each command has a unique id, so that it can be traced to its log position. */

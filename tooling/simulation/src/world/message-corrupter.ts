@@ -1,6 +1,7 @@
 import { type Index, joinFrames, readFrames, type Term } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
-import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
+import { decodeMessage, type GroupMessage } from '@smalti/wire';
+import { encodeMessage } from '@smalti/wire/internal';
 
 type MessageOf<Type extends GroupMessage['type']> = Extract<GroupMessage, { readonly type: Type }>;
 type LeaderMessage = MessageOf<'append'> | MessageOf<'catch-up'>;

@@ -7,7 +7,7 @@ import {
   MAX_BATCH_NAME_BYTES,
   type MemberView,
   type RunReference,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import {

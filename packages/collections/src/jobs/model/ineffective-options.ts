@@ -1,5 +1,5 @@
 /* Warnings about options that are valid, but do not do what their author probably expects. */
-import { effectiveTerms, type JobBackoff, type JobTerms, NO_TERMS } from '@smalti/keyspace/wire';
+import { effectiveTerms, type JobBackoff, type JobTerms, NO_TERMS } from '@smalti/keyspace/internal/wire';
 import { type WarningSubject, warnOnce } from '../../calls/warnings.ts';
 import type { JobOptions } from './job-options.ts';
 

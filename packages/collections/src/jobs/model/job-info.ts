@@ -8,7 +8,7 @@ import {
   type JobView,
   type KvResult,
   parseJobId,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { parseJson, valuesOf } from '../../calls/results.ts';

@@ -6,7 +6,7 @@ import {
   MAX_PRIORITY,
   NO_EXTRAS,
   NO_TERMS,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';

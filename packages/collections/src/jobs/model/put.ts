@@ -9,7 +9,7 @@ import {
   MAX_LINKED_JOBS_PER_PUT,
   type ValueOrigin,
   withValueOrigin,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { badOption, readOptions } from '../../calls/option-checks.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';

@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core-internal';
-import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
+import type { KvPlainCommand, KvResult } from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toDuration, toNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';

@@ -1,4 +1,4 @@
-import type { KvResult, KvScored } from '@smalti/keyspace/wire';
+import type { KvResult, KvScored } from '@smalti/keyspace/internal/wire';
 import { integerOf, scoredOf } from '../../calls/results.ts';
 
 /** The state of a queue, as the query `jobs` returns it. */

@@ -3,7 +3,7 @@ import {
   type QueueLimitsView,
   type QueueView,
   queueLimitsView,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import type { ReadOptions } from '../../calls/call-options.ts';

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { formatJobId, type JobView } from '@smalti/keyspace/wire';
+import { formatJobId, type JobView } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../../backend/local-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { isFinalError } from '../../calls/results.ts';

@@ -1,4 +1,4 @@
-import { MAX_MARKED_TRACE_BYTES } from '@smalti/keyspace/wire';
+import { MAX_MARKED_TRACE_BYTES } from '@smalti/keyspace/internal/wire';
 import { badOption } from '../../calls/option-checks.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';

@@ -1,4 +1,4 @@
-import { decodeDeadJob, formatJobId } from '@smalti/keyspace/wire';
+import { decodeDeadJob, formatJobId } from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { toList } from '../../calls/option-checks.ts';

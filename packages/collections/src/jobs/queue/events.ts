@@ -1,6 +1,6 @@
 import { onAbort } from '@smalti/core';
 import { withSignal } from '@smalti/core-internal';
-import { formatJobId, type JobEventPage, type JobEventView } from '@smalti/keyspace/wire';
+import { formatJobId, type JobEventPage, type JobEventView } from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';
 import { toNumber } from '../../calls/option-checks.ts';

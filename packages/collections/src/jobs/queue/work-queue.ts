@@ -1,5 +1,5 @@
 import { withSignal } from '@smalti/core-internal';
-import { JOB_STATES } from '@smalti/keyspace/wire';
+import { JOB_STATES } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../../backend/state-view.ts';
 import {
   CALL_OPTIONS,

@@ -1,4 +1,4 @@
-import type { Occurrence } from '@smalti/keyspace/wire';
+import type { Occurrence } from '@smalti/keyspace/internal/wire';
 import { Cron } from 'croner';
 
 const DAY_MS = 86_400_000;

@@ -1,4 +1,4 @@
-import type { Occurrence } from '@smalti/keyspace/wire';
+import type { Occurrence } from '@smalti/keyspace/internal/wire';
 import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { parseRunAt } from '../model/put.ts';
 import type { Occurrences } from './calendar.ts';

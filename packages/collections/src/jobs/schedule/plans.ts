@@ -9,7 +9,7 @@ import {
   type Overlap,
   type ScheduleRecord,
   type StoredScheduleRecord,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import type { Occurrences } from './calendar.ts';
 import { MAX_START_SKEW_MS } from './interval.ts';
 import { parseTiming, type Timing } from './timing.ts';

@@ -1,4 +1,4 @@
-import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/wire';
+import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { toText } from '../../calls/stored-text.ts';

@@ -3,7 +3,7 @@ import {
   type Fired,
   MAX_COUNTED_OCCURRENCES,
   type ScheduleView,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { FiringPlan } from './plans.ts';

@@ -5,7 +5,7 @@ import {
   type KvResult,
   type Occurrence,
   type ScheduleView,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../../backend/local-view.ts';
 import { parseJson, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';

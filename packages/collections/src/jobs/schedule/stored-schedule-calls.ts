@@ -10,7 +10,7 @@ import {
   MAX_SCHEDULE_VALUE_BYTES,
   RANDOM_ID_BYTES,
   type StoredSchedulePage,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,

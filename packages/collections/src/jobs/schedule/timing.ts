@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import { OVERLAPS } from '@smalti/keyspace/wire';
+import { OVERLAPS } from '@smalti/keyspace/internal/wire';
 import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { parseStoredJson } from '../model/job-info.ts';

@@ -1,5 +1,10 @@
 import type { Timer } from '@smalti/core';
-import { type JobTerms, type KvResult, MAX_JOBS_PER_ENTRY, type TakenJob } from '@smalti/keyspace/wire';
+import {
+  type JobTerms,
+  type KvResult,
+  MAX_JOBS_PER_ENTRY,
+  type TakenJob,
+} from '@smalti/keyspace/internal/wire';
 import { valuesOf } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 

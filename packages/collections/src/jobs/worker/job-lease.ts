@@ -8,7 +8,7 @@ import {
   MAX_PROGRESS_BYTES,
   MAX_RESULT_BYTES,
   type TakenJob,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, type Placed, processFailure, subjectGuard } from '../../calls/results.ts';
 import { textToStored, toText } from '../../calls/stored-text.ts';

@@ -6,7 +6,7 @@ import {
   decodeRunNote,
   jobsKey,
   type KvPlainCommand,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/call-options.ts';
 import { toDuration } from '../../calls/option-checks.ts';

@@ -1,5 +1,5 @@
 import { backoffMs, type Random } from '@smalti/core';
-import type { JobBackoff } from '@smalti/keyspace/wire';
+import type { JobBackoff } from '@smalti/keyspace/internal/wire';
 import { isTimestamp } from '../../calls/durations.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { toFailure } from '../model/job-error.ts';

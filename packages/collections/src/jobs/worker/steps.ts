@@ -5,7 +5,7 @@ import {
   MAX_STEP_NAME_BYTES,
   MAX_STEP_RESULT_BYTES,
   MAX_STEPS,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';

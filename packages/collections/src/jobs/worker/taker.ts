@@ -8,7 +8,7 @@ import {
   type JobTerms,
   OK,
   type TakenJob,
-} from '@smalti/keyspace/wire';
+} from '@smalti/keyspace/internal/wire';
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';

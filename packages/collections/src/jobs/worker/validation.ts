@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { decodeJobNotes, type ValueOrigin, valueOriginOf } from '@smalti/keyspace/wire';
+import { decodeJobNotes, type ValueOrigin, valueOriginOf } from '@smalti/keyspace/internal/wire';
 import { dequal } from 'dequal';
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import { captureContext, type OptionNames } from '@smalti/core-internal';
-import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
+import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/internal/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';

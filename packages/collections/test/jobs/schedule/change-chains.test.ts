@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import { NO_EXTRAS, NO_TERMS, RANDOM_ID_BYTES } from '@smalti/keyspace/wire';
+import { NO_EXTRAS, NO_TERMS, RANDOM_ID_BYTES } from '@smalti/keyspace/internal/wire';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { type KvCommand, KvMachine } from '../../../src/index.ts';

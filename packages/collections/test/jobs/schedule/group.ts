@@ -1,4 +1,4 @@
-import type { ScheduleView } from '@smalti/keyspace/wire';
+import type { ScheduleView } from '@smalti/keyspace/internal/wire';
 import type { Interval, ScheduleOptions } from '../../../src/index.ts';
 import { LockHarness, type Process } from '../../locks/lock-harness.ts';
 

@@ -1,6 +1,8 @@
 import type { ApplyContext } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { type KvLimits, KvMachine, OUT_OF_MEMORY, type ScriptEngine } from '../../../src/index.ts';
+import { KvMachine } from '../../../src/index.ts';
+import { type KvLimits, OUT_OF_MEMORY } from '../../../src/machine/budget.ts';
+import type { ScriptEngine } from '../../../src/machine/scripts/engine.ts';
 import { ScriptFork } from '../../../src/machine/scripts/script-fork.ts';
 
 const CONTEXT = { time: 100, at: { index: 1 }, version: 5 } as ApplyContext;

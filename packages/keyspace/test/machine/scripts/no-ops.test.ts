@@ -1,15 +1,11 @@
 import type { ApplyContext } from '@smalti/core';
 import { expect, it } from 'vitest';
-import {
-  type KvLimits,
-  KvMachine,
-  type KvResult,
-  type KvStep,
-  OUT_OF_MEMORY,
-  type ScriptEngine,
-} from '../../../src/index.ts';
+import { KvMachine, type KvResult } from '../../../src/index.ts';
+import { type KvLimits, OUT_OF_MEMORY } from '../../../src/machine/budget.ts';
+import type { ScriptEngine } from '../../../src/machine/scripts/engine.ts';
 import type { ScriptEffects } from '../../../src/machine/scripts/operations.ts';
 import { ScriptFork } from '../../../src/machine/scripts/script-fork.ts';
+import type { KvStep } from '../../../src/machine/types.ts';
 import { StoredState } from '../../generated-sequences/stored-state.ts';
 
 const EXPIRED_KEYS = 40;

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, needsVersion } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { needsVersion } from '../../../src/machine/requirements.ts';
 import { MAX_EVICTABLE_SCRIPTS } from '../../../src/machine/scripts/cache.ts';
 import { SAMPLE } from './version-4.sample.ts';
 

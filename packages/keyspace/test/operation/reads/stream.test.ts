@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type KvQuery, type KvResult, KvStream } from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../../../src/index.ts';
 import { isQueryOpcode, operations } from '../../../src/machine/operations.ts';
-import { MAX_DIRECT_STEPS, MAX_PAGE_STEPS } from '../../../src/operation/reads/stream.ts';
+import { KvStream, MAX_DIRECT_STEPS, MAX_PAGE_STEPS } from '../../../src/operation/reads/stream.ts';
 import { ANSWER_TOO_LARGE, WRONG_TYPE } from '../../../src/operation/result.ts';
 import { OrderedTree } from '../../../src/storage/tree/index.ts';
 import { Walk } from '../../../src/storage/tree/walk.ts';

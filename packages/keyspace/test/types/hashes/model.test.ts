@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
 
 const field = fc.constantFrom('a', 'b', 'c', 'd');
 const value = fc.constantFrom('1', '2.5', 'x');

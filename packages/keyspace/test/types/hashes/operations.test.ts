@@ -1,13 +1,8 @@
 import { RejectCommand } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  KvMachine,
-  kvCommands,
-  kvQueries,
-  needsMemory,
-  needsVersion,
-} from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands, kvQueries } from '../../../src/machine/codecs.ts';
+import { needsMemory, needsVersion } from '../../../src/machine/requirements.ts';
 
 type Hset = Extract<KvCommand, { op: 'hset' }>;
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, kvQueries } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands, kvQueries } from '../../../src/machine/codecs.ts';
 
 const expire: KvCommand = { op: 'hexpirefields', key: 'h', when: 'gt', from: 'at', time: 256, fields: ['f'] };
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');

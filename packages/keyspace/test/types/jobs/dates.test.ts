@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { decodeTakenJobs, type KvCommand, KvMachine } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
+import { decodeTakenJobs } from '../../../src/types/jobs/job-record.ts';
 import { QUEUE_PARTS } from '../../../src/types/jobs/queue-keys.ts';
 
 const name = 'q';

@@ -1,14 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import {
-  decodeTakenJobs,
-  type KvCommand,
-  KvMachine,
-  kvCommands,
-  needsVersion,
-  withRandomJobIds,
-} from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { withRandomJobIds } from '../../../src/machine/random-job-ids.ts';
+import { needsVersion } from '../../../src/machine/requirements.ts';
 import { NO_TERMS } from '../../../src/types/jobs/job-options.ts';
-import { formatJobId } from '../../../src/types/jobs/job-record.ts';
+import { decodeTakenJobs, formatJobId } from '../../../src/types/jobs/job-record.ts';
 
 /**
  * A command of machine version 5, and the checkpoint items that it leads to at time 1,000. Released bytes

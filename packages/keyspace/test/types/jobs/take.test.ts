@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { decodeTakenJobs, KvMachine } from '../../../src/index.ts';
+import { KvMachine } from '../../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
+import { decodeTakenJobs } from '../../../src/types/jobs/job-record.ts';
 
 const name = 'q';
 const terms = { ...NO_TERMS, leaseMs: 1_000 };

@@ -1,14 +1,9 @@
 import { RejectCommand } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  kvCommands,
-  needsMemory,
-  needsVersion,
-} from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvResult } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { needsMemory, needsVersion } from '../../../src/machine/requirements.ts';
 import { decodeDeadJob, formatJobId, jobId, parseJobId } from '../../../src/types/jobs/job-record.ts';
 
 type Settle = Extract<KvCommand, { op: 'settle' }>;

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
-import { decodeTakenJobs, type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
 import { NO_TERMS } from '../../../src/types/jobs/job-options.ts';
-import { jobId } from '../../../src/types/jobs/job-record.ts';
+import { decodeTakenJobs, jobId } from '../../../src/types/jobs/job-record.ts';
 import { JOBS_SAMPLE } from '../locks/version-4.sample.ts';
 
 const name = 'q';

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { decodeTakenJobs, type KvCommand, KvMachine, kvCommands, needsVersion } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { needsVersion } from '../../../src/machine/requirements.ts';
 import { decodeJobNotes } from '../../../src/types/jobs/job-notes.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
-import { jobId } from '../../../src/types/jobs/job-record.ts';
+import { decodeTakenJobs, jobId } from '../../../src/types/jobs/job-record.ts';
 import { QUEUES_SAMPLE } from './version-5.sample.ts';
 
 const name = 'q';

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type KvResult, kvCommands } from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvResult } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
 
 const value = fc.constantFrom('a', 'b', 'c');
 const values = fc.array(value, { maxLength: 4 });

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { decodeDeadJob, decodeTakenJobs, type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
-import { jobId, NO_HEADER } from '../../../src/types/jobs/job-record.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { decodeDeadJob, decodeTakenJobs, jobId, NO_HEADER } from '../../../src/types/jobs/job-record.ts';
 import { SAMPLE } from './version-4.sample.ts';
 
 const terms = { attempts: 2, leaseMs: 100, maxLostLeases: 0 };

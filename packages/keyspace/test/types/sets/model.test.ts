@@ -1,7 +1,8 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type KvResult, kvCommands } from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvResult } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
 import { CommandRandom } from '../../../src/operation/reads/command-random.ts';
 
 const key = fc.constantFrom('a', 'b', 'c');

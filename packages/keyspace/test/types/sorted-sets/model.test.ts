@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  type KvResult,
-  kvCommands,
-  kvQueries,
-} from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../../../src/index.ts';
+import { kvCommands, kvQueries } from '../../../src/machine/codecs.ts';
 
 type Range = Extract<KvQuery, { op: 'zrange' }>['range'];
 

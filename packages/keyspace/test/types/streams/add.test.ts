@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, type StreamTrim, streamId } from '../../../src/index.ts';
-import { formatId } from '../../../src/types/streams/id.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { formatId, streamId } from '../../../src/types/streams/id.ts';
+import type { StreamTrim } from '../../../src/types/streams/operations.ts';
 import { StoredState } from '../../generated-sequences/stored-state.ts';
 
 const TIME = 1_800_000_000_000;

@@ -1,18 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import {
-  decodeStreamEntry,
-  demandsOf,
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  kvCommands,
-  MAX_STREAM_ID,
-  needsMemory,
-  type StreamTrim,
-  streamId,
-  TOO_MUCH_WORK,
-} from '../../../src/index.ts';
+import { type KvCommand, KvMachine, type KvResult } from '../../../src/index.ts';
+import { TOO_MUCH_WORK } from '../../../src/machine/budget.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { demandsOf } from '../../../src/machine/demands.ts';
+import { needsMemory } from '../../../src/machine/requirements.ts';
 import { MAX_DELIVERED } from '../../../src/types/streams/delivery.ts';
+import { decodeStreamEntry } from '../../../src/types/streams/entry.ts';
+import { MAX_STREAM_ID, streamId } from '../../../src/types/streams/id.ts';
+import type { StreamTrim } from '../../../src/types/streams/operations.ts';
 import { hexItems, restored } from '../../machine/restored.ts';
 
 const key = 's';

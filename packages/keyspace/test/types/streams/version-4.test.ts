@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, MAX_STREAM_ID, streamId } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { MAX_STREAM_ID, streamId } from '../../../src/types/streams/id.ts';
 import { hexItems } from '../../machine/restored.ts';
 import { DATA_SAMPLE } from '../locks/version-4.sample.ts';
 

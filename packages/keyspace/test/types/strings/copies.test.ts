@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
 
 /** Returns a machine that has applied the commands, decoded as from the log. */
 function machineWith(...commands: readonly KvCommand[]): KvMachine {

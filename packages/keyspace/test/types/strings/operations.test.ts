@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, needsMemory } from '../../../src/index.ts';
+import { type KvCommand, KvMachine } from '../../../src/index.ts';
+import { kvCommands } from '../../../src/machine/codecs.ts';
+import { needsMemory } from '../../../src/machine/requirements.ts';
 import { integerToken } from '../../../src/operation/reads/nested.ts';
 
 const KEYS = ['a', 'b', 'c'] as const;

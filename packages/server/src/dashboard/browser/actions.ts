@@ -1,4 +1,4 @@
-import type { ClusterView, DemoFault, MemberView } from '@smalti/node/view';
+import type { ClusterView, DemoFault, MemberView } from '@smalti/node/internal/view';
 import { type Action, dialogAction, directAction } from './action-bar.ts';
 import type { DialogSpec } from './confirm-dialog.ts';
 import type { NodeCondition } from './health.ts';

@@ -1,5 +1,5 @@
 /** The cluster page, at `#cluster`, and the footer that names the serving node. */
-import type { ClusterView } from '@smalti/node/view';
+import type { ClusterView } from '@smalti/node/internal/view';
 import { showActions } from './action-bar.ts';
 import { clusterActions } from './actions.ts';
 import { byId, make, setChildren, setText } from './dom.ts';

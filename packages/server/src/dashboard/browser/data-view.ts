@@ -1,5 +1,5 @@
 /** The keys are at `#data/PREFIX/TYPE`. A further segment selects the key that is open. */
-import type { EntryView, KeyContent, KeyPage, KeySummary, Listing } from '@smalti/node/view';
+import type { EntryView, KeyContent, KeyPage, KeySummary, Listing } from '@smalti/node/internal/view';
 import { type Action, dialogAction, runOnce, showActions } from './action-bar.ts';
 import { currentAddress, encode, rewriteAddress } from './address.ts';
 import {

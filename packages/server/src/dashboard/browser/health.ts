@@ -1,4 +1,4 @@
-import type { BackupReport, ClusterView, DemoNode, MemberView } from '@smalti/node/view';
+import type { BackupReport, ClusterView, DemoNode, MemberView } from '@smalti/node/internal/view';
 import { count, duration, list } from './format.ts';
 
 /** The state of one node, as the dashboard labels it. */

@@ -1,4 +1,10 @@
-import type { ClusterView, EventReport, MemberView, NodeReport, QueueSummary } from '@smalti/node/view';
+import type {
+  ClusterView,
+  EventReport,
+  MemberView,
+  NodeReport,
+  QueueSummary,
+} from '@smalti/node/internal/view';
 import { milliseconds } from './format.ts';
 import { conditionOf, logEndOf } from './health.ts';
 

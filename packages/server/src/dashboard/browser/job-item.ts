@@ -1,4 +1,4 @@
-import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
+import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/internal/view';
 import { type Action, showActions } from './action-bar.ts';
 import { formatJson, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';

@@ -9,7 +9,7 @@ import type {
   QueueSummary,
   ScheduleListing,
   ScheduleSummary,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
 import { count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';

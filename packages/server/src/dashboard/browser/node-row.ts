@@ -1,4 +1,4 @@
-import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
+import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/internal/view';
 import { showActions } from './action-bar.ts';
 import { nodeActions } from './actions.ts';
 import { make, setText } from './dom.ts';

@@ -1,4 +1,4 @@
-import type { ClusterView } from '@smalti/node/view';
+import type { ClusterView } from '@smalti/node/internal/view';
 
 /** The dashboard URL of another node. */
 export interface DashboardLink {

@@ -1,4 +1,4 @@
-import type { Listing } from '@smalti/node/view';
+import type { Listing } from '@smalti/node/internal/view';
 import { currentAddress, goTo } from './address.ts';
 import { button, byId, make, setText } from './dom.ts';
 import { showNotices, untilLoaded } from './page-loader.ts';

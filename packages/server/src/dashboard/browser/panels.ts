@@ -1,4 +1,4 @@
-import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
+import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/internal/view';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { count, duration, milliseconds } from './format.ts';
 import { formatBytes } from './format-bytes.ts';

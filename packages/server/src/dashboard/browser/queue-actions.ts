@@ -5,7 +5,7 @@ import type {
   Named,
   QueueSummary,
   StoredScheduleSummary,
-} from '@smalti/node/view';
+} from '@smalti/node/internal/view';
 import { type Action, dialogAction, directAction } from './action-bar.ts';
 import { goTo } from './address.ts';
 import { shownName } from './bytes.ts';

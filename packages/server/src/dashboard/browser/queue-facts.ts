@@ -1,5 +1,5 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
-import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
+import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/internal/view';
 import { count, dateTime, duration, exactDuration, pluralize, relativeTime } from './format.ts';
 import { formatBytes } from './format-bytes.ts';
 

@@ -1,5 +1,5 @@
 /** The page of one queue, at `#queues/NAME/STATE`, and of one job, at `#queues/NAME/ID`. */
-import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
+import type { JobListing, JobState, QueueSummary } from '@smalti/node/internal/view';
 import { showActions } from './action-bar.ts';
 import { currentAddress, goTo } from './address.ts';
 import { shownName } from './bytes.ts';

@@ -1,4 +1,4 @@
-import type { ClusterView } from '@smalti/node/view';
+import type { ClusterView } from '@smalti/node/internal/view';
 import { currentAddress } from './address.ts';
 import { lastClusterView, loadClusterView, openCluster } from './cluster-view.ts';
 import { openData } from './data-view.ts';

@@ -2,7 +2,7 @@
  * The rows of a service's map are at `#service/rows/MAP`, or at `#service/rows/MAP/INDEX` in an index's
  * order. The filter follows in further segments.
  */
-import type { IndexReport, RowListing } from '@smalti/node/view';
+import type { IndexReport, RowListing } from '@smalti/node/internal/view';
 import { currentAddress, encode, goTo } from './address.ts';
 import { formatName, shownName, toLatin1 } from './bytes.ts';
 import { button, byId, make, setChildren, setText } from './dom.ts';

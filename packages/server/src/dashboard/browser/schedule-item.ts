@@ -1,4 +1,4 @@
-import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/node/view';
+import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/node/internal/view';
 import { type Action, showActions } from './action-bar.ts';
 import { shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';

@@ -3,7 +3,7 @@
  * handler.
  */
 import type { ServiceStats } from '@smalti/core-internal';
-import type { IndexReport, ServiceOutline, TaskListing } from '@smalti/node/view';
+import type { IndexReport, ServiceOutline, TaskListing } from '@smalti/node/internal/view';
 import { confirmChange, runOnce } from './action-bar.ts';
 import { byId, make, setChildren, setText } from './dom.ts';
 import { count, pluralize, relativeTime } from './format.ts';

@@ -1,5 +1,5 @@
 /** The stored schedules of a queue, at `#schedules/QUEUE`, and one of them, at `#schedules/QUEUE/ID`. */
-import type { StoredScheduleListing } from '@smalti/node/view';
+import type { StoredScheduleListing } from '@smalti/node/internal/view';
 import { currentAddress, encode, goTo } from './address.ts';
 import { shownName } from './bytes.ts';
 import { byId, setChildren, setText } from './dom.ts';

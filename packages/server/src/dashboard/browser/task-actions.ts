@@ -1,5 +1,5 @@
 /** The actions on the tasks of a service. */
-import type { JobsChanged, TaskListing } from '@smalti/node/view';
+import type { JobsChanged, TaskListing } from '@smalti/node/internal/view';
 import { type Action, confirmChange, dialogAction } from './action-bar.ts';
 import { encode } from './address.ts';
 import type { DialogSpec } from './confirm-dialog.ts';

@@ -2,7 +2,7 @@
  * The list of a service's tasks is at `#service/tasks/STATE/NAME/PREFIX`. Each of the three filters may be
  * empty or absent.
  */
-import type { TaskListing } from '@smalti/node/view';
+import type { TaskListing } from '@smalti/node/internal/view';
 import { showActions } from './action-bar.ts';
 import { shownName } from './bytes.ts';
 import { byId, make, setChildren, setText } from './dom.ts';

@@ -1,7 +1,7 @@
 import { awaitNextPart } from '@smalti/core-internal';
 import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
-import { createdAt, type JobView } from '@smalti/keyspace/wire';
-import type { JobsChanged } from '@smalti/node/view';
+import { createdAt, type JobView } from '@smalti/keyspace/internal/wire';
+import type { JobsChanged } from '@smalti/node/internal/view';
 import { nextTurn } from '@smalti/platform-node/internal';
 import { queueView, storedJobs } from '../../listings/listings.ts';
 

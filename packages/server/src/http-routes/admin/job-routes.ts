@@ -1,5 +1,6 @@
-import { type KvCommand, type KvResult, latin1Of } from '@smalti/keyspace';
-import { formatJobId, RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { latin1Of } from '@smalti/keyspace/internal';
+import { formatJobId, RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/internal/wire';
 import {
   type KvService,
   type NodeService,
@@ -8,7 +9,7 @@ import {
   storedText,
   usesKeyspace,
 } from '@smalti/node/internal';
-import type { JobsChanged } from '@smalti/node/view';
+import type { JobsChanged } from '@smalti/node/internal/view';
 import { performance } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';

@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import type { ServiceHooks } from '@smalti/core-internal';
 import { fromTagged, toTagged } from '@smalti/machine/internal';
 import { type NodeService, toIndexReport } from '@smalti/node/internal';
-import type { RowListing, ServiceOutline } from '@smalti/node/view';
+import type { RowListing, ServiceOutline } from '@smalti/node/internal/view';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
 import { awaitGroup, handleOf, setPositionHeaders } from '../../http-requests/group-handles.ts';

@@ -1,4 +1,5 @@
-import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import type { KvInteger } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import type { Render } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
 

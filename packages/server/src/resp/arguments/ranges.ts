@@ -1,4 +1,5 @@
-import { type KvInteger, type KvQuery, parseInteger } from '@smalti/keyspace';
+import type { KvInteger, KvQuery } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { failure } from '../protocol/reply.ts';
 import { SYNTAX_ERROR } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';

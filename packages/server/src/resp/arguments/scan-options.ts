@@ -1,4 +1,4 @@
-import { MAX_HASH, parseInteger } from '@smalti/keyspace';
+import { MAX_HASH, parseInteger } from '@smalti/keyspace/internal';
 import { bulk, failure } from '../protocol/reply.ts';
 import { SYNTAX_ERROR } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';

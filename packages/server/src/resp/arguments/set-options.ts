@@ -1,4 +1,5 @@
-import type { KvInteger, KvSetIf } from '@smalti/keyspace';
+import type { KvInteger } from '@smalti/keyspace';
+import type { KvSetIf } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from './arguments.ts';
 import { parseTtl, type Unit } from './integers.ts';
 

@@ -1,4 +1,4 @@
-import { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from '@smalti/keyspace';
+import { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from '@smalti/keyspace/internal';
 import { reject } from './arguments.ts';
 
 const ID_PATTERN = /^\s*\+?(\d{1,100})(?:-\s*\+?(\d{1,100}))?$/;

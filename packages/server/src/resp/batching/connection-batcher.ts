@@ -1,4 +1,5 @@
-import { isBatchable, type KvCommand } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { isBatchable } from '@smalti/keyspace/internal';
 import { Batch, type OnResult } from './batch.ts';
 import type { LastSent, WriteBatcher } from './write-batcher.ts';
 

@@ -1,4 +1,4 @@
-import { type BitAction, type BitField, parseInteger } from '@smalti/keyspace';
+import { type BitAction, type BitField, parseInteger } from '@smalti/keyspace/internal';
 import { type Arguments, reject, withArgs } from '../arguments/arguments.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';

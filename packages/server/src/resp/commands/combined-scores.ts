@@ -1,4 +1,5 @@
-import { type KvQuery, parseInteger } from '@smalti/keyspace';
+import type { KvQuery } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseRangeOptions } from '../arguments/ranges.ts';

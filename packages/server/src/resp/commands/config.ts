@@ -1,4 +1,5 @@
-import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
+import type { KvPlainCommand } from '@smalti/keyspace';
+import { normalizeEventFlags } from '@smalti/keyspace/internal';
 import { matchesGlob } from '@smalti/node/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { type Call, OVER_LIMIT_BYTES, type RespCommand, word } from '../context/command.ts';

@@ -1,4 +1,5 @@
-import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/keyspace';
+import type { KvInteger, KvPlainCommand } from '@smalti/keyspace';
+import { type KvExpireIf, parseInteger } from '@smalti/keyspace/internal';
 import { timeOf } from '@smalti/node/internal';
 import {
   expiryRenderer,

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/keyspace';
+import { isKeyType, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace/internal';
 import { type Arguments, reject, SYNTAX_ERROR, withArgs } from '../arguments/arguments.ts';
 import { matchesEveryKey, matchesKey } from '../arguments/glob.ts';
 import { encodeCursor, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';

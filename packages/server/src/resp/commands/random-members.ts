@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { parseInteger } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';

@@ -1,4 +1,5 @@
-import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import { type KvStream, MemberScans } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { matchesKey } from '../arguments/glob.ts';
 import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-options.ts';

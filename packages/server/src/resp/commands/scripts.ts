@@ -1,4 +1,4 @@
-import { parseInteger } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';

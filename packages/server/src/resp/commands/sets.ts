@@ -1,4 +1,4 @@
-import { parseInteger } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';

@@ -1,4 +1,5 @@
-import type { KvInteger, StreamId } from '@smalti/keyspace';
+import type { KvInteger } from '@smalti/keyspace';
+import type { StreamId } from '@smalti/keyspace/internal';
 import { timeOf } from '@smalti/node/internal';
 import { type Arguments, clampCount, reject, toInteger, withArgs } from '../arguments/arguments.ts';
 import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';

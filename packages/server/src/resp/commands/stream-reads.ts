@@ -1,4 +1,5 @@
-import type { KvMachine, StreamId } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/keyspace';
+import type { StreamId } from '@smalti/keyspace/internal';
 import { clearTimeout, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';

@@ -1,4 +1,4 @@
-import { MAX_TRIMMED_BY_ADD, type StreamTrim } from '@smalti/keyspace';
+import { MAX_TRIMMED_BY_ADD, type StreamTrim } from '@smalti/keyspace/internal';
 import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import { toEnd, toId, toStart } from '../arguments/stream-ids.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';

@@ -1,4 +1,5 @@
-import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import type { KvInteger } from '@smalti/keyspace';
+import { parseInteger } from '@smalti/keyspace/internal';
 import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { expiryRenderer, NOT_AN_INTEGER, parseTtl, type Unit } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';

@@ -1,10 +1,5 @@
-import {
-  type KeyWatch,
-  type KvCondition,
-  type KvResult,
-  READ_BARRIER,
-  TOO_MUCH_WORK,
-} from '@smalti/keyspace';
+import type { KvCondition, KvResult } from '@smalti/keyspace';
+import { type KeyWatch, READ_BARRIER, TOO_MUCH_WORK } from '@smalti/keyspace/internal';
 import { type Call, OVER_LIMIT_BYTES, type RespCommand } from '../context/command.ts';
 import { prepareQueued, refuseQueueing } from '../execution/queued-commands.ts';
 import { readMachine } from '../execution/reads.ts';

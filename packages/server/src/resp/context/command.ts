@@ -1,4 +1,5 @@
-import type { KvResult, KvStep, ScriptHost } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/keyspace';
+import type { KvStep, ScriptHost } from '@smalti/keyspace/internal';
 import type { CommandOptions } from '@smalti/raft';
 import type { Reply } from '../protocol/reply.ts';
 import type { ConnectionState } from './connection-state.ts';

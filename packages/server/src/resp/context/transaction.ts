@@ -1,4 +1,5 @@
-import type { KeyWatch, KvMachine } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/keyspace';
+import type { KeyWatch } from '@smalti/keyspace/internal';
 import { WORD_OVERHEAD_BYTES } from '../protocol/resp-parser.ts';
 
 /**

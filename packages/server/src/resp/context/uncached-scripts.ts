@@ -1,4 +1,5 @@
-import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import type { KvStep } from '@smalti/keyspace/internal';
 
 /** Beyond either limit, the oldest scripts are dropped. */
 const MAX_UNCACHED_SCRIPTS = 500;

@@ -1,5 +1,6 @@
 /** Holds back the commands that would overtake a blocked client, or their own connection's messages. */
-import { type KvCommand, type KvStep, READ_BARRIER } from '@smalti/keyspace';
+import type { KvCommand } from '@smalti/keyspace';
+import { type KvStep, READ_BARRIER } from '@smalti/keyspace/internal';
 import type { Call, Render } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import { errorReply } from '../protocol/error-reply.ts';

@@ -1,5 +1,6 @@
 /** Describes the commands that take items from a list, a sorted set or a consumer group. */
-import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import type { KvStep } from '@smalti/keyspace/internal';
 import type { Want } from '../context/wait-queues.ts';
 
 /** A command counts as wanting at most this many items, so that sums stay exact. */

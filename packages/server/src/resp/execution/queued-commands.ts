@@ -1,5 +1,6 @@
 import { invariant } from '@smalti/core';
-import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace/internal';
 import type { Call, Render, RespCommand } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import type { QueuedCommand } from '../context/transaction.ts';

@@ -1,11 +1,5 @@
-import {
-  type KvMachine,
-  type KvPage,
-  type KvQuery,
-  type KvResult,
-  type KvStream,
-  READ_BARRIER,
-} from '@smalti/keyspace';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import { type KvPage, type KvStream, READ_BARRIER } from '@smalti/keyspace/internal';
 import type { Call, Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../protocol/reply.ts';

@@ -1,11 +1,5 @@
-import {
-  type KvCommand,
-  type KvQuery,
-  type KvResult,
-  OUT_OF_MEMORY,
-  READ_BARRIER,
-  TOO_MUCH_WORK,
-} from '@smalti/keyspace';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import { OUT_OF_MEMORY, READ_BARRIER, TOO_MUCH_WORK } from '@smalti/keyspace/internal';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import type { OnResult } from '../batching/batch.ts';
 import { type Call, OVER_LIMIT_BYTES, type Render } from '../context/command.ts';

@@ -1,4 +1,4 @@
-import type { KvStream } from '@smalti/keyspace';
+import type { KvStream } from '@smalti/keyspace/internal';
 
 /** The RESP version of a connection. */
 export type Protocol = 2 | 3;

@@ -1,4 +1,4 @@
-import { Fifo } from '@smalti/keyspace';
+import { Fifo } from '@smalti/keyspace/internal';
 import { splitInline } from './inline.ts';
 
 /** The limits of one request. */

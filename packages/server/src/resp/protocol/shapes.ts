@@ -1,4 +1,4 @@
-import { decodeStreamEntry, type KvPage, type KvScored, Tag } from '@smalti/keyspace';
+import { decodeStreamEntry, type KvPage, type KvScored, Tag } from '@smalti/keyspace/internal';
 import { bulk, double, failure, integer, nil, nullArray, type Protocol, zeroCopyArray } from './reply.ts';
 
 /** An item of a result that is a list. */

@@ -1,5 +1,11 @@
-import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
-import { decodeJobNotes, decodeSteps, decodeTakenJobs, type RunReference } from '@smalti/keyspace/wire';
+import type { KvResult } from '@smalti/keyspace';
+import { formatJobId, type KvStep } from '@smalti/keyspace/internal';
+import {
+  decodeJobNotes,
+  decodeSteps,
+  decodeTakenJobs,
+  type RunReference,
+} from '@smalti/keyspace/internal/wire';
 import type { PromiseName } from '../promises.ts';
 
 type Step<Op> = Extract<KvStep, { readonly op: Op }>;

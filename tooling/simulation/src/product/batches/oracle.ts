@@ -1,5 +1,5 @@
 import type { KvMachine, KvQuery } from '@smalti/keyspace';
-import type { BatchPage, JobPage, JobView, RunReference } from '@smalti/keyspace/wire';
+import type { BatchPage, JobPage, JobView, RunReference } from '@smalti/keyspace/internal/wire';
 import type { Entry } from '../observed-machine.ts';
 import {
   BatchLedger,

@@ -1,5 +1,5 @@
 import type { KvCommand, KvResult } from '@smalti/collections';
-import { leaseKey } from '@smalti/keyspace';
+import { leaseKey } from '@smalti/keyspace/internal';
 import type { Entry } from '../observed-machine.ts';
 import type { World } from '../world.ts';
 

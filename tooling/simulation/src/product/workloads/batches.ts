@@ -1,4 +1,4 @@
-import { formatJobId } from '@smalti/keyspace';
+import { formatJobId } from '@smalti/keyspace/internal';
 import { type Batch, type Job, type PutOptions, UnrecoverableError } from 'smalti';
 import { type App, collect } from '../app.ts';
 import { formatJob } from '../batches/ledger.ts';

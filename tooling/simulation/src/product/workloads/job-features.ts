@@ -1,6 +1,6 @@
-import { type Job, type KvResult, type KvStep, UnrecoverableError } from '@smalti/collections';
+import { type Job, type KvResult, UnrecoverableError } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
-import { decodeTakenJobs, formatJobId } from '@smalti/keyspace';
+import { decodeTakenJobs, formatJobId, type KvStep } from '@smalti/keyspace/internal';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';

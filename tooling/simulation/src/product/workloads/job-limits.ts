@@ -1,5 +1,6 @@
-import type { Job, KvResult, KvStep } from '@smalti/collections';
-import { decodeTakenJobs, formatJobId } from '@smalti/keyspace';
+import type { Job, KvResult } from '@smalti/collections';
+import type { KvStep } from '@smalti/keyspace/internal';
+import { decodeTakenJobs, formatJobId } from '@smalti/keyspace/internal';
 import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';

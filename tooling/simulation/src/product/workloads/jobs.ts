@@ -1,5 +1,6 @@
-import type { KvResult, KvStep } from '@smalti/collections';
-import { decodeTakenJobs } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/collections';
+import type { KvStep } from '@smalti/keyspace/internal';
+import { decodeTakenJobs } from '@smalti/keyspace/internal';
 import type { DeadJob, Job } from 'smalti';
 import { type App, collect, isNotApplied } from '../app.ts';
 import { canBeCalm } from '../calm.ts';

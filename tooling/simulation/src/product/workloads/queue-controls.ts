@@ -1,4 +1,5 @@
-import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/keyspace';
+import { formatJobId, type KvStep } from '@smalti/keyspace/internal';
 import { type Job, type PutOptions, UnrecoverableError, type WorkQueue } from 'smalti';
 import { type App, collect } from '../app.ts';
 import type { Workload } from '../plan.ts';

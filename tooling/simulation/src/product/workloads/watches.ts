@@ -1,4 +1,5 @@
-import type { KvStep, MapChange } from '@smalti/collections';
+import type { MapChange } from '@smalti/collections';
+import type { KvStep } from '@smalti/keyspace/internal';
 import { type App, collect } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';

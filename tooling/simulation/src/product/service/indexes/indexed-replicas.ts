@@ -2,7 +2,7 @@ import type { ApplyContext } from '@smalti/core';
 import type { ServiceHooks } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
 import { inputCodec } from '@smalti/machine/internal';
-import { CATALOG_KEY } from '@smalti/machine/offline';
+import { CATALOG_KEY } from '@smalti/machine/internal/offline';
 import type { SimRandom } from '@smalti/simulator';
 import type { TestNode } from 'smalti/internal';
 import type { DrawnLimits } from '../../../limits/limit.ts';

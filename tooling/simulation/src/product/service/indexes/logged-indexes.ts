@@ -1,5 +1,5 @@
 import type { ApplyContext } from '@smalti/core';
-import { CATALOG_KEY, STAMP_KEY } from '@smalti/machine/offline';
+import { CATALOG_KEY, STAMP_KEY } from '@smalti/machine/internal/offline';
 import type { World } from '../../world.ts';
 import type { LoggedCommand } from '../ledger.ts';
 import type { Declaration, RawStore } from './cards.ts';

@@ -1,6 +1,6 @@
 /** Checks that the indexes of every replica recover, once the faults have ended. */
 import { serviceOf } from '@smalti/core-internal';
-import { isRebuiltKey, STAMP_KEY } from '@smalti/machine/offline';
+import { isRebuiltKey, STAMP_KEY } from '@smalti/machine/internal/offline';
 import type { TestNode } from 'smalti/internal';
 import { formatError } from '../../app.ts';
 import type { Cluster } from '../../cluster.ts';
