@@ -280,7 +280,7 @@ const TOOLKIT_API: Part = {
         'GroupHandle',
         'Members',
       ],
-      sources: ['raft/'],
+      sources: ['raft/', 'core-internal/'],
     },
     {
       file: 'status.md',

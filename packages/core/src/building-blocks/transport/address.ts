@@ -1,6 +1,8 @@
 /** A network address. An IPv6 host has no brackets. */
 export interface HostPort {
+  /** The host name or IP address. */
   readonly host: string;
+  /** The port, from 0 to 65535. */
   readonly port: number;
 }
 
