@@ -312,7 +312,7 @@ describe('group messages', () => {
     }
   });
 
-  it('for compression have these bytes, in fields that older peers ignore', () => {
+  it('for compression have these bytes', () => {
     const sync = { ...EXAMPLES.sync, codec: 'zstd', plainLength: 300, receipt: 7 };
     const offers = { type: 'sync-offers', offers: [], ask: true, codecs: 'zstd deflate' };
     for (const [body, hex] of [
@@ -346,7 +346,7 @@ describe('group messages', () => {
     expect(decodeMessage(encode(0, body))).toEqual({ cluster: 0, body });
   });
 
-  it('that replace heartbeats with keepalives use a field that older peers ignore', () => {
+  it('that replace heartbeats with keepalives have these bytes', () => {
     for (const type of ['heartbeat', 'heartbeat-reply'] as const) {
       const body = { ...EXAMPLES[type], rest: true };
       const bytes = encode(7, body);
@@ -355,7 +355,7 @@ describe('group messages', () => {
     }
   });
 
-  it('that name a checkpoint use fields that older peers ignore', () => {
+  it('that name a checkpoint have these bytes', () => {
     const anchor = { at: { index: 290, term: 6 }, root: 'ab'.repeat(32) };
     const body = { ...EXAMPLES['catch-up'], anchor };
     const bytes = Uint8Array.from(encode(7, body));

@@ -12,8 +12,8 @@ const REPLIES: Readonly<Record<string, unknown>> = {
   HSCAN: ['0', ['field', 'value']],
 };
 
-/** Returns a node of release 0.3.0, which reports the TTLs of fields only for a whole database. */
-function olderNode(): CopySide {
+/** Returns a server that reports the TTLs of fields only for a whole database. */
+function serverWithoutHpttl(): CopySide {
   const call = async (name: string): Promise<unknown> => {
     if (name === 'SMALTI.FIELDTTLS' || name === 'HPTTL')
       throw new ReplyError(`ERR unknown command '${name}'`);
@@ -39,7 +39,7 @@ function olderNode(): CopySide {
 it('records one problem for a database whose source cannot name the hashes with TTLs', async () => {
   const progress = { db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0 };
   const state: CopyState = { copy: 'export', target: 'id', omissions: [], ...progress };
-  const [source, target, { signal }] = [olderNode(), olderNode(), new AbortController()];
+  const [source, target, { signal }] = [serverWithoutHpttl(), serverWithoutHpttl(), new AbortController()];
   await copyDatabases({ settings: { match: null }, source, target, state, signal, advanced() {} });
   expect(state).toMatchObject({
     copied: 3,

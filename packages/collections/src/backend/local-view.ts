@@ -88,8 +88,8 @@ export function queueObservation(name: string, workers: number): ObservedQuery {
 }
 
 /**
- * Returns the number of workers that an observation stands for. A handle of release 0.3.0 reports none, and
- * counts as one.
+ * Returns the number of workers that an observation stands for. An observation without a valid
+ * number counts as one.
  */
 export function workersIn({ after }: Extract<KvQuery, { readonly op: 'jobs' }>): number {
   return after !== null && /^\d{1,6}$/.test(after) ? Number(after) : 1;

@@ -444,8 +444,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const { writes } = this.#liveDatabases;
     const result = this.#entryBudget.withFreshBudget(() => this.#execute(operation, step));
     if (result.kind === 'error' || isQueryOpcode(operation.number)) return result;
-    // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys
-    // after it.
+    // Replicas treat a no-op like any write, because earlier releases have logged it, and removed expired
+    // keys after it.
     if (log !== undefined && operation.mayBeNoOp && writes === this.#liveDatabases.writes) return result;
     log?.push(step);
     this.#advanceTime(this.time, MAX_EXPIRED_PER_COMMAND);

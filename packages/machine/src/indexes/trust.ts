@@ -1,4 +1,4 @@
-// A leader of release 0.7.0 or older writes rows without their entries, and its replicas store whatever it
+// Leaders up to release 0.7.0 have written rows without their entries, and replicas store whatever a leader
 // logs. So the state cannot record that its indexes are wrong, and each replica must find out by itself. A
 // leader that maintains the indexes writes a *stamp*, which names its cluster and term, no later than its
 // first write to a user's map.

@@ -11,8 +11,7 @@ export const STORE_PATHS = {
   record: 'store.json',
   lock: 'lock',
   /**
-   * A second lock, which only nodes take. Its name starts with that of the first, so release 0.6.0 also
-   * treats its file as the node's.
+   * A second lock, which only nodes take. Its name starts with that of the first.
    */
   privateLock: 'lock-smalti-node',
   checkpoints: 'checkpoints',

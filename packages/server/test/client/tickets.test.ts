@@ -214,7 +214,7 @@ it.each([
   expect(outcomeOf(await client.call({ op: 'get', key: 'b' }))).toBe('DENIED');
 });
 
-it('an observation of release 0.3.0 counts as one worker until its connection ends, if the ticket allows work', async () => {
+it('an observation without a number counts as one worker until its connection ends, if the ticket allows work', async () => {
   const observe = encodePlain({ op: 'jobs', name: 'counted', after: null, dead: 0 });
   const workers = async () => (await askForWorkers(member, ['counted'])).counts.get('counted');
   const producer = await RawClient.connect(ticketFor({ put: ['counted'] }));

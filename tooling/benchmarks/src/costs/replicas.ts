@@ -15,7 +15,7 @@ const PIPELINE_REQUESTS = 16;
 const BATCHED_OPS = new Set(['set', 'hset', 'hincrby', 'zadd', 'xadd']);
 const COMMAND_LIMITS = { work: 400_000, allowance: 2 ** 32, spent: 0, spare: 2 ** 28 };
 const FORK_LIMITS = { maxCommandBytes: 1024 * 1024, maxMs: 60_000 };
-/** The machine version of release 0.3.0, which every build to compare can apply. */
+/** This is the machine version that every build to compare can apply. */
 const MACHINE_VERSION = 4;
 
 /* The meter loads any checkout by its path, so these types state what it needs of every build. */

@@ -172,7 +172,7 @@ export class Batch<R = unknown> {
       createdAt: dateOf(this.#storedKey.client, createdAt),
       ...counts,
       ended: hasEnded,
-      cancelled: page.batch.isCancelled === true,
+      cancelled: page.batch.isCancelled,
     };
   }
 

@@ -179,9 +179,6 @@ export interface StoredScheduleInfo<V> extends ScheduleState {
   readonly value: V | undefined;
   /** True while the schedule is paused; `nextAt` is then null. */
   readonly paused?: boolean;
-  /**
-   * The timing and job options, as `set` takes them. They are absent only if a node of release 0.4.0 has
-   * answered.
-   */
-  readonly options?: StoredScheduleOptions;
+  /** The timing and job options, as `set` takes them. */
+  readonly options: StoredScheduleOptions;
 }

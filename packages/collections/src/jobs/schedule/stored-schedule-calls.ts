@@ -235,7 +235,7 @@ async function readPage<V>(
       ...state,
       value: tryDecodeValue(values, valuesOf(payloads)[place]),
       paused: record.isPaused === true,
-      ...(record.job && { options: toJobOptions(state, record.job) }),
+      options: toJobOptions(state, record.job),
     };
   });
   return { infos, firstId: page.schedules[0]?.id, next: page.next };

@@ -65,7 +65,7 @@ function buildTiming(where: string, given: string | Interval, options: TimingOpt
   const givenGraceMs = toNumber(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS);
   const graceMs = wholeNumber(where, 'graceMs', Math.ceil(givenGraceMs), MIN_GRACE_MS);
   const spec = { expression, timeZone, missed, graceMs, overlap };
-  // Without `overlap`, the text must be that of release 0.3.0, whose processes then share the declaration.
+  // The text is compared with the stored one, which has no `overlap` if that is the default.
   const text = toStored(
     JSON.stringify({ ...spec, overlap: overlap === 'queue' ? undefined : overlap }),
     'the schedule',

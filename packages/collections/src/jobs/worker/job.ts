@@ -117,8 +117,7 @@ export class Job<V> {
   }
 
   /**
-   * The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or if a
-   * worker of release 0.3.0 ran that attempt.
+   * The errors of the last ten failed attempts, oldest first. An error is missing if memory was full.
    */
   get errors(): readonly FailedAttempt[] {
     this.#failedAttempts ??= toFailedAttempts(

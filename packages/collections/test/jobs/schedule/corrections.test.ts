@@ -119,7 +119,7 @@ describe('after the clocks are set back', () => {
   });
 });
 
-describe('beside a process of release 0.3.0', () => {
+describe('in a log that also has the commands of a process of release 0.3.0', () => {
   it('each occurrence runs once after a small correction: early while that process lives, and then on time', async () => {
     const group = new Group(2 * MINUTE_MS);
     group.start();

@@ -212,7 +212,7 @@ describe('the recent runs', () => {
 });
 
 describe('the property stored', () => {
-  it('is not required of a mock or a subclass that was written for release 0.3.0', () => {
+  it('is not required of a mock or a subclass', () => {
     expectTypeOf<() => Promise<void>>().toExtend<Process['collections']['schedule']>();
   });
 

@@ -77,8 +77,7 @@ export interface JobHeader {
   readonly dedupKey: string;
   /**
    * True if the job is a member of a batch, was put to wait for one, or has a deadline for starting. The
-   * details are stored beside the record, and these flags spare other jobs the lookups. Older clients ignore
-   * the flags.
+   * details are stored beside the record, and these flags spare other jobs the lookups.
    */
   readonly isMember?: boolean;
   readonly hasAfter?: boolean;

@@ -37,8 +37,8 @@ export interface ScheduleRecord {
    */
   readonly leadMs?: number | undefined;
   /**
-   * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. It shows that a
-   * process of release 0.3.0 shares the schedule.
+   * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. Processes of
+   * release 0.3.0 have logged such writes.
    */
   readonly sharedAt?: number | undefined;
   /** The latest occurrence that had run when the schedule started again after a large correction. */
