@@ -92,7 +92,9 @@ function configurationOf(release: Release, directory: string): object {
  * Waits until all nodes are ready.
  */
 export async function startRecordedGroup(release: Release, program: string, env = {}): Promise<Cluster> {
-  const cluster = await Cluster.plan({ env: () => ({ ...env, SMALTI_TOKEN: TOKEN }) });
+  // Releases 0.3.0 to 0.6.0 have left an archive in layout 1, beside which a node starts only to switch it.
+  const layout = isAtLeast(release, '0.3.0') ? { SMALTI_ARCHIVE_LAYOUT: '2' } : {};
+  const cluster = await Cluster.plan({ env: () => ({ ...layout, ...env, SMALTI_TOKEN: TOKEN }) });
   try {
     unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     writeFileSync(cluster.config, JSON.stringify(configurationOf(release, cluster.directory)));
