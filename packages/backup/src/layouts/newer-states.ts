@@ -4,7 +4,9 @@
  *
  * A *history* is one unbranched sequence of checkpoints and log segments. It has a part in archive layout 1
  * (`old`), in layout 2 (`current`), or in both. In layout 2, an *epoch* object records one period of
- * leadership and names its parent, and that chain decides to which history an object belongs.
+ * leadership and names its parent. That chain, the `line`, decides to which history an object belongs, and
+ * `ends` are the markers of the point where layout 1 ended. An *orphan* is a log segment that belongs to no
+ * history with a checkpoint.
  *
  * Within a history, a higher index is newer. Across histories, a later calendar time is newer, because a
  * cluster that was rolled back writes its newer entries at lower indexes.

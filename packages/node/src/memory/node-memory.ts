@@ -100,8 +100,9 @@ export class NodeMemory implements KvMemory {
    */
   #lastReport: FreeMemory | null = null;
   #reportedStateBytes = 0;
+  /** The size of the state at the last periodic check. */
   #stateBytesAtTick = 0;
-  /** The growth of the state while the group is full, without that by transactions. */
+  /** The growth of the state while the group is full. Unlike the next two, it does not count transactions. */
   readonly #singleOperationGrowth = new GrowthMeter();
   readonly #growthWhileFull = new GrowthMeter();
   readonly #growthWhileShort = new GrowthMeter();
@@ -173,10 +174,12 @@ export class NodeMemory implements KvMemory {
     return { whileFull: this.#growthWhileFull.bytes, whileShort: this.#growthWhileShort.bytes };
   }
 
+  /** Measures how much of the reserve has been used. */
   #measureGrowth(): void {
     const { memory, writtenBytes, gainedBytes } = this.#deps.state;
-    // Ordinary writes are left out. Those that were admitted before the group was full are still applied
-    // afterwards, especially on a follower, and must not use up the reserve.
+    // `writtenBytes` is the growth by ordinary writes, and is left out. Those that were admitted before the
+    // group was full are still applied afterwards, especially on a follower, and must not use up the reserve.
+    // `gainedBytes` is the growth by transactions that were admitted because they might free memory.
     const size = memory - writtenBytes;
     const isFull = (this.#group?.memory.full.length ?? 0) > 0;
     const tightest = this.tightest;

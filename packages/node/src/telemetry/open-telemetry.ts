@@ -51,7 +51,6 @@ interface TracerProvider {
   getDelegateTracer?(name: string, version: string): OpenTelemetryTracer | undefined;
 }
 
-/** Identifies a span that was started elsewhere. */
 /** The exports of `@opentelemetry/api`. */
 export interface OpenTelemetryApi {
   readonly context: { active(): object };

@@ -112,17 +112,8 @@ export interface CutCheckpoint {
 /**
  * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The
  * output depends only on the header and the items, never on the sizes passed to `step`. The cutter does no
- * I/O, and holds only the tree's inner nodes and one leaf in memory: the caller stores the chunks.
- *
- * @example
- * ```ts
- * import type { CheckpointCutter, CutChunk } from '@smalti/core/checkpoint';
- *
- * declare function put(chunks: readonly CutChunk[]): Promise<void>;
- * async function cut(cutter: CheckpointCutter): Promise<void> {
- *   while (cutter.result === null) await put(cutter.step(64 * 1024));
- * }
- * ```
+ * I/O, and holds only the tree's inner nodes and one leaf in memory: the caller stores the chunks, and
+ * calls `step` until `result` is set.
  */
 export class CheckpointCutter {
   readonly #deps: CheckpointCutterOptions;
