@@ -1,7 +1,8 @@
 /** A node that joins, loads or replays sees an old machine version. No reply may depend on that version. */
-import { silentLogger } from '@smalti/core';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { SmaltiError, silentLogger } from '@smalti/core';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HttpServer } from '../src/http/http-server.ts';
+import { sha1Hex } from '../src/resp/execution/script-calls.ts';
 import { RespServer } from '../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from './support/fake-group.ts';
 import { RawClient } from './support/raw-client.ts';
@@ -33,8 +34,8 @@ function laggingReplica(inForce: number): FakeGroup {
   return group;
 }
 
-async function askRedis(group: FakeGroup, lines: string): Promise<string> {
-  const server = new RespServer(fakeService(group), silentLogger);
+async function askRedis(group: FakeGroup, lines: string, service = fakeService(group)): Promise<string> {
+  const server = new RespServer(service, silentLogger);
   onTestFinished(() => server.close(10));
   return await new RawClient(await server.listen('127.0.0.1:0')).sendAndQuit(lines.split('; '));
 }
@@ -76,10 +77,43 @@ describe('a node that has not caught up', () => {
       expect(await askHttp(laggingReplica(version), method, path, headers)).toMatchObject({ status });
   });
 
+  it('says that a refused write has not used up its sequence number', async () => {
+    const group = laggingReplica(1);
+    const service = fakeService(group);
+    vi.spyOn(service.gateway, 'admit').mockReturnValue({ refused: 'work' });
+    expect(await askRedis(group, 'SMALTI.EXEC s 1 0 INCR a', service)).toMatch(/^-NOEXEC ERR /);
+  });
+
+  it('keeps the source of a script that it could not send', async () => {
+    const group = laggingReplica(1);
+    group.failures.push(new SmaltiError('TIMEOUT', 'no leader', { outcome: 'none' }));
+    expect(await askRedis(group, `EVAL return(1) 0; SCRIPT EXISTS ${sha1Hex('return(1)')}`)).toBe(
+      '-TRYAGAIN TIMEOUT no leader\r\n*1\r\n:1\r\n',
+    );
+  });
+
   it('adds no notice about the version to a listing', async () => {
     const { body } = await askHttp(groupAt(3), 'GET', '/queues');
     expect(JSON.parse(body).notices).toEqual([]);
   });
+});
+
+it.each([
+  ['SUBSCRIBE c', '*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n'],
+  ['PUBLISH c m', ':0\r\n'],
+  ['SELECT 1; HLEN h', '+OK\r\n:1\r\n'],
+  ['MULTI; HLEN h; EXEC', '+OK\r\n+QUEUED\r\n*1\r\n:1\r\n'],
+  ['BLPOP l 1', '*2\r\n$1\r\nl\r\n$1\r\nx\r\n'],
+  ['HSCAN h 0', '*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\n1\r\n'],
+  ['XREAD BLOCK 1 STREAMS s $', '*-1\r\n'],
+])('a node that is opening its log holds %s until the log is open', async (lines, replies) => {
+  const group = laggingReplica(1);
+  const service = fakeService(group);
+  service.group = null;
+  service.opened = async () => {
+    service.group = group;
+  };
+  expect(await askRedis(group, lines, service)).toBe(replies);
 });
 
 describe.each(OLD_VERSIONS)('a group whose leader has not raised version %i', (version) => {

@@ -166,6 +166,8 @@ function whenReady(
 function whenCaughtUp(call: Call, run: () => string | null): string | null {
   const { connection } = call;
   const { link, server } = connection;
+  // Only an immediate reply makes the request wait for the log.
+  if (!connection.isServed) return LOADING_ERROR;
   const isCaughtUp = call.followsEntry === true || connection.caughtUpAtBytes === link.bytesRead;
   if (isCaughtUp) return run();
   connection.caughtUpAtBytes = link.bytesRead;

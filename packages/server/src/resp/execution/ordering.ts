@@ -89,8 +89,11 @@ export function afterMessages(connection: ConnectionState, command: KvCommand, d
 
 function sendUnchanged({ call, command, render, send }: Request): void {
   const refusal = call.connection.hasEnded ? '' : send(call, command, render);
-  if (refusal === null) return;
-  // A refused command leaves its sequence number unused, which the client learns from this prefix.
+  if (refusal !== null) replyRefused(call, refusal);
+}
+
+/** Answers a command that waited, and was then not sent. The prefix says that its number is unused. */
+export function replyRefused(call: Call, refusal: string): void {
   call.reply(call.number === undefined ? refusal : refusal.replace(/^-ERR/, '-NOEXEC ERR'));
 }
 

@@ -6,7 +6,7 @@ import { type Call, OVER_LIMIT_BYTES, type Render } from '../context/command.ts'
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol, toLatin1 } from '../protocol/reply.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from '../protocol/shapes.ts';
-import { mayPublish, mustWait, sendInTurn } from './ordering.ts';
+import { mayPublish, mustWait, replyRefused, sendInTurn } from './ordering.ts';
 
 export const LOADING_ERROR = failure('LOADING this node is opening its log; try again in a moment');
 /** Precedes the reason for which a transaction is refused. */
@@ -31,10 +31,12 @@ export function submit(call: Call, given: KvCommand, render: Render = renderAsIs
     return null;
   }
   if (!call.connection.isServed) return LOADING_ERROR;
+  const { gateway, uncachedScripts } = call.connection.server;
+  if (!gateway.isActivating) return sendOrQueue(call, command, render);
+  // The barrier may fail, and a client sends the source of a script only once.
+  if (command.op === 'eval') uncachedScripts.beforeSend(command);
   // A node that has not caught up knows only an old machine version, for which the gateway would refuse.
-  if (call.connection.server.gateway.isActivating)
-    return afterReadBarrier(call, () => sendOrQueue(call, command, render));
-  return sendOrQueue(call, command, render);
+  return afterReadBarrier(call, () => sendOrQueue(call, command, render));
 }
 
 function sendOrQueue(call: Call, command: KvCommand, render: Render): null | string {
@@ -55,7 +57,7 @@ export function afterReadBarrier(call: Call, run: () => string | null): string |
   handle.ask(READ_BARRIER, (error) => {
     const reply = error === null ? run() : errorReply(error, call.number !== undefined);
     letGo();
-    answer(call, reply);
+    if (reply !== null) replyRefused(call, reply);
   });
   return null;
 }
