@@ -85,7 +85,7 @@ async function startMember<Machine extends AnyStateMachine>(
     member.reportTo(telemetry);
     if (settings.listen === '') await checkAlone(member.group, settings.id, abort);
     await waitForGroup(member, logger, abort, Boolean(settings.http));
-    if (!isKeyspace(member.machine) || settings.listen === '') await waitForVersion(member.group, abort);
+    await waitForVersion(member.group, abort);
     await member.archive?.awaitLayout();
   } catch (error) {
     await member.close().catch(() => {});

@@ -102,9 +102,9 @@ function unreachableForSkip(cause: SmaltiError, index: number): SmaltiError {
 }
 
 /**
- * A group starts at its machine's oldest version. A sole member activates the newest one by itself, and waits
- * for that here, so that a program's first commands do not run its oldest handlers. With more members, the
- * others may still run older code.
+ * A sole member activates its machine's newest version by itself, and waits for that here, so that a
+ * program's first commands are not refused, and run no older handlers. With more members, the others may
+ * still run older code.
  */
 export async function waitForVersion(
   group: Pick<AnyGroup, 'when' | 'status'>,
