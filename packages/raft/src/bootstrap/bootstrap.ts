@@ -57,8 +57,8 @@ export interface BootstrapDeps {
   discoveryDecision(): BootstrapDecision | null;
   /** Returns the connected peers. */
   connectedPeers(): readonly ConnectedPeer[];
-  /** Returns a node that was refused for its protocol version and has not connected since, or null. */
-  incompatiblePeer(): PeerId | null;
+  /** Returns a node that was refused with `VERSION_MISMATCH` and has not connected since, or null. */
+  incompatiblePeer(): { readonly id: PeerId; readonly detail: string } | null;
   /** Returns true once the group has ended. */
   isEnded(): boolean;
   onBootstrapped(genesisEntry: GenesisEntry): void;
@@ -186,8 +186,9 @@ export class Bootstrap {
     // The refusal is not authenticated, so it does not stop this node.
     const incompatible = this.#deps.incompatiblePeer();
     if (incompatible !== null) {
-      const why = `not bootstrapping: ${incompatible} may belong to an existing cluster, and has no protocol version in common with this node: upgrade the older of the two, or stop ${incompatible} and restart this node`;
-      this.#setWaitStatus(why, [incompatible]);
+      const { id, detail } = incompatible;
+      const why = `not bootstrapping: ${id} may belong to an existing cluster, but cannot connect (${detail}). To bootstrap without it, stop ${id} and restart this node`;
+      this.#setWaitStatus(why, [id]);
       return null;
     }
     const leftMs = this.#listensUntil - platform.clock.now();

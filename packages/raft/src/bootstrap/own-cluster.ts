@@ -319,9 +319,11 @@ export class OwnCluster {
         bonds
           .entries()
           .map(([, bond]) => ({ peer: bond.peer, initialMembers: initialMembersListedBy(bond) })),
-      incompatiblePeer: () =>
-        bonds.refusals.find(({ code, claimed }) => code === 'VERSION_MISMATCH' && claimed !== null)
-          ?.claimed ?? null,
+      incompatiblePeer() {
+        for (const { code, claimed, detail } of bonds.refusals)
+          if (code === 'VERSION_MISMATCH' && claimed !== null) return { id: claimed, detail };
+        return null;
+      },
       isEnded: () => this.#deps.isEnded(),
       onBootstrapped: (genesisEntry) => {
         if (this.#deps.isEnded()) return;

@@ -167,7 +167,10 @@ describe('bootstrapping a group', () => {
     await cluster.sim.runFor(30_000);
     expect(group.status()).toMatchObject({
       cluster: null,
-      founding: { why: expect.stringContaining('n2 may belong to an existing cluster'), missing: ['n2'] },
+      founding: {
+        why: expect.stringMatching(/n2 may belong to an existing cluster.+supports group protocol/),
+        missing: ['n2'],
+      },
     });
     cluster.tap.oldProtocolNodes.clear();
     await cluster.restart('n2');
