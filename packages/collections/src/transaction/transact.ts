@@ -156,6 +156,6 @@ function isCondition(given: Condition | undefined): boolean {
 function jobIdsOf(results: readonly KvResult[], written: readonly WrittenStep[]): (string | null)[] {
   return written.flatMap(({ step }, at): readonly (string | null)[] => {
     if (!('payloads' in step)) return [];
-    return parsePutResult(results[at] as KvResult, step.payloads.length).ids ?? step.payloads.map(() => null);
+    return parsePutResult(results[at] as KvResult).ids ?? step.payloads.map(() => null);
   });
 }

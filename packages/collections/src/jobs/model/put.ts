@@ -225,13 +225,7 @@ function parseDedup(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished')
 }
 
 /** Reads the result of a put. Within a transaction the result is a placeholder. */
-export function parsePutResult(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
-  if (result.kind === 'value')
-    return {
-      changed: true,
-      ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`),
-      duplicates: [],
-    };
+export function parsePutResult(result: KvResult): Omit<PutAllResult, 'at'> {
   if (result.kind !== 'scored') return { changed: integerOf(result) > 0, ids: null, duplicates: [] };
   const members = result.members.filter((each) => each !== null);
   return {

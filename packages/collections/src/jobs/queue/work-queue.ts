@@ -144,7 +144,7 @@ export class WorkQueue<V, R = unknown> {
     if (payloads.length === 0 && read.batch === undefined)
       return { ...(await this.#storedKey.nothing(pickCallOptions(read))), ids: [], duplicates: [] };
     const { result, at } = await this.#storedKey.execute(commandOf(payloads), pickCallOptions(read));
-    return { at: at.index, ...parsePutResult(result, payloads.length) };
+    return { at: at.index, ...parsePutResult(result) };
   }
 
   /**
