@@ -69,6 +69,13 @@ it.each([1, 4])('under a leader of 0.8.0 at version %i, writes wait until an upg
       retryable: true,
       message: expect.stringContaining('transfer the leadership to an upgraded node'),
     });
+    // Writes that wait time out together.
+    const codes: string[] = [];
+    for (const key of ['a', 'b', 'c']) rows.set(key, 1).catch(({ code }) => codes.push(code));
+    await cluster.sleep(11_000);
+    expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
+    const client = (await cluster.connect('n2')) as Smalti;
+    await expect(client.map('rows').set('key', 1)).rejects.toThrow(/^(?!.*upgrade all).*timed out/);
     const write = rows.set('key', 2, { timeoutMs: 60_000 });
     await cluster.sleep(12_000);
     for (const id of ['n1', 'n3']) cluster.upgraded.add(id);
