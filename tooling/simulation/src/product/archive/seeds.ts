@@ -180,15 +180,14 @@ async function forkAfterSwitch(
   await restoreOriginal(cluster);
 }
 
-/** Lets the cluster write its first backups in layout 1, as an older release would. Returns their index. */
-async function startInOldLayout(site: Site): Promise<number> {
+/** Lets the cluster write its first backups in layout 1, as an older release would. */
+async function startInOldLayout(site: Site): Promise<void> {
   const { world } = site.cluster;
   (site.cluster as Cluster).writesOldLayout = true;
   world.archiveOracle.mustKeepOldLayout = true;
   await site.start();
-  const index = await site.backUp();
+  await site.backUp();
   await world.sleep(world.random.between(0, 15_000));
-  return index;
 }
 
 /**
@@ -199,11 +198,15 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   const { cluster } = site;
   const { world } = cluster;
   const { random, archiveOracle } = world;
-  // A stalled upload can leave a gap between the older release's first checkpoints.
-  const oldIndex = hasHandover ? await startInOldLayout(site) : 0;
+  let firstIndex = 0;
   if (hasHandover) {
+    await startInOldLayout(site);
     site.requestNewLayout();
     site.stop();
+    // After a stalled upload, the older release begins its log at a later checkpoint than its first one. The
+    // switch must continue that log, or else the last checkpoint.
+    const old = (await archiveOracle.audit()).flatMap((each) => each.ranges);
+    firstIndex = (old.findLast(({ logBytes }) => logBytes > 0) ?? old.at(-1))?.from.index ?? 0;
   }
   const possible = SWITCH_STEPS.filter((step) => hasHandover || !HANDOVER_STEPS.includes(step));
   const steps = new Set(random.shuffle(possible).slice(0, 1 + random.below(4)));
@@ -230,7 +233,7 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   steps.clear();
   await crashes;
   const histories = await archiveOracle.audit();
-  const ranges = histories.flatMap((each) => each.ranges).filter(({ to }) => to.index >= oldIndex);
+  const ranges = histories.flatMap((each) => each.ranges).filter(({ to }) => to.index >= firstIndex);
   if (ranges.some(({ from }, i) => from.index > (ranges[i - 1]?.to.index ?? from.index) + 1))
     world.fail('backups-restore', `the switch has left a gap: ${JSON.stringify(ranges)}`);
 }
