@@ -110,6 +110,22 @@ it('the close of a group uploads its last writes', async () => {
   expect((await group.query(wiki.query('titles', undefined))).result).toEqual(['last']);
 });
 
+it('the close of a node makes the first backup of a short run, also after a failed join', async () => {
+  await (await start('old', 'n1', { peers: {}, bootstrap: true, backup: undefined })).group.when.online();
+  await closeAll();
+  const options = { peers: {}, backup: archiveBackup({ archive }) };
+  await expect(start('old', 'n1', { ...options, cluster: 'a1'.repeat(16) })).rejects.toThrow(
+    'configured for',
+  );
+  await closeAll();
+  const old = await start('old', 'n1', options);
+  await old.group.execute(wiki.command('save', 'only'));
+  await closeAll();
+  await restore(old.group.id);
+  const { group } = await start('new', 'n1', { peers: {} });
+  expect((await group.query(wiki.query('titles', undefined))).result).toEqual(['only']);
+});
+
 it('a restored node refuses strategies with which its peers could never catch up', async () => {
   const group = await backUpAlone();
   await restore(group);
