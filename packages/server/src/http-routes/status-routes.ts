@@ -127,8 +127,7 @@ interface NodeFacts {
   readonly plugins: readonly PluginStatus[];
   /**
    * Null unless a service's tasks are on hold, as after `smalti hold-tasks`. `since` is the group time at
-   * which the hold began. Each item of `warnings` names a member that may ignore the hold if it becomes the
-   * leader.
+   * which the hold began. `warnings` is empty.
    */
   readonly taskHold: TaskHold | null;
   /**
