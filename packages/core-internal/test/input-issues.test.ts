@@ -18,7 +18,7 @@ it('writes the issues as in the sample', () => {
   expect(joinIssues(MESSAGE, ISSUES)).toBe(SAMPLE);
 });
 
-it('reads a rejection of release 0.6.0, which has no issues', () => {
+it('reads a rejection that release 0.6.0 has logged, which has no issues', () => {
   const rejection = new RejectCommand('invalid-input', MESSAGE);
   expect(splitIssues(rejection)).toEqual({ cause: rejection, details: {} });
 });

@@ -28,7 +28,7 @@ async function lock(path = folder): Promise<DiskLock> {
   });
 }
 
-/** Without SQLite, a process takes only the socket lock, as older releases do. */
+/** Without SQLite, a process takes only the socket lock. */
 const WITHOUT_SQLITE = ['--no-experimental-sqlite'];
 
 /** Returns a program that tries to take the lock, prints the result and keeps running. */
@@ -91,7 +91,7 @@ it('goes to exactly one of several processes that ask at once', async () => {
   expect(answers.map(({ answer }) => answer).sort()).toEqual(['held', 'locked', 'locked', 'locked']);
 });
 
-it('is not shared with a process of an earlier release, whichever comes first', async () => {
+it('is not shared with a process without SQLite, whichever comes first', async () => {
   const held = await lock();
   expect((await lockElsewhere(WITHOUT_SQLITE)).answer).toBe('locked');
   await new Promise<void>((resolve) => held.release(() => resolve()));
