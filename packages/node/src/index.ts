@@ -2,7 +2,6 @@ export { KvMachine } from '@smalti/keyspace';
 export { type ArchiveBackup, type ArchiveBackupOptions, archiveBackup } from './archive/archive-backup.ts';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
 export type { TlsOptions } from './embedded/generated/options.ts';
-export type { Member } from './embedded/open-member.ts';
 export type {
   GroupOf,
   HandWrittenMachine,

@@ -41,7 +41,7 @@ export { CopyFailed } from './data-directory/store-copy.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
 export type { MemberOptions } from './embedded/generated/options.ts';
 export { memberSettings, parseKeys } from './embedded/member-options.ts';
-export { openMember } from './embedded/open-member.ts';
+export { type Member, openMember } from './embedded/open-member.ts';
 export { catchUpHint } from './gateway/catch-up-hint.ts';
 export { type Admitted, Gateway, type GatewayDeps, type Refusal } from './gateway/gateway.ts';
 export { guardedGroup, guardedHandle } from './gateway/guarded-group.ts';

@@ -1,7 +1,7 @@
 import type { KvMachine, KvResult } from '@smalti/collections';
 import type { KeyspaceClient } from '@smalti/collections/internal';
 import type { Clock, Logger } from '@smalti/core';
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { typedTopics } from '@smalti/node/internal';
 
 /**

@@ -7,7 +7,8 @@ import {
   type MachineDefinition,
   type MachineQuery,
 } from '@smalti/machine';
-import type { GroupOf, Member } from '@smalti/node';
+import type { GroupOf } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { guardedGroup } from '@smalti/node/internal';
 import { checkShapes } from './option-shapes.ts';
 import type { LeaveOptions, SmaltiServers } from './smalti.ts';

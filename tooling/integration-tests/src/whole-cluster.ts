@@ -1,7 +1,6 @@
 import { delayZeroTimers } from '@smalti/config/late-timers';
 import type { StateMachine } from '@smalti/core';
-import type { Member as Node } from '@smalti/node';
-import type { AllSettings, Protocols } from '@smalti/node/internal';
+import type { AllSettings, Member as Node, Protocols } from '@smalti/node/internal';
 import { SimRandom, type Simulation } from '@smalti/simulator';
 import { TestClient, TestHosts, TestNode } from 'smalti/internal';
 import { type Replica, ScriptedCluster } from './scripted-cluster.ts';

@@ -1,11 +1,10 @@
-import type { GroupStatus } from '@smalti/raft';
+import type { GroupStatus, MemberStatus } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
-type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
 const LEADER_FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as const;
-type MemberProgress = Pick<Member, (typeof LEADER_FIELDS)[number]>;
+type MemberProgress = Pick<MemberStatus, (typeof LEADER_FIELDS)[number]>;
 
 /** The request with which a node asks its leader for the fields in `MemberProgress`. */
 export const MEMBER_PROGRESS = 'smalti followed members 1';
@@ -23,7 +22,7 @@ export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array
  */
 export async function membersWithProgress(
   group: Pick<AnyGroup, 'status' | 'questions'>,
-): Promise<readonly Member[]> {
+): Promise<readonly MemberStatus[]> {
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
   const answer = await group.questions.ask(leader, REQUEST_BODY, ANSWER_TIMEOUT_MS);

@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openServingMember } from '../support/serving-member.ts';

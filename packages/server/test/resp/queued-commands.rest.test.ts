@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { silentLogger } from '@smalti/core';
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

@@ -6,7 +6,7 @@ import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { often } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

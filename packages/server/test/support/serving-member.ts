@@ -1,5 +1,4 @@
-import type { Member } from '@smalti/node';
-import type { MemberOptions, NodeDeps } from '@smalti/node/internal';
+import type { Member, MemberOptions, NodeDeps } from '@smalti/node/internal';
 import { openMember } from '@smalti/node/internal';
 import { protocols } from '../../src/protocols.ts';
 

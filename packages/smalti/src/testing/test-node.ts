@@ -1,7 +1,6 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
 import type { Watchdog } from '@smalti/core-internal';
-import type { Member } from '@smalti/node';
-import type { MemberOptions, MemberSettings } from '@smalti/node/internal';
+import type { Member, MemberOptions, MemberSettings } from '@smalti/node/internal';
 import {
   type Access,
   isKeyspace,

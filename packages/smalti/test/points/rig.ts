@@ -1,7 +1,7 @@
 import { type ClientSocket, Connection, SmaltiClient, type SocketEvents } from '@smalti/client/internal';
 import { Leaks } from '@smalti/config/leaks';
 import { type Clock, SmaltiError, silentLogger, type TicketGrants } from '@smalti/core';
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import { Access } from '@smalti/node/internal';
 import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';
 import { expect, onTestFinished } from 'vitest';

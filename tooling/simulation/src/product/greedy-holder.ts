@@ -1,4 +1,4 @@
-import type { Member } from '@smalti/node';
+import type { Member } from '@smalti/node/internal';
 import type { SmaltiClient } from 'smalti';
 import { TestClient } from 'smalti/internal';
 import { formatError } from './app.ts';

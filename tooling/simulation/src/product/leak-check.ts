@@ -1,7 +1,6 @@
 /** Brings a cluster to rest at the end of its run, and checks that its work has left nothing behind. */
 import { expiryOf, type KvItem, waitersKey } from '@smalti/keyspace/internal';
-import type { Member } from '@smalti/node';
-import type { Admitted } from '@smalti/node/internal';
+import type { Admitted, Member } from '@smalti/node/internal';
 import type { TestNode } from 'smalti/internal';
 import type { App } from './app.ts';
 import type { Cluster } from './cluster.ts';
