@@ -187,6 +187,23 @@ it('a constructor is compared only if programs can call it', () => {
   ]);
 });
 
+it('a name that is imported from two packages stands for the documented export', () => {
+  const modules = (documented: string, internal: string) =>
+    Surface.of(
+      new Map([
+        [
+          'm',
+          "import { Member } from '@smalti/core'; import { Member } from 'm/internal'; export { Member };",
+        ],
+        ['@smalti/core', `export { Member }; interface Member { ${documented} }`],
+        ['m/internal', `export { Member }; interface Member { ${internal} }`],
+      ]),
+    );
+  const then = modules('id: string', 'group: string');
+  expect(breaksBetween(then, modules('id: string', ''))).toEqual([]);
+  expect(breaksBetween(then, modules('', 'group: string'))).toEqual(['@smalti/core Member.id: is gone']);
+});
+
 it('an entry point has the exports of a module that it re-exports', () => {
   const modules = (entry: string) =>
     Surface.of(

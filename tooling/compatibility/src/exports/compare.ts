@@ -127,7 +127,7 @@ class Comparison {
     role: Role,
     args: readonly (readonly Shape[])[] = [[], []],
   ): void {
-    if (OPERATION_TYPE_NAMES.has(nameOf(then))) return;
+    if (OPERATION_TYPE_NAMES.has(nameOf(then)) || then.id === OPAQUE_TYPE_ID) return;
     const key = keyOf(then.id, role);
     const full = [key, ...args.flat().map(formatShape)].join(' ');
     if (this.#comparedPairs.has(full)) return;
@@ -373,6 +373,12 @@ class Comparison {
  * `old-programs.rest.test.ts` has the compiler compare them.
  */
 const OPERATION_TYPE_NAMES = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
+
+/**
+ * Programs only pass the export `protocols` to `runCommand`, so the members of its type are internal.
+ * `old-programs.rest.test.ts` compiles such a program.
+ */
+const OPAQUE_TYPE_ID = '@smalti/node Protocols';
 
 /**
  * Matches the contexts of plugins, and a group with its status and events. Programs pass them on, but only

@@ -1,5 +1,9 @@
-/** The entry points that the API reference of the last release omits: commands, and the parts of `smalti`. */
-const UNDOCUMENTED = /^create-|^@smalti\/(cli|collections|keyspace|node|node-cluster|server|wire)(\/|$)/;
+/**
+ * The entry points that the API reference of the last release omits: internal ones, commands, and the parts
+ * of `smalti`.
+ */
+const UNDOCUMENTED =
+  /\binternal\b|^create-|^@smalti\/(cli|collections|keyspace|node|node-cluster|server|wire)(\/|$)/;
 
 /** The exports of those entry points that the user docs tell programs to import. */
 const DOCUMENTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {

@@ -8,15 +8,17 @@ interface Manifest {
   readonly exports?: Readonly<Record<string, string | { readonly types: string }>>;
 }
 
-/** Returns the declarations of a built checkout's published packages, by import specifier. */
+/**
+ * Returns the declarations of a built checkout's published packages, by import specifier. They include the
+ * internal entry points, because public signatures take types from those.
+ */
 export function readBuiltDeclarations(root: string): Map<string, string> {
   const texts = new Map<string, string>();
   for (const path of globSync('{packages,apps}/*/package.json', { cwd: root }).sort()) {
     const manifest = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest;
     if (manifest.private === true) continue;
     for (const [entry, target] of Object.entries(manifest.exports ?? {})) {
-      // An `internal` entry point is for this repository's packages and may change in any release.
-      if (typeof target === 'string' || /\binternal\b/.test(manifest.name + entry)) continue;
+      if (typeof target === 'string') continue;
       texts.set(manifest.name + entry.slice(1), rollUp(join(root, path, '..', target.types)));
     }
   }

@@ -124,7 +124,10 @@ function readModule(name: string, source: string): Module {
   for (const statement of program.body) {
     if (statement.type === 'ImportDeclaration') {
       for (const each of statement.specifiers) {
-        imported.set(each.local.name, { from: statement.source.value, name: importedName(each) });
+        const origin = { from: statement.source.value, name: importedName(each) };
+        // A roll-up can import one name from two packages. Its entry point exports the documented one.
+        if (!imported.has(each.local.name) || isDocumented(origin.from, origin.name))
+          imported.set(each.local.name, origin);
       }
     } else if (statement.type === 'ExportAllDeclaration') {
       forwarded.push(statement.source.value);
