@@ -8,7 +8,9 @@ it.each([
   ['client', 'publish', 'LINK_LOST'],
 ] as const)('a job on a %s keeps its only attempt when a %s finds no quorum', async (where, call, code) => {
   const cluster = await testCluster({ nodes: 3 });
-  const smalti = where === 'member' ? cluster.node('n1') : await cluster.connect();
+  // A message needs no quorum, so it fails only if the client's own node crashes.
+  const nodes = [call === 'publish' ? 'n2' : 'n1'];
+  const smalti = where === 'member' ? cluster.node('n1') : await cluster.connect({ nodes });
   const [queue, cell] = [smalti.queue('q', { attempts: 1, leaseMs: 120_000 }), smalti.cell('c')];
   const calls = {
     set: () => cell.set(1),

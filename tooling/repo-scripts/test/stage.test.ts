@@ -36,7 +36,7 @@ it('the root package.json names the same declarations for node10 as the publishe
 it('packages name their declarations for node10, which ignores exports', () => {
   expect(manifestOf('@smalti/core')).toMatchObject({
     types: './dist/index.d.ts',
-    typesVersions: { '*': { errors: ['./dist/errors/index.d.ts'] } },
+    typesVersions: { '*': { steps: ['./dist/building-blocks/steps/index.d.ts'] } },
   });
 });
 

@@ -50,7 +50,10 @@ export async function loadBuild(root: string): Promise<LoadedBuild> {
   const load = (path: string) => import(pathToFileURL(join(root, 'packages', path)).href);
   const { LuaEngine } = await load('server/dist/scripts/lua-engine.js');
   const { TABLE } = await load('server/dist/resp/commands/table.js');
-  return { ...(await load('keyspace/dist/index.js')), TABLE, engine: new LuaEngine(console) };
+  const { KvMachine } = await load('keyspace/dist/index.js');
+  const { ScriptPreparer } = await load('keyspace/dist/machine/scripts/preparer.js');
+  const { demandsOf } = await load('keyspace/dist/machine/demands.js');
+  return { KvMachine, ScriptPreparer, demandsOf, TABLE, engine: new LuaEngine(console) };
 }
 
 /** The requests of one pass, and the machine version at which they run. */

@@ -28,12 +28,10 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/record',
     'core/messages',
     'raft/defaults:MAX_ENTRY_COMMAND_BYTES',
-    'raft/hello-exchange',
     'raft/records',
     'raft/replica:MAX_HOST_LENGTH',
     'raft/join-options',
     'raft/rollback-detector',
-    'raft/generation-exchange',
     'raft/member-requests',
     'raft/strategy-codecs',
     'snapshot-sync/messages',
@@ -194,7 +192,6 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'bounds published messages, which only the scenarios of topics have': [
     'raft/topic-link',
-    'raft/member-topics',
   ],
   'bounds the text of an error': [
     'raft/proposals:MAX_REASON_LENGTH',
