@@ -1,10 +1,17 @@
 import { SimRandom } from '@smalti/simulator';
+import type {
+  KvCommand,
+  KvCondition,
+  KvMachine,
+  KvPlainCommand,
+  KvQuery,
+  KvResult,
+} from '../../src/index.ts';
+import { kvCommands, kvQueries } from '../../src/machine/codecs.ts';
 import { demandsOf } from '../../src/machine/demands.ts';
 import { guardConditions } from '../../src/machine/key-watch.ts';
-import { type KvCommand, type KvCondition, type KvMachine, type KvPlainCommand, type KvQuery, type KvResult } from '../../src/index.ts';
-import { type KvStep } from '../../src/machine/types.ts';
-import { kvCommands, kvQueries } from '../../src/machine/codecs.ts';
 import { isQueryOpcode, operationOf } from '../../src/machine/operations.ts';
+import type { KvStep } from '../../src/machine/types.ts';
 import { FAMILIES, GENERATORS, type Op } from './generators.ts';
 import { database, key, record, Source, text, type Value } from './values.ts';
 

@@ -1,6 +1,5 @@
 import type { Snapshot, SnapshotItem } from '@smalti/core';
 import { KvMachine } from '../../src/index.ts';
-import { latin1Of } from '../../src/storage/values/latin1-bytes.ts';
 import { keyOfHead } from '../../src/storage/items/collection-key.ts';
 import {
   databaseOf,
@@ -9,6 +8,7 @@ import {
   SYSTEM_SECTION,
   TIME_SECTION,
 } from '../../src/storage/items/sections.ts';
+import { latin1Of } from '../../src/storage/values/latin1-bytes.ts';
 
 export type Place = number | 'system';
 

@@ -1,9 +1,8 @@
 import type { SimRandom } from '@smalti/simulator';
-import { type KvPlainCommand, type KvResult } from '../../src/index.ts';
-import { streamId } from '../../src/types/streams/id.ts';
+import type { KvPlainCommand, KvResult } from '../../src/index.ts';
 import { Tag } from '../../src/operation/reads/nested.ts';
 import { ID_BYTES } from '../../src/storage/entries/stream-format.ts';
-import { decodeStreamId } from '../../src/types/streams/id.ts';
+import { decodeStreamId, streamId } from '../../src/types/streams/id.ts';
 import type { DueSchedule } from '../../src/wire.ts';
 
 /** A job's lease, as a take operation returned it. */

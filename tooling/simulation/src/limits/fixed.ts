@@ -190,9 +190,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],
-  'bounds published messages, which only the scenarios of topics have': [
-    'raft/topic-link',
-  ],
+  'bounds published messages, which only the scenarios of topics have': ['raft/topic-link'],
   'bounds the text of an error': [
     'raft/proposals:MAX_REASON_LENGTH',
     'core-internal/known-options:MAX_EDIT_RATIO',
