@@ -1,6 +1,6 @@
 import { checkOptions } from '@smalti/core-internal';
-import type { NodeDeps } from '@smalti/node/internal';
 import { NODE_DEPS_FIELDS, PROGRAM_PLUGINS } from '@smalti/node/internal';
+import type { NodeDeps } from '@smalti/node/internal/types';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runDump } from './backup/run-dump.ts';

@@ -1,5 +1,5 @@
-import type { Protocols } from '@smalti/node/internal';
 import { processHeap, type ServedSettings, usesKeyspace } from '@smalti/node/internal';
+import type { Protocols } from '@smalti/node/internal/types';
 import type { HttpLimits } from './http/http-server.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts';
 

@@ -68,7 +68,7 @@ export type {
   SyncSettings,
 } from '@smalti/node';
 export { type IssuedGrants, type IssueTicketOptions, issueTicket, type NamePrefix } from '@smalti/node';
-export type { MemberOptions as SmaltiOptions } from '@smalti/node/internal';
+export type { MemberOptions as SmaltiOptions } from '@smalti/node/internal/types';
 export { connectService, connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { openSmalti, sharedSmalti } from './open-smalti.ts';

@@ -1,8 +1,8 @@
 import type { KvMachine, KvResult } from '@smalti/collections';
 import type { KeyspaceClient } from '@smalti/collections/internal';
 import type { Clock, Logger } from '@smalti/core';
-import type { Member } from '@smalti/node/internal';
 import { typedTopics } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 
 /**
  * How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds.

@@ -2,7 +2,7 @@ import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/i
 import { compareBytes, onAbort, type SmaltiError, type StateMachine } from '@smalti/core';
 import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core-internal';
 import { type MachineCommand, type MachineQuery, valueCodec } from '@smalti/machine';
-import type { Member } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 
 type ServiceNode = Member<StateMachine<MachineCommand, MachineQuery, unknown>>;
 

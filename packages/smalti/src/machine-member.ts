@@ -8,8 +8,8 @@ import {
   type MachineQuery,
 } from '@smalti/machine';
 import type { GroupOf } from '@smalti/node';
-import type { Member } from '@smalti/node/internal';
 import { guardedGroup } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 import { checkShapes } from './option-shapes.ts';
 import type { LeaveOptions, SmaltiServers } from './smalti.ts';
 

@@ -9,7 +9,7 @@ import {
   type ServiceDefinition,
 } from '@smalti/machine';
 import type { CallerOptions, LiveQueriesOf, TaskControls } from '@smalti/machine/internal';
-import type { Member } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 import { liveQuery } from './live-query.ts';
 import { COMMAND_OPTIONS, checkOptions, DefinedMember, QUERY_OPTIONS } from './machine-member.ts';
 

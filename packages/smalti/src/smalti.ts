@@ -2,8 +2,8 @@ import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import type { KvGroup } from '@smalti/node';
-import type { Member } from '@smalti/node/internal';
 import { guardedGroup } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 import { createKeyspaceClient } from './keyspace-client.ts';
 import { checkShapes } from './option-shapes.ts';
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
+import { backend } from '../backend.ts';
 import { markHandled, threeProcesses } from '../locks/lock-harness.ts';
 
 const HOUR_MS = 3_600_000;
@@ -433,15 +434,17 @@ describe('a cancelled run', () => {
   });
 });
 
-scenario('a run that was cancelled under machine version 6 refuses further jobs', async (all) => {
-  const { harness, smalti, parts } = all;
-  harness.version = 6;
-  await parts.putAll([], { batch: 'b' });
-  const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
-  await batch.cancel();
-  harness.version = 7;
-  await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
-});
+// A client's node admits no command below machine version 7.
+if (!backend.isClient)
+  scenario('a run that was cancelled under machine version 6 refuses further jobs', async (all) => {
+    const { harness, smalti, parts } = all;
+    harness.version = 6;
+    await parts.putAll([], { batch: 'b' });
+    const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
+    await batch.cancel();
+    harness.version = 7;
+    await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
+  });
 
 describe('a deadline for starting', () => {
   scenario('kills a job in a paused queue, and a requeue clears it', async ({ harness, parts, take }) => {

@@ -1,7 +1,7 @@
 import type { AnyStateMachine } from '@smalti/core';
 import { serviceOf } from '@smalti/core-internal';
-import type { Member } from '@smalti/node/internal';
 import { isKeyspace } from '@smalti/node/internal';
+import type { Member } from '@smalti/node/internal/types';
 import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 

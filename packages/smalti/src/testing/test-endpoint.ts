@@ -1,6 +1,6 @@
 import type { ClientSocket } from '@smalti/client/internal';
 import { onAbort } from '@smalti/core';
-import type { NodeDeps, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
+import type { NodeDeps, ProtocolDeps, ProtocolServer } from '@smalti/node/internal/types';
 import {
   ClientConnection,
   type ClientContext,

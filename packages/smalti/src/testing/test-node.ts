@@ -1,15 +1,7 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
 import type { Watchdog } from '@smalti/core-internal';
-import type { Member, MemberOptions, MemberSettings } from '@smalti/node/internal';
-import {
-  type Access,
-  isKeyspace,
-  memberSettings,
-  type NodeDeps,
-  NodeRuntime,
-  type Protocols,
-  parseKeys,
-} from '@smalti/node/internal';
+import { type Access, isKeyspace, memberSettings, NodeRuntime, parseKeys } from '@smalti/node/internal';
+import type { Member, MemberOptions, MemberSettings, NodeDeps, Protocols } from '@smalti/node/internal/types';
 import { toLogger } from '@smalti/platform-node';
 import type { SimNode } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemoryStore, memoryStore } from '@smalti/storage-memory';

@@ -20,7 +20,7 @@ import type {
   ServiceDefinition,
 } from '@smalti/machine';
 import type { CallerOptions, TaskControls } from '@smalti/machine/internal';
-import type { MemberOptions } from '@smalti/node/internal';
+import type { MemberOptions } from '@smalti/node/internal/types';
 import { nodePlatform, toLogger } from '@smalti/platform-node';
 import { Simulation } from '@smalti/simulator';
 import { COMMAND_OPTIONS, QUERY_OPTIONS } from '../machine-member.ts';

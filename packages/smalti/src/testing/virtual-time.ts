@@ -1,7 +1,7 @@
 import { preloadCron } from '@smalti/collections/internal/cron';
 import type { Clock, Timer } from '@smalti/core';
 import { runDetached } from '@smalti/core-internal';
-import type { NodeDeps } from '@smalti/node/internal';
+import type { NodeDeps } from '@smalti/node/internal/types';
 import { type SimNode, type SimProcess, Simulation } from '@smalti/simulator';
 import { ProcessContext } from './process-context.ts';
 

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ScheduleOptions } from '../../../src/index.ts';
+import { backend } from '../../backend.ts';
 import {
   type LockHarness,
   type Process,
@@ -140,24 +141,28 @@ describe('a schedule', () => {
     expect(starts.map((time) => Math.floor(time / 500) / 2)).toEqual([3.5, 6, 8.5]);
   });
 
-  it('waits for a rolling upgrade, and stays stored until it is removed', async () => {
-    const { harness, sim, a, b } = threeProcesses();
-    const [runs, stop] = [[] as number[], new AbortController()];
-    harness.version = 3;
-    const running = run(a, runs, EVERY_10_S, { signal: stop.signal });
-    await until(harness, 15);
-    harness.version = 7;
-    await until(harness, 25);
-    stop.abort();
-    await sim.complete(running);
-    expect([runs, a.warnings.length, warningsOf(a)]).toEqual([
-      [20],
-      1,
-      expect.stringContaining('needs version 4'),
-    ]);
-    expect((await sim.complete(b.collections.unschedule('report'))).changed).toBe(true);
-    expect(await sim.complete(collectAll(b.collections.schedules()))).toEqual([]);
-  });
+  // A client's node admits no command below machine version 7.
+  it.runIf(!backend.isClient)(
+    'waits for a rolling upgrade, and stays stored until it is removed',
+    async () => {
+      const { harness, sim, a, b } = threeProcesses();
+      const [runs, stop] = [[] as number[], new AbortController()];
+      harness.version = 3;
+      const running = run(a, runs, EVERY_10_S, { signal: stop.signal });
+      await until(harness, 15);
+      harness.version = 7;
+      await until(harness, 25);
+      stop.abort();
+      await sim.complete(running);
+      expect([runs, a.warnings.length, warningsOf(a)]).toEqual([
+        [20],
+        1,
+        expect.stringContaining('needs version 4'),
+      ]);
+      expect((await sim.complete(b.collections.unschedule('report'))).changed).toBe(true);
+      expect(await sim.complete(collectAll(b.collections.schedules()))).toEqual([]);
+    },
+  );
 
   it.each([
     ['61 * * * *', {}, 'invalid expression "61 * * * *"'],
