@@ -11,7 +11,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runUploadSeed, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
-      seed: 76,
+      seed: 90,
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
       },
@@ -23,7 +23,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
-      seed: 27,
+      seed: 32,
       file: UPLOADER,
       find: 'await this.#sweep(recorded, checkpoint, upload);',
       replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
@@ -39,6 +39,7 @@ export const BUGS: readonly Bug[] = [
     },
     'sweep-before-upload': {
       what: 'A generation counts for retention before it is complete',
+      seed: 10,
       file: UPLOADER,
       find: 'const stored = await this.#storeCheckpoint(',
       replace: `const planned = { ...generation, index: root.anchor.index, time: root.time, root: manifest.root };
@@ -54,7 +55,7 @@ export const BUGS: readonly Bug[] = [
     },
     'incomplete-generations-kept': {
       what: 'The remains of an interrupted deletion are never removed',
-      seed: 2,
+      seed: 15,
       marks: { 'is-expired': '!kept.has(each.generation) && complete.includes(each)' },
       symptom: /expired generations remain/,
     },
@@ -88,7 +89,7 @@ export const BUGS: readonly Bug[] = [
     },
     'packs-not-probed': {
       what: 'An upload relies on a pack that the store lists, but refuses to send',
-      seed: 4,
+      seed: 5,
       marks: { 'packs-are-readable': 'true' },
       symptom: /a pack is refused/,
     },
@@ -111,7 +112,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runRestoreSeed, /cannot be restored|restores to a state that no cluster had/, {
     'gap-offered': {
       what: 'A range spans a gap in the archived log',
-      seed: 10,
+      seed: 11,
       marks: { 'range-end': 'Infinity' },
     },
     'dated-at-upload': {

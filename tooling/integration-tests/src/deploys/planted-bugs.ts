@@ -127,7 +127,7 @@ export const BUGS: readonly Bug[] = [
         what: 'A full group evicts its longest-silent member, even a voter',
         file: 'packages/raft/src/members/change-planner.ts',
         find: 'const [evicted] = configuration.learners',
-        replace: 'const [evicted] = membersOf(configuration)',
+        replace: 'const [evicted] = [...configuration.voters, ...configuration.learners]',
       },
     },
   ),

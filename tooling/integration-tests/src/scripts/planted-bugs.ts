@@ -38,7 +38,7 @@ export const BUGS: readonly Bug[] = [
       },
       'duplicate-run': {
         what: 'A resent script runs on the fork, although replicas drop it',
-        seed: 2,
+        seed: 3,
         file: PREPARED_ROUND_FILE,
         find: 'sessions.take(envelope, index) ? this.#prepare',
         replace: 'sessions.take(envelope, index) || true ? this.#prepare',
