@@ -6,8 +6,8 @@
  *   wait longer than a change of leader takes.
  * - Library members are upgraded and rolled back in the same way, with locks held, jobs in
  *   flight, a schedule, scripts and the release's clients.
- * - With today's core and host packages, the release's plugins pass today's conformance suites and most of
- *   the release's own.
+ * - With today's core, the release's plugins pass today's conformance suites, and most of the release's own,
+ *   which keep their own host packages.
  * - New plugins of every kind that accepts the release's `core` pass their suites with its packages,
  *   installed from a registry on this machine.
  *
