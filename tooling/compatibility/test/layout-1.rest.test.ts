@@ -29,7 +29,9 @@ it.each(THOROUGH ? seeds(SEEDS, 40) : [30])(
     expect(problems).toEqual([]);
     expect(counts.restores).toBeGreaterThan(100);
     // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
-    expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
-    if (seed === 30) expect(counts.writers).toBe(2);
+    expect(Math.min(counts.histories, 2)).toBeLessThanOrEqual(Math.max(counts.writers, 1));
+    // A log that no checkpoint leads to is not listed as a history.
+    expect(counts.histories).toBeGreaterThanOrEqual(Math.max(counts.restorableWriters, 1));
+    if (seed === 30) expect(counts.restorableWriters).toBe(2);
   },
 );

@@ -45,7 +45,14 @@ export class RestoreOracle {
   readonly ended = new Set<ModelLog>();
   /** The points just before a large drop in size. */
   readonly beforeDrops = new Set<LogPoint>();
-  readonly counts = { restores: 0, histories: 0, writers: 0, deletedSegments: 0, deletedManifests: 0 };
+  readonly counts = {
+    restores: 0,
+    histories: 0,
+    writers: 0,
+    restorableWriters: 0,
+    deletedSegments: 0,
+    deletedManifests: 0,
+  };
   /** The points that the last audit found on offer. */
   restorablePoints: ReadonlySet<LogPoint> = new Set();
   readonly #layout: Layout;
@@ -65,7 +72,12 @@ export class RestoreOracle {
   readonly #sweptTo = new Map<ModelLog, number>();
   /** The logs that have archived a state that no other log has. */
   readonly #divergedLogs = new Set<ModelLog>();
-  /** The logs that have named such a state in a history record. */
+  /**
+   * The logs that have archived a checkpoint of their own, or their first own entry. A restore of any state
+   * after the fork needs one of the two.
+   */
+  readonly #restorableLogs = new Set<ModelLog>();
+  /** The logs that have named a state of their own in a history record. */
   readonly #recordedLogs = new Set<ModelLog>();
   /**
    * The log that has deleted each root's manifest while no other log had archived or recorded a state of its
@@ -105,12 +117,16 @@ export class RestoreOracle {
       this.#divergesAt(writer, Number(recorded))
     )
       this.#recordedLogs.add(writer);
-    const [, last, index = last, root] =
-      /segments(?:-1)?\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
+    const [, first, last, index = last, root] =
+      /segments(?:-1)?\/(\d+)-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#logByObject.set(key, writer);
-      if (this.#divergesAt(writer, Number(index))) this.counts.writers = this.#divergedLogs.add(writer).size;
+      if (this.#divergesAt(writer, Number(index))) {
+        this.counts.writers = this.#divergedLogs.add(writer).size;
+        if (root !== undefined || !this.#divergesAt(writer, Number(first) - 1))
+          this.counts.restorableWriters = this.#restorableLogs.add(writer).size;
+      }
       if (root === undefined) return;
       this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
       this.#firstIndex = Math.min(this.#firstIndex, Number(index));
