@@ -10,6 +10,7 @@ import {
   listClusters,
   type RestoreTarget,
 } from '../src/index.ts';
+import { surveyCluster } from '../src/layouts/reader.ts';
 import { CLUSTER, Replica, START_TIME, signal } from './replica.ts';
 import { type Checkpoint, toChunkSource } from './support.ts';
 
@@ -450,19 +451,46 @@ describe('a time, after the clock was set back', () => {
     expect([await selected(replica, 3_500), await selected(replica, 5_500)]).toEqual([5, [7, 12]]);
   });
 
-  it('is refused after a jump of days that a gap undoes, but not before that jump', async () => {
+  it('is refused after a jump of days that a gap undoes', async () => {
     const replica = await replicaWithBackup();
     replica.restart(72 * HOUR_MS);
     replica.write(2);
     await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
     expect(await selected(replica, 72 * HOUR_MS + 11_500)).toEqual([14, 15]);
-    expect(await selected(replica, 5_500)).toBe(7);
   });
 
-  it('is not refused if a gap holds both a jump of days and its correction', async () => {
+  it('is refused before a gap with a step of days, although no jump shows that the clock was ahead', async () => {
     const replica = await replicaWithBackup();
     await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
-    expect(await selected(replica, 5_500)).toBe(7);
+    expect(await selected(replica, 5_500)).toEqual([7, 12]);
+    expect(await expectRestore(replica, await historyOf(replica), { index: 7 })).toBe(7);
+  });
+
+  it('is refused if a gap holds the correction of a small jump, and a jump of days with its own', async () => {
+    const replica = await replicaWithBackup();
+    replica.jumpAhead(2 * HOUR_MS, 0);
+    replica.write(2);
+    await replica.uploadLog();
+    replica.leadMs += 2 * HOUR_MS;
+    replica.write(3, HOUR_MS);
+    replica.jumpAhead(72 * HOUR_MS, 0);
+    replica.leadMs += 72 * HOUR_MS;
+    replica.checkpoint();
+    replica.compact();
+    await replica.backUp();
+    expect(await selected(replica, 2 * HOUR_MS + 11_500)).toEqual([14, 15]);
+  });
+
+  it('is refused if a gap ends with a stale clock, which may have been right earlier in that gap', async () => {
+    const replica = await replicaWithBackup();
+    // The clock is six seconds ahead. In the gap, it is corrected, and later set back by an hour.
+    replica.write(3, 3_000);
+    replica.leadMs += 6_000 + HOUR_MS;
+    // The checkpoint is not uploaded, so the gap ends at an entry whose term can be read.
+    replica.checkpoint();
+    replica.compact();
+    await replica.setClockBack(-HOUR_MS);
+    expect(await selected(replica, 5_500)).toEqual([7, 12, 17]);
   });
 
   /** Begins the archive with a calendar offset of an hour. The commands 3 to 6 follow every `everyMs`. */
@@ -555,6 +583,21 @@ describe('a copy that has uploaded only its log', () => {
       await expectRestore(copy, ofCopy, null),
       await expectRestore(original, ofOriginal, null),
     ]).toEqual([23, 16]);
+  });
+
+  it('is in no listed history if neither a checkpoint nor the common past leads to that log', async () => {
+    const original = await replicaWithBackup();
+    const copy = original.copy();
+    copy.write(3, 700);
+    copy.checkpoint();
+    copy.compact();
+    copy.write(9);
+    original.write(9);
+    for (const each of [original, copy]) await each.uploadLog();
+    const history = await historyOf(original);
+    expect(await expectRestore(original, history, null)).toBe(21);
+    const { orphans } = await surveyCluster(original.client, CLUSTER, signal);
+    expect([orphans.at(0)?.first, orphans.at(-1)?.last]).toEqual([17, 26]);
   });
 
   it('does not fill a gap of the original, although it fits by index and time, if its term is higher', async () => {

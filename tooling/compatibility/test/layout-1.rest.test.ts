@@ -9,7 +9,7 @@ import { unpackPackages } from '../src/released-packages.ts';
 /** Most of these seeds have found a fault in the rules by which layout 1 infers histories and dates. */
 const SEEDS = [
   9, 30, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184, 211516882, 281845740,
-  446017032, 446017045, 517146418, 699840776, 699840844, 822510459,
+  446017032, 446017045, 517146418, 676880910, 676880924, 699840776, 699840844, 822510459,
 ];
 
 let uploaders: OldUploaders;

@@ -20,8 +20,6 @@ import { ambiguousTimeError, type StateAtTime } from '../download/history-part.t
 const CORRECTED_SHARE = 0.9;
 /** Calendar time follows the clocks to within this many milliseconds. */
 const CLOCK_TOLERANCE_MS = 1_000;
-/** A clock may have been ahead by this much since before the archive begins, as after a wrong time zone. */
-const MAX_UNSEEN_ERROR_MS = 86_400_000;
 /** A tick's payload begins with the jump of group time that it logs. */
 const TIME_JUMP_FIELD_BYTES = 8;
 
@@ -135,19 +133,19 @@ export class Timeline {
 
   /**
    * Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a
-   * gap after a position.
+   * gap after a position. A gap shows only the sum of its steps, so the clock may have been ahead by all of
+   * it.
    */
   #mayRepeatInGap(at: number, time: number): boolean {
-    const [point, next] = [this.#pointAt(at), this.#points[at + 1]];
-    if (next === undefined || next.index === point.index + 1) return false;
-    if (time < point.time - next.leadMs || time >= dateOf(next)) return false;
-    if (this.#segmentWith(point.index + 1, next.index) !== undefined) return false;
-    // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within
-    // the gap.
-    const stepMs = next.leadMs - point.leadMs;
-    const isJump = (from: DatedPoint, i: number): boolean =>
-      dateOf(from) <= time && dateOf(this.#pointAt(i + 1)) - dateOf(from) >= CORRECTED_SHARE * stepMs;
-    return stepMs <= MAX_UNSEEN_ERROR_MS || this.#points.slice(0, at).some(isJump);
+    if (!this.#isGapAfter(at)) return false;
+    const [point, next] = [this.#pointAt(at), this.#pointAt(at + 1)];
+    return point.time - next.leadMs <= time && time < dateOf(next);
+  }
+
+  /** Returns true if entries are missing between a position and the next. */
+  #isGapAfter(at: number): boolean {
+    const [{ index }, next] = [this.#pointAt(at), this.#points[at + 1]];
+    return next !== undefined && next.index > index + 1 && !this.#segmentWith(index + 1, next.index);
   }
 
   async #findTimeCrossing(at: number, time: number): Promise<TimeCrossing> {
@@ -188,12 +186,13 @@ export class Timeline {
 
   /**
    * Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the
-   * same.
+   * same. A step back in a gap has no known term, and the clock may have been right for a part of that gap.
    */
   async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
     if (pass.isShown || pass.mayPrecedeJump) return false;
     const period = this.#findStalePeriod(pass, time);
-    return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
+    if (period === null || this.#isGapAfter(period.start)) return false;
+    return await this.#hasTerm(period.start + 1, pass.term);
   }
 
   /**
