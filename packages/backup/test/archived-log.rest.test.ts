@@ -451,12 +451,13 @@ describe('a time, after the clock was set back', () => {
     expect([await selected(replica, 3_500), await selected(replica, 5_500)]).toEqual([5, [7, 12]]);
   });
 
-  it('is refused after a jump of days that a gap undoes', async () => {
+  it('is refused after a jump of days that a gap undoes, but not before that jump', async () => {
     const replica = await replicaWithBackup();
     replica.restart(72 * HOUR_MS);
     replica.write(2);
     await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
     expect(await selected(replica, 72 * HOUR_MS + 11_500)).toEqual([14, 15]);
+    expect(await selected(replica, 5_500)).toBe(7);
   });
 
   it('is refused before a gap with a step of days, although no jump shows that the clock was ahead', async () => {
@@ -492,6 +493,30 @@ describe('a time, after the clock was set back', () => {
     await replica.setClockBack(-HOUR_MS);
     expect(await selected(replica, 5_500)).toEqual([7, 12, 17]);
   });
+
+  it.each([
+    ['a checkpoint', true],
+    ['an entry', false],
+  ])(
+    'is refused if a gap ends at %s with a stale clock, and a second stale clock shows it',
+    async (_, isUploaded) => {
+      const replica = await replicaWithBackup();
+      replica.write(3);
+      replica.leadMs += HOUR_MS;
+      replica.checkpoint();
+      replica.compact();
+      if (isUploaded) await replica.upload();
+      replica.write(2);
+      // This correction jumps over the time, as a clock would that goes ahead by mistake.
+      await replica.setClockBack(-HOUR_MS);
+      await replica.backUp();
+      await replica.setClockBack(HOUR_MS);
+      replica.write(2, HOUR_MS / 2);
+      replica.restart();
+      await replica.setClockBack(-HOUR_MS);
+      expect(await selected(replica, 13_500)).toEqual([12, 19, 22, 24]);
+    },
+  );
 
   /** Begins the archive with a calendar offset of an hour. The commands 3 to 6 follow every `everyMs`. */
   async function withInitialOffset(everyMs: number, archive = new MemoryArchive()): Promise<Replica> {

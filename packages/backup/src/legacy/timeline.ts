@@ -186,13 +186,22 @@ export class Timeline {
 
   /**
    * Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the
-   * same. A step back in a gap has no known term, and the clock may have been right for a part of that gap.
+   * same.
    */
   async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
-    if (pass.isShown || pass.mayPrecedeJump) return false;
+    if (pass.isShown || pass.mayPrecedeJump || this.#mayBeStaleSinceGap(pass, time)) return false;
     const period = this.#findStalePeriod(pass, time);
-    if (period === null || this.#isGapAfter(period.start)) return false;
-    return await this.#hasTerm(period.start + 1, pass.term);
+    return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
+  }
+
+  /**
+   * Returns true if `pass` lies in a stale period that began in a gap. That step back has no known term, and
+   * the clock may have been right for a part of the gap. So a jump in `pass` proves neither a correction nor
+   * a clock that went ahead.
+   */
+  #mayBeStaleSinceGap(pass: TimeCrossing, time: number): boolean {
+    const period = this.#findStalePeriod(pass, time);
+    return period !== null && this.#isGapAfter(period.start);
   }
 
   /**
@@ -207,9 +216,10 @@ export class Timeline {
   ): Promise<boolean> {
     const period = this.#findStalePeriod(pass, time);
     if (period === null) return false;
+    if (previous === undefined || this.#mayBeStaleSinceGap(previous, time)) return true;
     const wasAhead =
-      pass.isShown && !previous?.mayPrecedeJump && (await this.#hasTerm(period.start + 1, previous?.term));
-    return !wasAhead || [undefined, previous?.term].includes(await this.#termAt(period.end));
+      pass.isShown && !previous.mayPrecedeJump && (await this.#hasTerm(period.start + 1, previous.term));
+    return !wasAhead || [undefined, previous.term].includes(await this.#termAt(period.end));
   }
 
   /**
