@@ -277,11 +277,20 @@ export class ArchiveSource {
     const shownTo = to && ('index' in to ? to.index : formatTime(to));
     const point = await history
       .find(alone === undefined ? (to ?? null) : { index: alone.index }, signal, checkpoints)
-      .catch((error: SmaltiError) => {
+      .catch(async (error: SmaltiError) => {
         const points = error.details?.points as readonly LogPoint[] | undefined;
         if (points === undefined) throw error;
+        const found = await Promise.all(
+          points.map(({ index }) => history.find({ index }, signal, checkpoints)),
+        );
+        const indexes = found.flatMap((each) => each?.index ?? []);
+        if (indexes.length === 0) return null;
         const states = points.map(showPoint).join(', or ');
-        const rule = `is ambiguous, because the cluster's clock was set back. It may mean the state after ${states}; give one of these indexes to --to`;
+        const remedy =
+          indexes.length === points.length
+            ? 'give one of these indexes to --to'
+            : `of these, only --to ${indexes.join(' or --to ')} can be restored`;
+        const rule = `is ambiguous, because the cluster's clock was set back. It may mean the state after ${states}; ${remedy}`;
         throw new UsageError('--to', shownTo, rule);
       });
     if (history.lateOld !== null && (to !== undefined || alone !== undefined)) {

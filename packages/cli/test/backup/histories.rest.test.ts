@@ -40,6 +40,10 @@ function add(objects: Record<string, string>): void {
   }
 }
 
+async function remove(pattern: RegExp | string): Promise<void> {
+  for (const key of await listKeys()) if (key.match(pattern)) rmSync(join(archive, key));
+}
+
 beforeEach(() => {
   archive = mkdtempSync(join(tmpdir(), 'smalti-histories-'));
   add(SAMPLE.objects);
@@ -135,9 +139,6 @@ describe('an archive with several histories', () => {
 });
 
 describe('an archive whose other history is forgotten', () => {
-  const remove = async (pattern: RegExp | string): Promise<void> => {
-    for (const key of await listKeys()) if (key.match(pattern)) rmSync(join(archive, key));
-  };
   beforeEach(() => remove(STAGING));
 
   it('needs --history after a rollback, except for a state from before the switch', async () => {
@@ -180,7 +181,18 @@ describe('--to with a time', () => {
   });
 
   it('is refused with both indexes if the clock showed it twice', async () => {
-    await expect(verifyAt('10:11:13')).rejects.toThrow(/ambiguous.*index 15.*index 16/);
+    await expect(verifyAt('10:11:13')).rejects.toThrow(/ambiguous.*index 15.*index 16.*give one of these/);
+  });
+
+  it('is refused with a remedy that works if a gap cuts off one of those indexes', async () => {
+    await remove('segments/0000000000000016-');
+    await expect(verifyAt('10:11:13')).rejects.toThrow(/index 15.*index 16.*only --to 15 can be restored/);
+    expect(await verify({ history: PRODUCTION, to: { index: 15 } })).toMatchObject({ index: 15 });
+  });
+
+  it('is refused with the ranges if a gap cuts off both indexes', async () => {
+    await remove('segments/0000000000000013-0000000000000013');
+    await expect(verifyAt('10:11:13')).rejects.toThrow(/not in a range.*index 12/);
   });
 });
 
