@@ -10,6 +10,7 @@ import { type DiskCallback, type DiskError, type DiskFile, toHex } from '@smalti
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type NodeDiskOptions, nodeHasher, openDisk } from '../src/index.ts';
 import { replaceTimers } from '../src/real-timers.ts';
+import { MAX_UNCLAIMED_MS, startThreadsEarly } from '../src/threads/early-threads.ts';
 import type { HashedBytes } from '../src/threads/system-calls.ts';
 import { examinePath, MAX_IDLE_MS, MAX_THREADS, ThreadClaim } from '../src/threads/thread-claim.ts';
 
@@ -209,6 +210,44 @@ describe('the thread of a disk', () => {
       events.push('reply');
     }
     expect(events.join()).not.toContain('reply,reply,reply');
+  });
+});
+
+describe('threads that start early', () => {
+  afterEach(() => void vi.advanceTimersByTime(MAX_UNCLAIMED_MS));
+
+  it('serve the next disks, one each', async () => {
+    startThreadsEarly(2);
+    for (let i = 0; i < 2; i++) await write(await createFile());
+    expect(workers).toHaveLength(2);
+    await createFile();
+    expect(workers).toHaveLength(3);
+  });
+
+  it('end if no disk takes them', async () => {
+    startThreadsEarly(2);
+    const file = await createFile();
+    vi.advanceTimersByTime(MAX_UNCLAIMED_MS);
+    await once(workers[1] as threads.Worker, 'exit');
+    await write(file);
+    await write(await createFile());
+    expect(workers).toHaveLength(3);
+  });
+
+  it('give no warning of a failed start while no disk needs them', () => {
+    using warn = vi.spyOn(process, 'emitWarning');
+    faults = new Error('no threads');
+    startThreadsEarly(1);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it.each(['address space', 'data size'])('are left out under a limit on the %s', (name) => {
+    const read = vi
+      .mocked(fs.readFileSync)
+      .mockReturnValue(`Max ${name}  ${2 ** 40}\nVmSize: 1 kB\nVmData: 1 kB`);
+    startThreadsEarly(1);
+    read.mockReset();
+    expect(workers).toHaveLength(0);
   });
 });
 

@@ -53,6 +53,7 @@ interface Probe {
 export class DiskThread {
   #state: 'starting' | 'started' | 'unavailable' = 'starting';
   #worker: Worker | null = null;
+  #startError: Error | null = null;
   #exitError: Error | null = null;
   readonly #memory = createSharedMemory();
   readonly #callsBeforeStart: (() => void)[] = [];
@@ -95,8 +96,13 @@ export class DiskThread {
 
   call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
     if (this.#state === 'started') this.#post(name, args, done);
-    else if (this.#state === 'unavailable') callInPool(name, args, done);
-    else this.#callsBeforeStart.push(inCurrentContext(() => this.call(name, args, done)));
+    else if (this.#state === 'starting')
+      this.#callsBeforeStart.push(inCurrentContext(() => this.call(name, args, done)));
+    else {
+      // A thread that was started early may never be needed, so only a call warns of the failure.
+      if (this.#startError !== null) warnOfPool(this.#startError);
+      callInPool(name, args, done);
+    }
   }
 
   /**
@@ -161,7 +167,7 @@ export class DiskThread {
   }
 
   #failStart(cause: Error): void {
-    if (this.#state === 'starting') warnOfPool(cause);
+    if (this.#state === 'starting') this.#startError = cause;
     this.#endStart('unavailable');
   }
 
@@ -246,6 +252,18 @@ export class DiskThread {
     for (const { done } of this.#pendingCalls.values()) setImmediate(() => done?.(error, undefined as never));
     this.#pendingCalls.clear();
   }
+}
+
+/**
+ * A thread would escape the restrictions of Node's permission model, and Deno cannot read a thread's port
+ * without an event loop.
+ */
+export function canUseThreads(): boolean {
+  return (
+    process.permission === undefined &&
+    process.versions.deno === undefined &&
+    'SharedArrayBuffer' in globalThis
+  );
 }
 
 /**

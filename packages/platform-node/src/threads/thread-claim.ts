@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { clearTimeout, setTimeout, type Timeout } from '../real-timers.ts';
-import { DiskThread } from './disk-thread.ts';
+import { canUseThreads, DiskThread } from './disk-thread.ts';
+import { takeEarlyThread } from './early-threads.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 
 /**
@@ -61,7 +62,7 @@ export class ThreadClaim {
   hold(): void {
     if (this.#holdCount++ > 0) return;
     if (!this.#wantsThread || claimsWithThread.size >= MAX_THREADS) return;
-    this.#thread = takeIdleThread() ?? new DiskThread();
+    this.#thread = takeIdleThread() ?? takeEarlyThread() ?? new DiskThread();
     claimsWithThread.add(this);
   }
 
@@ -75,18 +76,6 @@ export class ThreadClaim {
     }, MAX_IDLE_MS).unref();
     idleThreads.set(thread, timer);
   }
-}
-
-/**
- * A thread would escape the restrictions of Node's permission model, and Deno cannot read a thread's port
- * without an event loop.
- */
-function canUseThreads(): boolean {
-  return (
-    process.permission === undefined &&
-    process.versions.deno === undefined &&
-    'SharedArrayBuffer' in globalThis
-  );
 }
 
 function takeIdleThread(): DiskThread | null {
