@@ -32,13 +32,23 @@ const options = defineConfig({
 // one chunk than from dozens.
 const { output: chunks } = await build({ ...options, write: false });
 const byFile = new Map(chunks.map((chunk) => [chunk.fileName, chunk]));
-const sharedFiles = new Set(byFile.get('chunk-main.js').imports);
-for (const file of sharedFiles) for (const next of byFile.get(file)?.imports ?? []) sharedFiles.add(next);
-for (const file of byFile.get('main.js').imports) sharedFiles.delete(file);
-const sharedIds = new Set([...sharedFiles].flatMap((file) => byFile.get(file)?.moduleIds ?? []));
+
+/** Returns the modules of all chunks that a chunk imports statically, directly or not. */
+function importedIds(start) {
+  const files = new Set(byFile.get(start).imports);
+  for (const file of files) for (const next of byFile.get(file)?.imports ?? []) files.add(next);
+  return new Set([...files].flatMap((file) => byFile.get(file)?.moduleIds ?? []));
+}
+
+// The entry point must run before the command loads, so its imports have a chunk of their own.
+const launchIds = importedIds('main.js');
+const sharedIds = importedIds('chunk-main.js').difference(launchIds);
 const codeSplitting = {
   includeDependenciesRecursively: false,
-  groups: [{ name: 'shared', test: (id) => sharedIds.has(id) }],
+  groups: [
+    { name: 'launch', test: (id) => launchIds.has(id) },
+    { name: 'shared', test: (id) => sharedIds.has(id) },
+  ],
 };
 
 export default defineConfig({

@@ -50,7 +50,7 @@ function mergeChunks(chunks) {
     }
     return reached;
   };
-  // The command's entry only handles signals while it imports the rest, so that rest counts as an entry.
+  // The command's entry only prepares the process and imports the rest, so that rest counts as an entry.
   const command = byFile.get('main.js').dynamicImports.map((file) => byFile.get(file));
   const reachedSets = [...chunks.filter(({ isEntry }) => isEntry), ...command].flatMap((entry) => [
     reachedFrom(entry, ['imports']),
