@@ -94,8 +94,13 @@ export class SectorReader {
 
   /** Returns true if the sector is all zeros, which means that it was never written. */
   isBlank(sector: number): boolean {
-    const at = sector * SECTOR_BYTES;
-    for (let i = 0; i < SECTOR_BYTES; i += 4) if (this.#view.getUint32(at + i, true) !== 0) return false;
+    const view = this.#view;
+    const end = (sector + 1) * SECTOR_BYTES;
+    // Each start scans up to two segments of zeros, and four words in a step halve that time.
+    for (let at = end - SECTOR_BYTES; at < end; at += 16) {
+      const low = view.getInt32(at, true) | view.getInt32(at + 4, true);
+      if ((low | view.getInt32(at + 8, true) | view.getInt32(at + 12, true)) !== 0) return false;
+    }
     return true;
   }
 
