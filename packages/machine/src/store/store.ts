@@ -1,8 +1,9 @@
 // This file implements the store of a machine without paging, which keeps all its keys and values in memory.
-import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
+import type { ItemCursor, Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { LOSSLESS } from '@smalti/core-internal';
 import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/internal/tree';
-import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
+import { latin1Of } from '@smalti/keyspace/internal/wire';
+import { binaryToBytes } from '../values/binary-string.ts';
 
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */
 export const ITEM_OVERHEAD_BYTES = 72;
@@ -79,12 +80,20 @@ export class Store implements Snapshot {
   }
 
   append(items: readonly SnapshotItem[]): void {
-    for (const item of items) {
-      const [key, value] = [fromCharCodes(item.key), fromCharCodes(item.value)];
-      if (!this.#tree.append(key, value))
-        throw new RangeError('the items of a snapshot are not sorted by key');
-      this.#bytes += memoryOf(key, value);
-    }
+    for (const { key, value } of items) this.#appendItem(latin1Of(key, 0), latin1Of(value, 0));
+  }
+
+  appendFrom(item: ItemCursor): void {
+    while (item.next())
+      this.#appendItem(
+        latin1Of(item.keyBytes, item.keyFrom, item.keyTo),
+        latin1Of(item.valueBytes, item.valueFrom, item.valueTo),
+      );
+  }
+
+  #appendItem(key: string, value: string): void {
+    if (!this.#tree.append(key, value)) throw new RangeError('the items of a snapshot are not sorted by key');
+    this.#bytes += memoryOf(key, value);
   }
 
   release(): void {
