@@ -14,10 +14,13 @@ export interface MemberTask {
   readonly index: number;
   readonly addresses: readonly string[];
   readonly data: string;
+  readonly hasDefaultCache: boolean;
 }
 
 export interface BackfillResult {
   readonly ms: number;
+  /** The CPU time of all threads of this member, in milliseconds. */
+  readonly cpuMs: number;
   /** The durations of this member's writes, in milliseconds, in ascending order. */
   readonly writesMs: readonly number[];
   readonly elections: number;
@@ -28,14 +31,16 @@ const WRITE_GAP_MS = 20;
 const CHECK_GAP_MS = 250;
 const MAX_BACKFILL_MS = 3_600_000;
 
-const { phase, rows, index, addresses, data } = JSON.parse(process.argv[2] ?? '{}') as MemberTask;
+const { phase, rows, index, addresses, data, hasDefaultCache } = JSON.parse(
+  process.argv[2] ?? '{}',
+) as MemberTask;
 const options = {
   data,
   listen: addresses[index] as string,
   peers: addresses.toSpliced(index, 1),
   key: 'k'.repeat(64),
   // These limits are small, because a buffer that fills only in the longer runs looks like growth.
-  paging: { cacheBytes: 4 * 2 ** 20, overlayBytes: 16 * 2 ** 20 },
+  paging: { overlayBytes: 16 * 2 ** 20, ...(!hasDefaultCache && { cacheBytes: 4 * 2 ** 20 }) },
   limits: { windowBytes: 4 * 2 ** 20, maxInflightBytes: 2 ** 20 },
 };
 
@@ -54,7 +59,7 @@ if (phase === 'fill') {
   await report(null);
 } else {
   await using member = await openSmalti({ ...options, machine: declared });
-  const [startedAt, { term }] = [performance.now(), member.group.status()];
+  const [startedAt, startCpu, { term }] = [performance.now(), process.cpuUsage(), member.group.status()];
   const isBuilt = () =>
     member.queries.count('').then(
       () => true,
@@ -72,8 +77,10 @@ if (phase === 'fill') {
     writesMs.push(performance.now() - sentAt);
     await sleep(WRITE_GAP_MS);
   }
+  const { user, system } = process.cpuUsage(startCpu);
   await report({
     ms: performance.now() - startedAt,
+    cpuMs: (user + system) / 1_000,
     writesMs: writesMs.sort((a, b) => a - b),
     elections: member.group.status().term - term,
   } satisfies BackfillResult);
