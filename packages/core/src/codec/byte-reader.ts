@@ -63,6 +63,14 @@ export class ByteReader {
     const start = this.#offset;
     const first = this.u8();
     if (first < 0x80) return first;
+    // Nearly all lengths have at most two bytes. This part is short enough for V8 to inline.
+    const second = this.#bytes[start + 1] ?? 0;
+    if (second === 0 || second >= 0x80) return this.#longVarint(start, first);
+    this.#offset = start + 2;
+    return (first & 0x7f) | (second << 7);
+  }
+
+  #longVarint(start: number, first: number): number {
     let value = first & 0x7f;
     let scale = 0x80;
     for (let i = 1; i < 8; i++) {

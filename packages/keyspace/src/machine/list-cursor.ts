@@ -1,5 +1,5 @@
-import type { SnapshotItem } from '@smalti/core';
-import { compareBytes, DecodeError, type ItemCursor } from '@smalti/core';
+import { compareBytes, type ItemCursor, type SnapshotItem } from '@smalti/core';
+import { unsortedError } from '../storage/items/value.ts';
 
 /**
  * Returns a cursor over a list of items. With it, a snapshot can implement `append` by calling its own
@@ -8,7 +8,7 @@ import { compareBytes, DecodeError, type ItemCursor } from '@smalti/core';
  */
 export function itemCursor(items: readonly SnapshotItem[]): ItemCursor {
   if (items.some(({ key }, i) => i > 0 && compareBytes((items[i - 1] as SnapshotItem).key, key) >= 0))
-    throw new DecodeError('items are not sorted by key', 0);
+    throw unsortedError();
   return new ListCursor(items);
 }
 

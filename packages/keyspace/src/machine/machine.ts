@@ -77,6 +77,9 @@ const MAX_EXPIRED_PER_TICK = 4_096;
  */
 const MAX_EXTRA_LEASE_MS = 100;
 
+/** The most spare heap for pending writes, and likewise for overwritten values that were loaded. */
+const MAX_WRITE_SPARE_BYTES = 40 * 1024 * 1024;
+
 /** The part of a log entry's context that the machine needs. */
 export interface KvContext {
   /** Group time, in milliseconds. */
@@ -137,6 +140,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #writtenBytes = 0;
   #gainedBytes = 0;
   #appliedWrites = 0;
+  #spareHeap = 0;
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
@@ -681,12 +685,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot of the state is
-   * held. The default is 0. With less heap the machine copies more blocks, which makes V8 run full
-   * collections more often. The setting does not affect the state.
+   * Lets the machine trade up to `bytes` of heap for speed. The default is 0. The setting does not affect the
+   * state.
+   *
+   * - While a snapshot is held, overwritten strings wait on the heap, instead of their blocks being copied.
+   * - A load leaves values undecoded, as long as their later decoding adds at most `bytes` to the heap.
+   * - A loaded string that is overwritten or deleted may stay on the heap, so that its neighbours stay
+   *   undecoded.
    */
   allowHeap(bytes: number): void {
-    this.#mainState.spareHeap = bytes;
+    this.#spareHeap = bytes;
+    this.#mainState.spareHeap = Math.min(bytes, MAX_WRITE_SPARE_BYTES);
   }
 
   /** Takes a snapshot of the current state in O(1). Later commands do not change the snapshot. */
@@ -723,7 +732,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (version < 1 || version > KV_VERSION) {
       throw new RangeError(`unsupported snapshot version ${version} of ${this.signature}`);
     }
-    return new KvSnapshot(version);
+    return new KvSnapshot(version, this.#spareHeap);
   }
 
   installSnapshot(snapshot: Snapshot): void {

@@ -19,9 +19,10 @@ import {
   stringSection,
   TIME_SECTION,
 } from '../storage/items/sections.ts';
-import { currentSection, currentValue } from '../storage/items/value.ts';
+import { currentSection, currentValue, unsortedError } from '../storage/items/value.ts';
 import { emptyState, type StateContent } from '../storage/state.ts';
 import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
+import { TextRunWriter } from '../storage/values/text-run.ts';
 import { isDatabase, type KvContent } from './databases.ts';
 import { itemCursor } from './list-cursor.ts';
 
@@ -43,6 +44,7 @@ interface LoadTarget {
 export class KvSnapshot implements Snapshot {
   readonly [LOSSLESS]: Snapshot = this;
   readonly #version: number;
+  readonly #runs: TextRunWriter;
   #content: KvContent;
   /** Null until items are read, and again after items were appended. */
   #sections: readonly Section[] | null = null;
@@ -57,8 +59,10 @@ export class KvSnapshot implements Snapshot {
   /**
    * @param content the state to expose, or, for an empty snapshot, the version of the items that will be
    * appended.
+   * @param spareHeap lets appended values stay undecoded: see `TextRunWriter`.
    */
-  constructor(content: KvContent | number) {
+  constructor(content: KvContent | number, spareHeap = 0) {
+    this.#runs = new TextRunWriter(spareHeap);
     this.#version = typeof content === 'number' ? content : DATABASES_VERSION;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
@@ -117,10 +121,9 @@ export class KvSnapshot implements Snapshot {
         (section === this.#section && this.#loadTarget) || this.#enterSection(section);
       if (this.#collectionLoader === null) {
         if (!database.items.precedes(item)) throw unsortedError();
-        hasMore = database.items.appendFrom(item, keyExpiries);
+        hasMore = database.items.appendFrom(item, keyExpiries, this.#runs);
       } else {
-        if (!this.#collectionLoader.add(item)) throw unsortedError();
-        hasMore = item.next();
+        hasMore = this.#collectionLoader.addFrom(item);
       }
     }
   }
@@ -159,6 +162,7 @@ export class KvSnapshot implements Snapshot {
   /** @throws DecodeError if the last collection is incomplete. */
   #endSection(): void {
     this.#collectionLoader?.flush();
+    this.#runs.flush();
     if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
   }
 
@@ -187,6 +191,7 @@ export class KvSnapshot implements Snapshot {
         this.#version,
         this.#loadTarget.keyExpiries,
         fieldExpiries,
+        this.#runs,
       );
     }
     return this.#loadTarget;
@@ -195,10 +200,6 @@ export class KvSnapshot implements Snapshot {
 
 function emptyContent(): KvContent {
   return { main: emptyState(), system: emptyState(), others: new Map(), time: 0 };
-}
-
-function unsortedError(): DecodeError {
-  return new DecodeError('items are not sorted by key', 0);
 }
 
 function timeItem(time: number): SnapshotItem {

@@ -1,8 +1,15 @@
 import { DecodeError, type ItemCursor, type SnapshotItem } from '@smalti/core';
-import { decodeScore, memberOfOrderKey, sortableScore } from './entries/number-text.ts';
+import { decodeScore, memberOfOrderKey, orderKeyOf, readScore } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
-import { concatLatin1, currentText, decodeText, textItem } from './items/value.ts';
+import {
+  concatLatin1,
+  currentText,
+  decodeText,
+  NO_EXPIRY,
+  PLAIN_HEAD_BYTES,
+  textItem,
+} from './items/value.ts';
 import { expiryOf, type KvItem, textOf } from './values/item.ts';
 
 /**
@@ -21,6 +28,11 @@ export interface DataType {
    * @throws DecodeError
    */
   load(member: string, item: ItemCursor): KvItem;
+  /**
+   * Returns the offset from which the value of an entry's checkpoint item is the string that {@link load}
+   * would return. Returns -1 if only `load` can decode or validate the item.
+   */
+  textFrom(item: ItemCursor): number;
   /** Estimates the memory of `count` entries in a tree, whose members and values total `bytes`. */
   size(count: number, bytes: number): number;
   /** Returns an entry's key in the collection's `order` index; null if the entry is not indexed. */
@@ -43,10 +55,12 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     since: 3,
     encode: textItem,
     load: (_, item) => decodeText(item),
+    textFrom: ({ valueBytes, valueFrom, valueTo }) =>
+      valueFrom < valueTo && valueBytes[valueFrom] === NO_EXPIRY ? valueFrom + PLAIN_HEAD_BYTES : -1,
     size: (count, bytes) => 72 * count + bytes,
     orderOf(member, item) {
       const at = expiryOf(item);
-      return at === null ? null : sortableScore(Number(at)) + member;
+      return at === null ? null : orderKeyOf(Number(at), member);
     },
     scan: null,
     redisEncoding: 'hashtable',
@@ -56,6 +70,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     since: 3,
     encode: plainItem,
     load: (_, item) => currentText(item),
+    textFrom: (item) => item.valueFrom,
     size: (count, bytes) => 72 * count + bytes,
     orderOf: () => null,
     scan: (content, rank, backwards) => walk(content, rank, backwards, ([, item]) => textOf(item)),
@@ -65,7 +80,8 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 3,
     since: 3,
     encode: plainItem,
-    load: /* @__PURE__ */ checkingLoader((_, text) => text === '', 'a set member has a value'),
+    load: /* @__PURE__ */ checkingLoader(isEmpty, 'a set member has a value'),
+    textFrom: (item) => (isEmpty(item) ? item.valueFrom : -1),
     size: (count, bytes) => 48 * count + bytes,
     orderOf: () => null,
     scan: (content, rank, backwards) => walk(content, rank, backwards, ([member]) => member),
@@ -75,10 +91,11 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 4,
     since: 3,
     encode: plainItem,
-    load: /* @__PURE__ */ checkingLoader((_, text) => isScored(text), 'a sorted set member has no score'),
+    load: /* @__PURE__ */ checkingLoader(isScored, 'a sorted set member has no score'),
+    textFrom: (item) => (isScored(item) ? item.valueFrom : -1),
     // A sorted set stores its members a second time in the `order` index.
     size: (count, bytes) => 128 * count + 2 * bytes,
-    orderOf: (member, item) => sortableScore(decodeScore(textOf(item))) + member,
+    orderOf: (member, item) => orderKeyOf(decodeScore(textOf(item)), member),
     scan: ({ order }, rank, backwards) => walk(order, rank, backwards, ([place]) => memberOfOrderKey(place)),
     redisEncoding: 'skiplist',
   },
@@ -86,7 +103,11 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 5,
     since: 4,
     encode: plainItem,
-    load: /* @__PURE__ */ checkingLoader(isStreamMember, 'invalid item of a stream'),
+    load: /* @__PURE__ */ checkingLoader(
+      (_, member, text) => isStreamMember(member, text),
+      'invalid item of a stream',
+    ),
+    textFrom: () => -1,
     size: (count, bytes) => 72 * count + bytes,
     orderOf: () => null,
     scan: null,
@@ -122,23 +143,27 @@ function plainItem(prefix: string, member: string, item: KvItem): SnapshotItem {
 
 /** Returns a `load` function that rejects an entry with the message `problem` unless the entry is valid. */
 function checkingLoader(
-  isValid: (member: string, text: string) => boolean,
+  isValid: (item: ItemCursor, member: string, text: string) => boolean,
   problem: string,
 ): DataType['load'] {
   return (member, item) => {
     const text = currentText(item);
-    if (!isValid(member, text)) throw new DecodeError(problem, 0);
+    if (!isValid(item, member, text)) throw new DecodeError(problem, 0);
     return text;
   };
 }
 
+function isEmpty({ valueFrom, valueTo }: ItemCursor): boolean {
+  return valueFrom === valueTo;
+}
+
 /**
- * Returns true if the text is a valid stored value of a sorted set: a score, optionally followed by a marker
- * byte and a value.
+ * Returns true if the cursor's current value is valid in a sorted set: a score, optionally followed by a
+ * marker byte and a value.
  */
-function isScored(text: string): boolean {
-  if (text.length < 8 || Number.isNaN(decodeScore(text))) return false;
-  return text.length === 8 || text.charCodeAt(8) === 1;
+function isScored({ valueBytes, valueFrom, valueTo }: ItemCursor): boolean {
+  if (valueTo - valueFrom < 8 || Number.isNaN(readScore(valueBytes, valueFrom))) return false;
+  return valueTo - valueFrom === 8 || valueBytes[valueFrom + 8] === 1;
 }
 
 function* walk(

@@ -38,7 +38,7 @@ const PAGE_BYTES = 1024 * 1024;
  * replicas hold the same state.
  */
 export class KvState {
-  /** The heap bytes available for strings that are overwritten while a copy of the state is held. */
+  /** The heap bytes available for overwritten strings: see `PackedMap.set`. */
   spareHeap = 0;
   #strings = new PackedMap();
   #collections = new CollectionStore();
@@ -273,7 +273,7 @@ export class KvState {
     }
     const before = this.#collections.set(key, collection);
     // A key without a collection may still hold an expired string.
-    const expiry = before === undefined ? this.#strings.delete(key) : before.at;
+    const expiry = before === undefined ? this.#strings.delete(key, this.spareHeap) : before.at;
     if (expiry === undefined) this.#keyIndex.add(key);
     else if (expiry !== null) this.#dropDeadline(expiry, key);
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
@@ -467,7 +467,7 @@ export class KvState {
   /** Removes the value at the key. Returns false if the key was absent or had expired. */
   #remove(key: string): boolean {
     const { memory } = this.#strings;
-    const before = this.#strings.delete(key);
+    const before = this.#strings.delete(key, this.spareHeap);
     if (before !== undefined) this.#onReplaced?.(key, memory - this.#strings.memory + COPIED_BYTES_PER_WRITE);
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
     if (before === undefined && collection === undefined) return false;

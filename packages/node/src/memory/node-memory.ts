@@ -38,11 +38,9 @@ const WARN_EVERY_MS = 60_000;
 const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
 /**
- * The state machine may use this share of the heap limit, up to a fixed size, as spare memory that speeds up
- * writes during a checkpoint.
+ * The state machine may use this share of the heap limit to speed up loads, and writes during a checkpoint.
  */
 const SPARE_SHARE = 1 / 16;
-const MAX_SPARE_BYTES = 40 * MIB;
 
 export interface NodeMemoryDeps {
   readonly heap: Heap;
@@ -113,7 +111,7 @@ export class NodeMemory implements KvMemory {
     this.#limit = deps.limit;
     this.#heapMeter = new HeapMeter(deps.heap, deps.state);
     this.#processMeter = new ProcessMeter(deps.heap, deps.state);
-    this.#allowSpareHeap();
+    this.#allowSpareHeap(this.#heapLimit);
     this.#stopObserving = deps.heap.collected(() => {
       this.#heapMeter.collected(deps.clock.now(), this.#heapLimit);
       this.#report();
@@ -192,7 +190,6 @@ export class NodeMemory implements KvMemory {
 
   setLimit(bytes: number | null): void {
     this.#limit = bytes;
-    this.#allowSpareHeap();
     this.#report();
   }
 
@@ -217,8 +214,9 @@ export class NodeMemory implements KvMemory {
     return Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, this.#deps.heap.limit * USABLE_SHARE);
   }
 
-  #allowSpareHeap(): void {
-    this.#deps.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MAX_SPARE_BYTES));
+  /** The spare heap shrinks near the limit, so that it never causes a refusal. */
+  #allowSpareHeap(freeBytes: number): void {
+    this.#deps.state.allowHeap(Math.max(0, Math.min(this.#heapLimit * SPARE_SHARE, freeBytes / 4)));
   }
 
   /**
@@ -304,6 +302,7 @@ export class NodeMemory implements KvMemory {
     const { memory } = this.#deps.state;
     const free = use.limit - use.used;
     const changeBytes = use.limit * REPORT_CHANGE_SHARE;
+    this.#allowSpareHeap(free);
     // Crossing the limit is always reported, in either direction.
     this.#reportAboveBytes = memory + (free > 0 ? Math.min(changeBytes, free) : changeBytes);
     this.#reportBelowBytes = memory - (free > 0 ? changeBytes : Math.min(changeBytes, 1 - free));

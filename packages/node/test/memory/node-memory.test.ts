@@ -82,11 +82,12 @@ beforeEach(() => {
 });
 
 describe('the memory of a node', () => {
-  it('reserves a sixteenth of the heap for the state, and at most 40 MiB', () => {
+  it('gives the state a sixteenth of the limit as spare heap, and at most a quarter of the free memory', () => {
     expect(state.allowHeap).toHaveBeenLastCalledWith(LIMIT / 16);
-    heap.limit = 2 ** 32;
-    make(null);
-    expect(state.allowHeap).toHaveBeenLastCalledWith(40 * 2 ** 20);
+    memory.setLimit(heap.used + 8);
+    expect(state.allowHeap).toHaveBeenLastCalledWith(2);
+    memory.setLimit(heap.used - 8);
+    expect(state.allowHeap).toHaveBeenLastCalledWith(0);
   });
 
   it('reports a new limit at once', () => {

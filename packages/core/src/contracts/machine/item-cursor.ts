@@ -1,7 +1,8 @@
 /**
  * Reads sorted snapshot items in place, without an object for each. The fields describe the current item: its
  * key is in `keyBytes` from `keyFrom` up to, but excluding, `keyTo`, and its value likewise. The arrays are
- * views of larger buffers, so code that uses their `buffer` must add their `byteOffset`.
+ * views of larger buffers, so code that uses their `buffer` must add their `byteOffset`. `next` does not
+ * change their content.
  */
 export interface ItemCursor {
   /** The array that contains the current item's key. */

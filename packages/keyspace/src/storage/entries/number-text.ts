@@ -64,10 +64,21 @@ export function decodeExpiry(text: string, from: number): KvInteger {
   return narrowInteger(scratch.getBigInt64(0));
 }
 
+/** Like {@link decodeScore}, for the eight bytes at offset `from`. */
+export function readScore(bytes: Uint8Array, from: number): number {
+  for (let at = 0; at < 8; at++) scratch.setUint8(at, bytes[from + at] as number);
+  return scratch.getFloat64(0, true);
+}
+
 /** Decodes the score at the start of a sorted set's stored value. */
 export function decodeScore(text: string): number {
   for (let at = 0; at < 8; at++) scratch.setUint8(at, text.charCodeAt(at));
   return scratch.getFloat64(0, true);
+}
+
+/** Returns a member's key in its collection's `order` index. */
+export function orderKeyOf(score: number, member: string): string {
+  return sortableScore(score) + member;
 }
 
 /** Returns the member that a key of a collection's `order` index refers to. */

@@ -153,6 +153,21 @@ export class OpenCollection implements Draft {
     } else this.set(member, item);
   }
 
+  /** True if the entries are in a tree, to which a load can append whole leaves. */
+  get isLarge(): boolean {
+    return this.#entries instanceof Tree;
+  }
+
+  /**
+   * Returns the trees of a large collection, to which the caller appends loaded entries without an expiry.
+   * @param bytes the `entryBytes` of those entries.
+   */
+  treesForLeaf(bytes: number): { readonly entries: Tree; readonly order: Tree } {
+    this.#beginWrite();
+    this.#bytes += bytes;
+    return { entries: this.#entries as Tree, order: this.#orderIndex as Tree };
+  }
+
   /** Returns true if the collection may stay packed after `member` is set to `item`. */
   #staysSmall(member: string, item: KvItem): boolean {
     const { size } = this.#entries;

@@ -1,5 +1,5 @@
 import type { SnapshotSpan } from '@smalti/core';
-import { KeyDiff, leafSpans, OrderedTree, textOrder } from '../tree/index.ts';
+import { KeyDiff, type LeafSource, leafSpans, OrderedTree, type TreeNode, textOrder } from '../tree/index.ts';
 import type { KvItem } from '../values/item.ts';
 import type { Entries, Entry } from './types.ts';
 
@@ -44,6 +44,11 @@ export class Tree implements Entries {
   /** Like {@link set}, and faster if the member sorts after all others. */
   append(member: string, item: KvItem): void {
     if (!this.#items.append(member, item)) this.#items.set(member, item);
+  }
+
+  /** See `OrderedTree.appendLeaf`. */
+  appendLeaf(low: string, size: number, source: LeafSource): TreeNode<string, KvItem> {
+    return this.#items.appendLeaf(low, size, source);
   }
 
   /** Removes the member, and returns its item. */

@@ -68,6 +68,10 @@ export function currentExpiry(item: ItemCursor): KvInteger | null {
   return at;
 }
 
+export function unsortedError(): DecodeError {
+  return new DecodeError('items are not sorted by key', 0);
+}
+
 /** Reads an expiry; null means never. */
 export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();

@@ -6,10 +6,12 @@ import { expiryOf, type KvItem, LONG_TEXT_BYTES, textOf } from '../values/item.t
 import {
   allocatePooled,
   allocateUnpooled,
+  copyBytes,
   type HostBuffer,
-  latin1Of,
   writeText,
 } from '../values/latin1-bytes.ts';
+import type { TextRunWriter } from '../values/text-run.ts';
+import { LongValues } from './long-values.ts';
 
 /** The maximum number of entries in a block. */
 const MAX_BLOCK_ENTRIES = 64;
@@ -76,8 +78,8 @@ export class Block {
   #offsets: Uint32Array;
   /** The length of the prefix that all keys share. */
   #prefixLength = 0;
-  /** The value of each entry whose value is too long for the buffer. */
-  #longValues: (string | undefined)[] | null = null;
+  /** Null until an entry has a value that is too long for the buffer. */
+  #longValues: LongValues | null = null;
   /** True while another block shares the buffer and the offsets, which are then read-only. */
   #isShared = false;
   /** The writes that are pending because the buffer is shared. */
@@ -211,7 +213,7 @@ export class Block {
     if (newer !== undefined) return newer;
     const at = this.expiryAt(i);
     const value =
-      this.#longValues?.[i] ?? this.#bytes.latin1Slice(this.#textStart(i), this.#entryStart(i + 1));
+      this.#longValues?.textAt(i) ?? this.#bytes.latin1Slice(this.#textStart(i), this.#entryStart(i + 1));
     return at === null ? value : { value, at };
   }
 
@@ -227,7 +229,7 @@ export class Block {
   lengthAt(i: number): number {
     const newer = this.#pendingAt(i);
     if (newer !== undefined) return textOf(newer).length;
-    return this.#longValues?.[i]?.length ?? this.#entryStart(i + 1) - this.#textStart(i);
+    return this.#longValues?.lengthAt(i) ?? this.#entryStart(i + 1) - this.#textStart(i);
   }
 
   /**
@@ -249,7 +251,7 @@ export class Block {
       const [from, valueFrom, end] = [this.#entryStart(i), this.#valueStart(i), this.#entryStart(i + 1)];
       const key = new Uint8Array(buffer, shift + from, valueFrom - from);
       const value = new Uint8Array(buffer, shift + valueFrom, end - valueFrom);
-      const long = this.#longValues?.[i];
+      const long = this.#longValues?.textAt(i);
       found.push({ key, value: long === undefined ? value : concatText(value, long) });
     }
   }
@@ -262,7 +264,7 @@ export class Block {
     this.#bytes[from] = SECTION_BYTE;
     writeText(this.#bytes, key, from + 1);
     this.#updatePrefix(i);
-    this.#longValues?.splice(i, 0, undefined);
+    this.#longValues?.insert(i);
     this.#writeValue(i, item);
   }
 
@@ -289,7 +291,7 @@ export class Block {
    * before any lookup.
    * @param textFrom the offset of the item's text, which follows the value's header.
    */
-  appendCurrent(item: ItemCursor, textFrom: number): void {
+  appendCurrent(item: ItemCursor, textFrom: number, runs: TextRunWriter): void {
     this.#forgetSpans();
     this.#unshare();
     const size = this.#size;
@@ -302,13 +304,15 @@ export class Block {
     const bytes = this.#bytes;
     // Every database stores its keys with the section byte of database 0.
     bytes[from] = SECTION_BYTE;
-    copyShort(item.keyBytes, item.keyFrom + 1, item.keyTo, bytes, from + 1);
-    copyShort(item.valueBytes, item.valueFrom, packedTo, bytes, valueFrom);
+    copyBytes(item.keyBytes, item.keyFrom + 1, item.keyTo, bytes, from + 1);
+    copyBytes(item.valueBytes, item.valueFrom, packedTo, bytes, valueFrom);
     this.#offsets[2 * size + 1] = valueFrom;
     this.#offsets[2 * size + 2] = end;
     this.#size++;
-    if (isLong) this.#longValues ??= new Array<string | undefined>(size).fill(undefined);
-    this.#longValues?.push(isLong ? latin1Of(item.valueBytes, textFrom, item.valueTo) : undefined);
+    if (isLong) {
+      this.#longValues ??= LongValues.none(size);
+      this.#longValues.appendLoaded(item.valueBytes, textFrom, item.valueTo, runs);
+    } else this.#longValues?.appendShort();
   }
 
   /** Computes the common prefix of the keys, and their heads. */
@@ -340,6 +344,11 @@ export class Block {
     this.#writeValue(i, item);
   }
 
+  /** See `LongValues.limitDeadBytes`. */
+  limitDeadBytes(maxBytes: number): void {
+    this.#longValues?.limitDeadBytes(maxBytes);
+  }
+
   remove(i: number): void {
     this.#forgetSpans();
     this.#unshare();
@@ -350,7 +359,7 @@ export class Block {
     for (let j = 2 * i; j <= 2 * this.#size; j++) places[j] = (places[j + 2] as number) - less;
     for (let j = KEY_HEADS_START + i; j < KEY_HEADS_START + this.#size; j++)
       places[j] = places[j + 1] as number;
-    this.#longValues?.splice(i, 1);
+    this.#longValues?.remove(i);
   }
 
   /**
@@ -388,8 +397,8 @@ export class Block {
     all.#size += next.#size;
     all.indexKeys();
     if (this.#longValues === null && next.#longValues === null) return all;
-    all.#longValues = Array.from({ length: all.#size }, (_, i) =>
-      i < size ? this.#longValues?.[i] : next.#longValues?.[i - size],
+    all.#longValues = (all.#longValues ?? LongValues.none(size)).concat(
+      next.#longValues ?? LongValues.none(next.#size),
     );
     return all;
   }
@@ -435,7 +444,7 @@ export class Block {
     this.#bytes.copy(bytes, 0, 0, used);
     this.#bytes = bytes;
     this.#offsets = this.#offsets.slice();
-    this.#longValues = this.#longValues?.slice() ?? null;
+    this.#longValues = this.#longValues?.clone() ?? null;
     this.own();
   }
 
@@ -556,10 +565,10 @@ export class Block {
     if (at !== null) bytes.writeBigInt64LE(BigInt(at), from + 1);
     if (text.length < LONG_TEXT_BYTES) {
       writeText(bytes, text, from + (at === null ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES));
-      if (this.#longValues !== null) this.#longValues[i] = undefined;
+      this.#longValues?.set(i, undefined);
     } else {
-      this.#longValues ??= new Array<string | undefined>(this.#size).fill(undefined);
-      this.#longValues[i] = text;
+      this.#longValues ??= LongValues.none(this.#size);
+      this.#longValues.set(i, text);
     }
   }
 }
@@ -588,17 +597,7 @@ function valueBytes(item: KvItem): number {
 
 function concatText(head: Uint8Array, text: string): Uint8Array {
   const bytes = allocateUnpooled(head.length + text.length);
-  copyShort(head, 0, head.length, bytes, 0);
+  copyBytes(head, 0, head.length, bytes, 0);
   writeText(bytes, text, head.length);
   return bytes;
-}
-
-/**
- * Copies a range of `source` to the offset `at`. A few bytes are copied in a loop, which is faster than a
- * call of `set`.
- */
-function copyShort(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
-  const length = to - from;
-  if (length > 40) target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);
-  else for (let i = 0; i < length; i++) target[at + i] = source[from + i] as number;
 }

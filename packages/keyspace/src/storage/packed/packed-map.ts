@@ -9,6 +9,7 @@ import {
 import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, memoryOf, textOf } from '../values/item.ts';
+import type { TextRunWriter } from '../values/text-run.ts';
 import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
@@ -97,7 +98,8 @@ export class PackedMap {
 
   /**
    * Stores the item, and returns the key's previous {@link expiry}.
-   * @param spareHeap the heap bytes available for pending writes, which avoid copying shared blocks.
+   * @param spareHeap the heap bytes available for pending writes, which avoid copying shared blocks, and
+   * likewise for overwritten values, which avoid decoding the other loaded values of their block.
    */
   set(key: string, item: KvItem, spareHeap = 0): KvInteger | null | undefined {
     const range = this.#writableBlock(this.#findRange(key), spareHeap);
@@ -111,11 +113,15 @@ export class PackedMap {
     const before = block.expiryAt(at);
     this.#memoryBytes -= memoryOf(key.length, block.lengthAt(at), before !== null);
     block.replace(at, item);
+    block.limitDeadBytes(spareHeap / this.#blocks.size);
     return before;
   }
 
-  /** Removes the key, and returns its previous {@link expiry}. */
-  delete(key: string): KvInteger | null | undefined {
+  /**
+   * Removes the key, and returns its previous {@link expiry}.
+   * @param spareHeap as for {@link set}.
+   */
+  delete(key: string, spareHeap = 0): KvInteger | null | undefined {
     const found = this.#findRange(key);
     const at = found.block.find(key);
     if (at < 0) return undefined;
@@ -124,6 +130,7 @@ export class PackedMap {
     const before = block.expiryAt(at);
     this.#memoryBytes -= memoryOf(key.length, block.lengthAt(at), before !== null);
     block.remove(at);
+    block.limitDeadBytes(spareHeap / this.#blocks.size);
     this.#size--;
     this.#changeCount++;
     this.#dropOrMerge(range);
@@ -141,9 +148,14 @@ export class PackedMap {
    * ended.
    *
    * @param expiries receives the expiring keys.
+   * @param runs receives the long values.
    * @throws DecodeError if a value is invalid. The map is then unusable.
    */
-  appendFrom(item: ItemCursor, expiries: { add(key: string, at: KvInteger): void }): boolean {
+  appendFrom(
+    item: ItemCursor,
+    expiries: { add(key: string, at: KvInteger): void },
+    runs: TextRunWriter,
+  ): boolean {
     const section = currentSection(item);
     let { block } = this.#writableBlock(this.#lastRange());
     let [count, memory, hasMore] = [0, 0, true];
@@ -155,7 +167,7 @@ export class PackedMap {
         block = this.#addBlockAfter(this.#lastRange(), currentKey(item));
       }
       const textFrom = item.valueFrom + (at === null ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES);
-      block.appendCurrent(item, textFrom);
+      block.appendCurrent(item, textFrom, runs);
       memory += memoryOf(item.keyTo - item.keyFrom - 1, item.valueTo - textFrom, at !== null);
       count++;
     }

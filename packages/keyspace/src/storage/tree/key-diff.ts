@@ -34,7 +34,7 @@ class TreeCursor {
   /** Replaces the node on top by its children or keys. */
   expand(): void {
     const { height } = this;
-    const { size, keys, items } = this.pop() as TreeNode<string, NodeOrKey>;
+    const { size, keys, items } = (this.pop() as TreeNode<string, NodeOrKey>).open();
     for (let at = size - 1; at >= 0; at--) {
       this.#parts.push((height === 0 ? keys : items)[at] as NodeOrKey);
       this.#heights.push(height - 1);

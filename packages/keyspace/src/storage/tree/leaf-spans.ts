@@ -1,5 +1,6 @@
 import type { SnapshotSpan } from '@smalti/core';
-import type { OrderedTree, Place } from './ordered-tree.ts';
+import type { OrderedTree } from './ordered-tree.ts';
+import type { TreeNode } from './tree-node.ts';
 
 interface LeafSpan extends SnapshotSpan {
   readonly scope: string;
@@ -9,15 +10,19 @@ const spanCache = new WeakMap<object, LeafSpan>();
 
 /**
  * Iterates over a tree's leaves that hold keys, in order. The tree must not be written meanwhile, and callers
- * must not modify a leaf.
+ * must not modify a leaf. It opens no leaf.
  */
-export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>['leaf'], undefined> {
-  let from: K | undefined;
-  do {
-    const { leaf, edge } = tree.seek(from, false, false);
-    if (leaf.size > 0) yield leaf;
-    from = edge;
-  } while (from !== undefined);
+export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<TreeNode<K, V>, undefined> {
+  const stack = [{ node: tree.root, height: tree.height }];
+  for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
+    const { node, height } = top;
+    if (height === 0) {
+      if (node.size > 0) yield node as TreeNode<K, V>;
+      continue;
+    }
+    for (let i = node.size - 1; i >= 0; i--)
+      stack.push({ node: node.items[i] as TreeNode<K, unknown>, height: height - 1 });
+  }
 }
 
 /**

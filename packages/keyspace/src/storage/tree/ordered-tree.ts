@@ -1,6 +1,6 @@
 import { Generation } from './generation.ts';
 import type { Order } from './order.ts';
-import { MAX_NODE_ITEMS, TreeNode } from './tree-node.ts';
+import { type LeafSource, MAX_NODE_ITEMS, TreeNode } from './tree-node.ts';
 import { Walk } from './walk.ts';
 
 /** After a removal, a node with fewer than this many items is merged with a sibling. */
@@ -53,7 +53,7 @@ export class OrderedTree<K, V> {
     return this.#root.count;
   }
 
-  /** The root, exposed for tests and measurements. Callers must not modify any node. */
+  /** Callers must not modify any node. */
   get root(): TreeNode<K, unknown> {
     return this.#root;
   }
@@ -97,7 +97,7 @@ export class OrderedTree<K, V> {
     for (let level = this.#height; level > 0; level--) {
       node = (node as Inner<K, V>).items[this.#childIndexFor(node, key)] as Node<K, V>;
     }
-    const at = this.#order.upTo(node.keys, node.size, key) - 1;
+    const at = this.#order.upTo(node.open().keys, node.size, key) - 1;
     if (at < 0 || !this.#order.same(node.keys[at] as K, key)) return undefined;
     this.#lastLeaf = node as Leaf<K, V>;
     this.#lastSlot = at;
@@ -148,6 +148,28 @@ export class OrderedTree<K, V> {
     return true;
   }
 
+  /**
+   * Appends a leaf that `source` fills when it is first used. Its `size` keys start with `low`, and must sort
+   * after all others. The tree must not be empty.
+   */
+  appendLeaf(low: K, size: number, source: LeafSource): TreeNode<K, V> {
+    if (this.#root.era !== this.#generation) this.#root = this.#copyNode(this.#root);
+    if (this.#height === 0 || this.#root.size === MAX_NODE_ITEMS) this.#addLevel();
+    let node = this.#root as Inner<K, V>;
+    for (let level = this.#height; level > 1; level--) {
+      if (this.#childToWrite(node, node.size - 1).size === MAX_NODE_ITEMS)
+        this.#splitChild(node, node.size - 1, MAX_NODE_ITEMS - MIN_CHILDREN, false);
+      node.count += size;
+      node = node.items[node.size - 1] as Inner<K, V>;
+    }
+    const leaf = new TreeNode<K, V>(this.#generation, size, size, [], []);
+    leaf.source = source;
+    node.insert(node.size, low, leaf);
+    node.count += size;
+    this.#changeCount++;
+    return leaf;
+  }
+
   /** Removes the key, and returns its value. */
   delete(key: K): V | undefined {
     const leaf = this.#leafToWrite(key);
@@ -181,7 +203,7 @@ export class OrderedTree<K, V> {
           left -= count;
       node = items[place] as Node<K, V>;
     }
-    this.#lastLeaf = node as Leaf<K, V>;
+    this.#lastLeaf = node.open() as Leaf<K, V>;
     this.#lastSlot = isLast ? node.size - 1 : left;
     return [node.keys[this.#lastSlot] as K, this.#lastLeaf.items[this.#lastSlot] as V];
   }
@@ -196,7 +218,7 @@ export class OrderedTree<K, V> {
       for (let i = 0; i < place; i++) rank += items[i]?.count ?? 0;
       node = items[place] as Node<K, V>;
     }
-    const at = this.#order.upTo(node.keys, node.size, key);
+    const at = this.#order.upTo(node.open().keys, node.size, key);
     return rank + (at > 0 && this.#order.same(node.keys[at - 1] as K, key) ? at - 1 : at);
   }
 
@@ -204,7 +226,7 @@ export class OrderedTree<K, V> {
   minKey(): K | undefined {
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) node = (node as Inner<K, V>).items[0] as Node<K, V>;
-    return node.size === 0 ? undefined : node.keys[0];
+    return node.size === 0 ? undefined : node.open().keys[0];
   }
 
   /**
@@ -236,7 +258,7 @@ export class OrderedTree<K, V> {
       if (next > 0 && next < node.size) edge = node.keys[next];
       node = (node as Inner<K, V>).items[place] as Node<K, V>;
     }
-    const leaf = node as Leaf<K, V>;
+    const leaf = node.open() as Leaf<K, V>;
     if (key === undefined) return { leaf, at: back ? leaf.size : 0, edge };
     const at = this.#order.upTo(leaf.keys, leaf.size, key);
     const isThere = at > 0 && this.#order.same(leaf.keys[at - 1] as K, key);
@@ -257,7 +279,7 @@ export class OrderedTree<K, V> {
       writePath[level] = place;
       node = this.#childToWrite(node as Inner<K, V>, place);
     }
-    return node as Leaf<K, V>;
+    return node.open() as Leaf<K, V>;
   }
 
   #childToWrite({ items }: Inner<K, V>, place: number): Node<K, V> {
@@ -285,16 +307,18 @@ export class OrderedTree<K, V> {
     }
   }
 
+  #addLevel(): void {
+    const above = new TreeNode<K, Node<K, V>>(this.#generation, this.size);
+    above.insert(0, this.#root.keys[0] as K, this.#root);
+    this.#root = above as Inner<K, V>;
+    this.#height++;
+  }
+
   /**
    * Splits the full nodes on the path to the key, top down, so that each parent has room for one more child.
    */
   #splitFullNodes(key: K): void {
-    if (this.#root.size === MAX_NODE_ITEMS) {
-      const above = new TreeNode<K, Node<K, V>>(this.#generation, this.size);
-      above.insert(0, this.#root.keys[0] as K, this.#root);
-      this.#root = above as Inner<K, V>;
-      this.#height++;
-    }
+    if (this.#root.size === MAX_NODE_ITEMS) this.#addLevel();
     let node = this.#root as Inner<K, V>;
     let isLast = true;
     for (let level = this.#height; level > 0; level--) {
@@ -331,7 +355,10 @@ export class OrderedTree<K, V> {
     if (level > 1) this.#mergeUnderfull(child as Inner<K, V>, level - 1);
     if (child.size >= MIN_NODE_ITEMS) return;
     const first = Math.max(0, place - 1);
-    const [one, next] = [this.#childToWrite(node, first), node.items[first + 1] as Node<K, V>];
+    const [one, next] = [
+      this.#childToWrite(node, first).open(),
+      (node.items[first + 1] as Node<K, V>).open(),
+    ];
     // A leaf's first key is a real key, and may be greater than the leaf's lower bound in its parent.
     const low = (level === 1 ? next : node).keys[level === 1 ? 0 : first + 1] as K;
     (one as Leaf<K, V>).join(next as Leaf<K, V>, low);

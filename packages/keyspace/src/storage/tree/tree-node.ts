@@ -5,6 +5,12 @@ export const MAX_NODE_ITEMS = 64;
 /** Arrays grow by this many slots at a time. V8 would grow them by half their length plus 16. */
 const GROWTH_SLOTS = 8;
 
+/** Holds the content of a leaf until the leaf is first used. */
+export interface LeafSource {
+  /** Calls the leaf's `fill`. */
+  fill(): void;
+}
+
 /**
  * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children,
  * and each key is the lower bound of its child. An inner node's first key is ignored, because the first child
@@ -22,6 +28,8 @@ export class TreeNode<K, T> {
   size: number;
   keys: K[];
   items: T[];
+  /** Non-null in a leaf whose `keys` and `items` are still empty: call {@link open} before using them. */
+  source: LeafSource | null = null;
 
   constructor(
     generation: Generation,
@@ -37,7 +45,20 @@ export class TreeNode<K, T> {
     this.items = items;
   }
 
+  /** Fills the leaf from its source, if it has one. The content stays the same, so the leaf may be shared. */
+  open(): this {
+    this.source?.fill();
+    return this;
+  }
+
+  fill(keys: K[], items: T[]): void {
+    this.keys = keys;
+    this.items = items;
+    this.source = null;
+  }
+
   copy(generation: Generation): TreeNode<K, T> {
+    this.open();
     return new TreeNode(generation, this.count, this.size, this.keys.slice(), this.items.slice());
   }
 

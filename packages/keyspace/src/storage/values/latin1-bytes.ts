@@ -18,7 +18,7 @@ export interface HostBuffer extends Uint8Array {
 }
 
 interface HostBufferClass {
-  readonly prototype: { latin1Slice(this: Uint8Array, from: number, to: number): string };
+  readonly prototype: Pick<HostBuffer, 'copy' | 'latin1Slice'>;
   allocUnsafe(length: number): HostBuffer;
   allocUnsafeSlow(length: number): HostBuffer;
   from(memory: ArrayBufferLike, from: number, length: number): HostBuffer;
@@ -175,8 +175,24 @@ export function latin1Of(bytes: Uint8Array, from: number, to = bytes.length): st
   return latin1Slice.call(bytes, from, to);
 }
 
-/** This method accepts any `Uint8Array`, not only a `Buffer`. */
-const { latin1Slice } = Buffer.prototype;
+/** These methods accept any `Uint8Array`, not only a `Buffer`. */
+const { copy, latin1Slice } = Buffer.prototype;
+
+/** Up to this many bytes are copied in a loop, which is faster than calling native code. */
+const SHORT_COPY_BYTES = 40;
+
+/** Copies a range of `source` to the offset `at`. */
+export function copyBytes(
+  source: Uint8Array,
+  from: number,
+  to: number,
+  target: Uint8Array,
+  at: number,
+): void {
+  const length = to - from;
+  if (length > SHORT_COPY_BYTES) copy.call(source, target, at, from, to);
+  else for (let i = 0; i < length; i++) target[at + i] = source[from + i] as number;
+}
 
 /** V8 copies a substring up to this length. A longer one would keep its parent in memory. */
 const MAX_WORD_LENGTH = 12;

@@ -5,11 +5,12 @@ import { itemCursor } from '../../../src/machine/list-cursor.ts';
 import { Block } from '../../../src/storage/packed/block.ts';
 import { PackedMap } from '../../../src/storage/packed/index.ts';
 import { expiryOf, type KvItem, LONG_TEXT_BYTES } from '../../../src/storage/values/item.ts';
+import { TextRunWriter } from '../../../src/storage/values/text-run.ts';
 
 /** Appends a snapshot item as a load does. Returns false if its key does not sort after all others. */
 function append(map: PackedMap, item: { key: Uint8Array; value: Uint8Array }): boolean {
   const cursor = itemCursor([item]);
-  return cursor.next() && map.precedes(cursor) && !map.appendFrom(cursor, { add() {} });
+  return cursor.next() && map.precedes(cursor) && !map.appendFrom(cursor, { add() {} }, new TextRunWriter(0));
 }
 
 /** A packed map paired with a naive reference model. */
