@@ -4,14 +4,22 @@ import { entryBytes } from '../entries/collection.ts';
 import { orderKeyOf, readScore } from '../entries/number-text.ts';
 import type { OpenCollection } from '../entries/open-collection.ts';
 import type { Type } from '../entries/types.ts';
-import { type LeafSource, MAX_NODE_ITEMS, type TreeNode } from '../tree/index.ts';
+import { type LeafSource, MAX_NODE_ITEMS, MIN_NODE_ITEMS, type TreeNode } from '../tree/index.ts';
 import type { KvItem } from '../values/item.ts';
-import { DECODED_STRING_BYTES, type TextRun, type TextRunWriter } from '../values/text-run.ts';
+import { DECODED_STRING_BYTES, MAX_RUN_BYTES, type TextRun, type TextRunWriter } from '../values/text-run.ts';
 
-/** A run is full at this many bytes, because the first access to any of its entries decodes all of them. */
+/**
+ * A run with enough entries for a leaf is full at this many bytes, because the first access to any of its
+ * entries decodes all of them.
+ */
 const FULL_RUN_BYTES = 32 * 1024;
-/** A longer entry is decoded at once. */
-const MAX_UNDECODED_ENTRY_BYTES = 64 * 1024;
+/** A longer entry is decoded at once, so that a run can hold enough entries for a leaf. */
+const MAX_UNDECODED_ENTRY_BYTES = MAX_RUN_BYTES / MIN_NODE_ITEMS;
+/**
+ * Runs begin only after this many consecutive entries that they could have held. A run and a leaf for only a
+ * few entries would cost more heap and time than they save.
+ */
+const ENTRIES_BEFORE_RUN = MAX_NODE_ITEMS;
 /**
  * The heap of an entry in a sorted set's `order` index, without the member: a string, a score and two slots.
  */
@@ -29,6 +37,8 @@ export class EntryRunLoader {
   /** Each entry's member and value, for the entries that have no leaf yet; null if there are none. */
   #run: TextRun | null = null;
   #count = 0;
+  /** The number of consecutive entries, up to the last one, that a run could hold. */
+  #suitableEntries = 0;
   /** For a sorted set, the scores of those entries. */
   readonly #scores: number[] = [];
   /** The last key of a sorted set's `order` index; null if it must be looked up. */
@@ -49,12 +59,10 @@ export class EntryRunLoader {
   add(item: ItemCursor, memberFrom: number): boolean {
     const textFrom = this.#dataType.textFrom(item);
     const memberBytes = item.keyTo - memberFrom;
+    const suitsRun = textFrom >= 0 && memberBytes + item.valueTo - textFrom <= MAX_UNDECODED_ENTRY_BYTES;
+    this.#suitableEntries = suitsRun ? this.#suitableEntries + 1 : 0;
     const addedBytes = 2 * DECODED_STRING_BYTES + (this.#isScored ? ORDER_ENTRY_BYTES + memberBytes : 0);
-    if (
-      textFrom < 0 ||
-      memberBytes + item.valueTo - textFrom > MAX_UNDECODED_ENTRY_BYTES ||
-      !this.#runs.reserve(addedBytes)
-    ) {
+    if (this.#suitableEntries <= ENTRIES_BEFORE_RUN || !this.#runs.reserve(addedBytes)) {
       this.endRun();
       this.#lastOrderKey = null;
       return false;
@@ -63,7 +71,8 @@ export class EntryRunLoader {
     this.#runs.add(item.keyBytes, memberFrom, item.keyTo);
     this.#runs.add(item.valueBytes, textFrom, item.valueTo);
     if (this.#isScored) this.#scores[this.#count] = readScore(item.valueBytes, textFrom);
-    if (++this.#count === MAX_NODE_ITEMS || this.#run.bytes >= FULL_RUN_BYTES) this.endRun();
+    this.#count++;
+    if (this.#count >= (this.#run.bytes < FULL_RUN_BYTES ? MAX_NODE_ITEMS : MIN_NODE_ITEMS)) this.endRun();
     return true;
   }
 
@@ -82,7 +91,7 @@ export class EntryRunLoader {
     const low = orderKeyAt(0);
     this.#lastOrderKey ??= order.at(order.size - 1)?.[0] ?? '';
     // Jobs have nearly the same order by id and by score.
-    if (/* mark: run-follows-order */ low > this.#lastOrderKey && isAscending(scores, count)) {
+    if (low > this.#lastOrderKey && isAscending(scores, count)) {
       source.order = order.appendLeaf(low, count, source);
       this.#lastOrderKey = orderKeyAt(count - 1);
     } else {

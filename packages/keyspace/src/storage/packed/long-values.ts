@@ -1,7 +1,10 @@
 import { latin1Of } from '../values/latin1-bytes.ts';
 import { DECODED_STRING_BYTES, MAX_RUN_BYTES, type TextRun, type TextRunWriter } from '../values/text-run.ts';
 
-/** A loaded value below this length stays undecoded. Each read copies it, which would slow a longer one. */
+/**
+ * A loaded value up to this length stays undecoded, so that one run holds the values of a block's 64 entries.
+ * Each read copies the value, which would slow a longer one.
+ */
 const MAX_UNDECODED_BYTES = MAX_RUN_BYTES / 64;
 /** A run is decoded once more than this share of its bytes was overwritten or removed. */
 const MAX_DEAD_SHARE = 1 / 16;

@@ -1,10 +1,8 @@
 import { Generation } from './generation.ts';
 import type { Order } from './order.ts';
-import { type LeafSource, MAX_NODE_ITEMS, TreeNode } from './tree-node.ts';
+import { type LeafSource, MAX_NODE_ITEMS, MIN_NODE_ITEMS, TreeNode } from './tree-node.ts';
 import { Walk } from './walk.ts';
 
-/** After a removal, a node with fewer than this many items is merged with a sibling. */
-const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 /**
  * A merged node larger than this is split again, so that nodes do not alternate between merging and
  * splitting.
@@ -150,9 +148,13 @@ export class OrderedTree<K, V> {
 
   /**
    * Appends a leaf that `source` fills when it is first used. Its `size` keys start with `low`, and must sort
-   * after all others. The tree must not be empty.
+   * after all others. The tree must already have at least `MIN_NODE_ITEMS` keys.
    */
   appendLeaf(low: K, size: number, source: LeafSource): TreeNode<K, V> {
+    if (this.#finalLeaf().size < MIN_NODE_ITEMS) {
+      this.#leafToWrite(undefined);
+      this.#rebalance();
+    }
     if (this.#root.era !== this.#generation) this.#root = this.#copyNode(this.#root);
     if (this.#height === 0 || this.#root.size === MAX_NODE_ITEMS) this.#addLevel();
     let node = this.#root as Inner<K, V>;
@@ -178,13 +180,7 @@ export class OrderedTree<K, V> {
     const before = leaf.items[at];
     leaf.remove(at);
     this.#adjustCounts(-1);
-    if (this.#height > 0 && leaf.size < MIN_NODE_ITEMS) {
-      this.#lastLeaf = null;
-      this.#mergeUnderfull(this.#root as Inner<K, V>, this.#height);
-      for (; this.#height > 0 && this.#root.size === 1; this.#height--) {
-        this.#root = (this.#root as Inner<K, V>).items[0] as Node<K, V>;
-      }
-    }
+    if (leaf.size < MIN_NODE_ITEMS) this.#rebalance();
     return before;
   }
 
@@ -270,6 +266,13 @@ export class OrderedTree<K, V> {
     return Math.max(0, this.#order.upTo(keys, size, key) - 1);
   }
 
+  /** Returns the rightmost leaf, without opening it. */
+  #finalLeaf(): Leaf<K, V> {
+    let node = this.#root;
+    for (let level = this.#height; level > 0; level--) node = node.items[node.size - 1] as Node<K, V>;
+    return node as Leaf<K, V>;
+  }
+
   /** Returns the key's leaf, or the last leaf, after copying all shared nodes on the path to it. */
   #leafToWrite(key: K | undefined): Leaf<K, V> {
     if (this.#root.era !== this.#generation) this.#root = this.#copyNode(this.#root);
@@ -346,6 +349,16 @@ export class OrderedTree<K, V> {
     rest.count = isLeaf ? rest.size : sumChildCounts(rest);
     child.count -= rest.count;
     parent.insert(place + 1, rest.keys[0] as K, rest);
+  }
+
+  /** Merges the last written leaf, which is underfull, with a sibling, and removes needless levels. */
+  #rebalance(): void {
+    if (this.#height === 0) return;
+    this.#lastLeaf = null;
+    this.#mergeUnderfull(this.#root as Inner<K, V>, this.#height);
+    for (; this.#height > 0 && this.#root.size === 1; this.#height--) {
+      this.#root = (this.#root as Inner<K, V>).items[0] as Node<K, V>;
+    }
   }
 
   /** Merges underfull nodes, bottom up, on the path to the last written leaf. */

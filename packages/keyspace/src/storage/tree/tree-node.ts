@@ -2,6 +2,8 @@ import type { Generation } from './generation.ts';
 
 /** The maximum number of keys or children in a node. */
 export const MAX_NODE_ITEMS = 64;
+/** Only the last node of a level may have fewer items. Any other node is then merged with a sibling. */
+export const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 /** Arrays grow by this many slots at a time. V8 would grow them by half their length plus 16. */
 const GROWTH_SLOTS = 8;
 

@@ -4,13 +4,13 @@ import type { TreeNode } from '../../../src/storage/tree/tree-node.ts';
 const MAX_NODE_ITEMS = 64;
 const MIN_NODE_ITEMS = 16;
 
-/** Asserts the tree's invariants, which hold between any two calls. */
+/** Asserts the tree's invariants, which hold between any two calls. It opens all leaves. */
 export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void {
   const isOf = (key: K, low: K | null, high: K | null): boolean => {
     return (low === null || !order.isBefore(key, low)) && (high === null || order.isBefore(key, high));
   };
   const visit = (node: TreeNode<K, unknown>, level: number, low: K | null, high: K | null): void => {
-    const { keys, items, size, count } = node;
+    const { keys, items, size, count } = node.open();
     assertThat(size <= MAX_NODE_ITEMS && keys.length === items.length, 'a node has room');
     // The rightmost nodes may be new, and so may be nearly empty.
     assertThat(high === null || size >= MIN_NODE_ITEMS, 'a node is not nearly empty');

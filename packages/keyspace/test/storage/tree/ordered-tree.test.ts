@@ -1,7 +1,14 @@
 import { oneIn } from '@smalti/config/thorough';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Generation, OrderedTree, orderBy, textOrder } from '../../../src/storage/tree/index.ts';
+import {
+  Generation,
+  leafSpans,
+  leavesOf,
+  OrderedTree,
+  orderBy,
+  textOrder,
+} from '../../../src/storage/tree/index.ts';
 import { checkTree } from './check-tree.ts';
 
 /** A tree paired with a naive reference model. */
@@ -240,3 +247,82 @@ function levelsOf<K, V>(tree: OrderedTree<K, V>): OrderedTree<K, V>['root'][][] 
 function countLeaves<K, V>(tree: OrderedTree<K, V>): number {
   return levelsOf(tree).at(-1)?.length ?? 0;
 }
+
+describe('a leaf that is appended with a source', () => {
+  const keyAt = (at: number): string => `${1_000_000 + at}`;
+
+  /** Appends `size` keys to the model, and a leaf for them to the tree. */
+  function appendLeaf({ tree, map }: TreeWithModel, size: number): void {
+    const values = Array.from({ length: size }, (_, i) => map.size + i);
+    const leaf = tree.appendLeaf(keyAt(map.size), size, { fill: () => leaf.fill(values.map(keyAt), values) });
+    for (const value of values) map.set(keyAt(value), value);
+  }
+
+  function appendKeys({ tree, map }: TreeWithModel, count: number): void {
+    for (let left = count; left > 0; left--) {
+      tree.append(keyAt(map.size), map.size);
+      map.set(keyAt(map.size), map.size);
+    }
+  }
+
+  function loaded(firstKeys: number, leaves: number): TreeWithModel {
+    const both = new TreeWithModel();
+    appendKeys(both, firstKeys);
+    for (let i = 0; i < leaves; i++) appendLeaf(both, 64);
+    return both;
+  }
+
+  const countClosed = ({ tree }: TreeWithModel): number =>
+    [...leavesOf(tree)].filter(({ source }) => source !== null).length;
+
+  it.each([16, 64, 65, 78, 79, 64 * 63 + 2])("keeps the tree's invariants after %d keys", (count) => {
+    const both = loaded(count, 3);
+    expect(countClosed(both)).toBe(3);
+    both.check();
+  });
+
+  it("keeps the tree's invariants among leaves of any size, appended keys and clones", () => {
+    const random = new SimRandom('append leaves');
+    const both = loaded(16, 0);
+    const clones: TreeWithModel[] = [];
+    while (both.tree.height < 3) {
+      if (random.chance(0.001)) clones.push(both.copy(new Generation()));
+      if (random.chance(0.1)) appendKeys(both, random.pick([1, 2, 70]));
+      else appendLeaf(both, random.pick([1, 15, 16, 16, 16]));
+    }
+    for (const each of [both, ...clones.slice(0, 2)]) {
+      checkTree(each.tree, textOrder);
+      expect([...each.tree.entries()].join()).toBe([...each.map].join());
+    }
+  });
+
+  it('stays closed while spans are listed, and keeps its span when it is opened', () => {
+    const both = loaded(64, 100);
+    const spans = [...leafSpans(both.tree)];
+    expect([spans.length, countClosed(both)]).toEqual([101, 100]);
+    both.checkReads(keyAt(500), 500);
+    expect([...leafSpans(both.tree)].every((span, i) => span === spans[i])).toBe(true);
+  });
+
+  it.each<[string, (tree: OrderedTree<string, number>) => unknown, unknown]>([
+    ['get', (tree) => tree.get(keyAt(130)), 130],
+    ['at', (tree) => tree.at(130), [keyAt(130), 130]],
+    ['rankOf', (tree) => tree.rankOf(keyAt(130)), 130],
+    ['entries', (tree) => tree.entries(keyAt(130), true).next().value, [keyAt(130), 130]],
+    ['set', (tree) => tree.set(keyAt(130), 0), 130],
+    ['delete', (tree) => tree.delete(keyAt(130)), 130],
+    ['append', (tree) => tree.append(keyAt(130), 0), false],
+  ])('is opened by %s, which leaves the others closed', (_, use, result) => {
+    const both = loaded(64, 3);
+    expect(use(both.tree)).toEqual(result);
+    expect(countClosed(both)).toBe(2);
+  });
+
+  it('is opened when its neighbour merges with it, and stays the same in a clone', () => {
+    const both = loaded(64, 3);
+    const clone = both.copy(new Generation());
+    for (const from of [0, 192]) for (let at = from; at < from + 60; at++) both.delete(keyAt(at));
+    both.check();
+    clone.check();
+  });
+});
