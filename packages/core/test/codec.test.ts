@@ -105,7 +105,24 @@ describe('bytes', () => {
   });
 
   it('have exactly one encoding per number', () => {
-    expect(() => new ByteReader(new Uint8Array([0x80, 0x00])).varint()).toThrow('overlong encoding');
+    for (const bytes of [Uint8Array.of(0x80, 0), Uint8Array.of(0xff, 0), Uint8Array.of(0xff, 0x80, 0)])
+      expect(() => new ByteReader(bytes).varint()).toThrow('overlong encoding');
+  });
+
+  it('hold numbers of one, two and three bytes', () => {
+    const numbers = [0x7f, 0x80, 0x81, 0xff, 0x100, 0x3fff, 0x4000, 0x4001, 0];
+    const reader = new ByteReader(
+      numbers.reduce((writer, each) => writer.varint(each), new ByteWriter()).finish(),
+    );
+    expect(numbers.map(() => [reader.varint(), reader.offset])).toEqual(
+      [1, 3, 5, 7, 9, 11, 14, 17, 18].map((offset, i) => [numbers[i], offset]),
+    );
+  });
+
+  it.each([[[0x80]], [[0xff, 0x80]]])('are rejected if they end within the number %j', (bytes) => {
+    // The byte after the view would complete the number.
+    const view = Uint8Array.from([...bytes, 1]).subarray(0, -1);
+    expect(() => new ByteReader(view).varint()).toThrow(DecodeError);
   });
 
   it('are rejected beyond the limit passed to the reader', () => {
