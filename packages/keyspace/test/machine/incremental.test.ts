@@ -1,13 +1,14 @@
 import { often } from '@smalti/config/thorough';
 import { cursor } from '@smalti/core';
-import type { Section } from '@smalti/core/checkpoint';
-import { observeWalk } from '@smalti/core/internal';
 import type { CheckpointBase } from '@smalti/raft/internal';
-import { BaseRecorder, isLossless } from '@smalti/raft/internal';
-import { SimRandom, simHasher } from '@smalti/simulator';
+import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';
 import { cutSnapshot } from './cut-snapshot.ts';
+import { loadCheckpoint } from './load-checkpoint.ts';
+
+/** With this much spare heap, a load leaves values undecoded. */
+const SPARE_HEAP = 2 ** 30;
 
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at));
@@ -36,29 +37,6 @@ function checkpoint(machine: KvMachine, base: CheckpointBase | null, meanwhile =
   const cut = cutSnapshot(snapshot, base);
   snapshot.release();
   return cut;
-}
-
-/** Loads a full checkpoint into a new machine as a node does, and returns the base that the load records. */
-function load({ result: { root }, chunks }: ReturnType<typeof checkpoint>) {
-  const machine = new KvMachine();
-  const snapshot = machine.emptySnapshot(root.machine.version);
-  const section = root.sections[0] as Section;
-  const recorder = new BaseRecorder(root, section, simHasher);
-  const walk = observeWalk(section, root.format, simHasher, { onLeaf: (leaf) => recorder.addLeaf(leaf) });
-  for (let step = walk.next(); step.done !== true; ) {
-    const { value } = step;
-    if ('items' in value) {
-      if (value.cursor === undefined) snapshot.append(value.items);
-      else snapshot.appendFrom?.(value.cursor());
-    }
-    step = walk.next('get' in value ? value.get.map((name) => chunks.get(name) ?? null) : undefined);
-  }
-  while (snapshot.finishAppending?.() === false);
-  expect(isLossless(snapshot)).toBe(true);
-  for (const span of snapshot.spans?.() ?? []) recorder.addSpan(span);
-  machine.installSnapshot(snapshot);
-  snapshot.release();
-  return { machine, base: recorder.finish() };
 }
 
 /**
@@ -130,7 +108,7 @@ describe('an incremental checkpoint of the keyspace', () => {
     const machine = filled(300);
     let stored = checkpoint(machine, null);
     for (let round = 0, time = 2; round < 10; round++) {
-      const loaded = load(stored);
+      const loaded = loadCheckpoint(stored, SPARE_HEAP);
       for (let left = random.below(12); left > 0; left--, time++) {
         const next = command(random);
         for (const each of [machine, loaded.machine]) each.apply(next, { time, at: cursor(1, time) });
@@ -167,7 +145,7 @@ describe('an incremental checkpoint of the keyspace', () => {
 
   it('reads little after a load', () => {
     const stored = checkpoint(filled(1_000), null);
-    const { machine, base } = load(stored);
+    const { machine, base } = loadCheckpoint(stored, SPARE_HEAP);
     expect(checkpoint(machine, base).done).toBeLessThan(stored.done / 10);
   });
 
