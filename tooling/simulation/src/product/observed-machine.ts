@@ -1,6 +1,7 @@
 import { type KvCommand, KvMachine, type KvResult } from '@smalti/collections';
 import type { Snapshot } from '@smalti/core';
 import type { Changes, KvContext } from '@smalti/keyspace/internal';
+import { CopyingCursor } from './copying-cursor.ts';
 
 /** A command of a committed log entry. A tick has no command. */
 export interface Entry {
@@ -57,6 +58,22 @@ export class ObservedMachine extends KvMachine {
     super.tick(context);
     this.#reportApplied(context, { jumpMs: this.#jumpMs });
     this.#jumpMs = 0;
+  }
+
+  /**
+   * Returns a snapshot that reads copies of the chunks, which are overwritten after each append. The contract
+   * lets the runtime reuse those bytes. A store may not, so the overwriting cannot happen there.
+   */
+  override emptySnapshot(version: number): Snapshot {
+    const snapshot = super.emptySnapshot(version);
+    const appendFrom = snapshot.appendFrom?.bind(snapshot);
+    // The keyspace's `append` calls this method too.
+    snapshot.appendFrom = (items) => {
+      const cursor = new CopyingCursor(items);
+      appendFrom?.(cursor);
+      cursor.overwriteCopies();
+    };
+    return snapshot;
   }
 
   override installSnapshot(snapshot: Snapshot): void {

@@ -65,7 +65,7 @@ export class TextRun {
     const content = this.#content;
     const from = this.#offsets[i] as number;
     const to = this.#offsets[i + 1] as number;
-    if (typeof content === 'string') return /* mark: own-text */ copyText(content, from, to);
+    if (typeof content === 'string') return copyText(content, from, to);
     return Array.isArray(content) ? (content[i] as string) : latin1Of(content, from, to);
   }
 

@@ -30,8 +30,8 @@ export const COLLECTION_BUGS: readonly Bug[] = [
       what: 'A collection that was loaded from a checkpoint loses the index of its last write',
       seed: 3,
       file: 'packages/keyspace/src/storage/items/collection-loader.ts',
-      find: '    return { type, revision, at,',
-      replace: '    return { type, revision: 0, at,',
+      find: '      revision,\n',
+      replace: '      revision: 0,\n',
     },
   }),
   ...bugsFor(simulate, /^collections match the log:/, {
@@ -62,8 +62,8 @@ export const COLLECTION_BUGS: readonly Bug[] = [
       what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
       seed: 8,
       file: 'packages/keyspace/src/storage/items/collection-loader.ts',
-      find: '      current.open.append(member, ',
-      replace: "      if (current.type !== 'stream' || member[0] !== 'p') current.open.append(member, ",
+      find: '        open.append(member, ',
+      replace: "        if (type !== 'stream' || member[0] !== 'p') open.append(member, ",
     },
     'other-databases-not-installed': {
       what: 'Installing a checkpoint leaves the databases other than 0 empty',
