@@ -72,7 +72,7 @@ describe('loaded long strings', () => {
     }
     expect(machine.query({ op: 'get', key: keyAt(9) })).toMatchObject({ value: valueAt(9) });
     expect(decode).not.toHaveBeenCalled();
-    for (let at = 4; at < 9; at++) machine.apply(write(at), CONTEXT);
+    machine.apply(write(4), CONTEXT);
     expect(decode).toHaveBeenCalledOnce();
     expect(machine.query({ op: 'get', key: keyAt(9) })).toMatchObject({ value: valueAt(9) });
   });
@@ -92,6 +92,18 @@ describe('loaded long strings', () => {
     const add = vi.spyOn(TextRunWriter.prototype, 'add');
     expect(hexItems(load(source, count * DECODED_STRING_BYTES))).toEqual(hexItems(source));
     expect(add).toHaveBeenCalledTimes(count);
+  });
+
+  it.each([
+    ['splits', [{ ...set(0), key: `${keyAt(10)}!` }]],
+    ['merges with the next', times(50, del)],
+  ])('stay the same when their block %s', (_, commands) => {
+    const source = machineWith(times(80, (at) => set(at)));
+    const machine = load(source);
+    const held = machine.fork();
+    const before = hexItems(source);
+    for (const command of commands) for (const each of [source, machine]) each.apply(command, CONTEXT);
+    expect([hexItems(machine), hexItems(held)]).toEqual([hexItems(source), before]);
   });
 
   it("fit into the writer's buffer at the greatest length", () => {

@@ -3,6 +3,7 @@ import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import {
   Generation,
+  KeyDiff,
   leafSpans,
   leavesOf,
   OrderedTree,
@@ -316,6 +317,13 @@ describe('a leaf that is appended with a source', () => {
     const both = loaded(64, 3);
     expect(use(both.tree)).toEqual(result);
     expect(countClosed(both)).toBe(2);
+  });
+
+  it('is opened by a comparison of keys', () => {
+    const { tree, map } = loaded(64, 3);
+    const added: string[] = [];
+    new KeyDiff(null, tree).advance(1_000, { add: (key) => added.push(key), remove() {} });
+    expect(added).toEqual([...map.keys()]);
   });
 
   it('is opened when its neighbour merges with it, and stays the same in a clone', () => {
