@@ -75,7 +75,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
     },
     'base-of-another-load': {
       what: 'The base that a load records has the tree of the checkpoint that was loaded before',
-      seed: 6,
+      seed: 8,
       marks: {
         'loaded-tree': '[Reflect.get(BaseRecorder, "top") ?? top, Reflect.set(BaseRecorder, "top", top)][0]',
       },

@@ -6,7 +6,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
-      seed: 60,
+      seed: 89,
       file: 'packages/keyspace/src/storage/entries/open-collection.ts',
       find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
       replace: '',

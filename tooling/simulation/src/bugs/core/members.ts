@@ -50,7 +50,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^liveness:/, {
     'removed-are-not-told': {
       what: 'H33: A node that was removed is not notified',
-      seed: 6,
+      seed: 13,
       file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: "  send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });",
       replace:

@@ -41,7 +41,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/^the checkpoint format advances.* writes a marker of format 2/, {
     'switch-ignores-old-members': {
       what: 'A leader converts the checkpoints although a member reports format 1',
-      seed: 313,
+      seed: 315,
       marks: { 'members-read-format': '1' },
     },
   }),

@@ -15,7 +15,7 @@ export const READ_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a node that comes online has all committed entries:/, {
     'online-before-own-commit': {
       what: 'Raft §8: A node is online before its leader knows the commit index',
-      seed: 6,
+      seed: 17,
       file: 'packages/raft/src/status/node-state.ts',
       find: ' && term >= this.#leader.term',
       replace: '',
