@@ -3,6 +3,9 @@ import type { Snapshot } from '@smalti/core';
 import type { Changes, KvContext } from '@smalti/keyspace/internal';
 import { CopyingCursor } from './copying-cursor.ts';
 
+/** A real node always has spare heap, with which its loads leave values undecoded. */
+const SPARE_HEAP_BYTES = 256 * 1024;
+
 /** A command of a committed log entry. A tick has no command. */
 export interface Entry {
   readonly index: number;
@@ -41,6 +44,7 @@ export class ObservedMachine extends KvMachine {
   constructor(observe: (entry: Entry) => void) {
     super();
     this.#observe = observe;
+    this.allowHeap(SPARE_HEAP_BYTES);
   }
 
   override apply(...[command, context, evaluate]: Parameters<KvMachine['apply']>): KvResult {
@@ -64,8 +68,8 @@ export class ObservedMachine extends KvMachine {
    * Returns a snapshot that reads copies of the chunks, which are overwritten after each append. The contract
    * lets the runtime reuse those bytes. A store may not, so the overwriting cannot happen there.
    */
-  override emptySnapshot(version: number): Snapshot {
-    const snapshot = super.emptySnapshot(version);
+  override emptySnapshot(version: number, bytes?: number): Snapshot {
+    const snapshot = super.emptySnapshot(version, bytes);
     const appendFrom = snapshot.appendFrom?.bind(snapshot);
     // The keyspace's `append` calls this method too.
     snapshot.appendFrom = (items) => {

@@ -169,29 +169,24 @@ export const DATA_BUGS: readonly Bug[] = [
       marks: { 'lost-moves-forward': 'true' },
     },
   }),
-  // Only a node with a memory limit has spare heap, without which a load decodes every value.
-  ...bugsFor(
-    forced(['imports'], ['compaction', 'crash'], { hasMemoryLimit: true }),
-    /cannot be read|fewer entries than its header/,
-    {
-      'loaded-value-refers-to-chunk': {
-        what: 'An undecoded value keeps referring to its chunk, and is read from it after the append has returned',
-        seed: 4,
-        file: TEXT_RUN_FILE,
-        find: 'this.#usedBytes += to - from;',
-        replace:
-          '(this.late ??= []).push([bytes, from, to, this.#buffer, this.#usedBytes]); this.#usedBytes += to - from;',
-        also: [
-          {
-            file: TEXT_RUN_FILE,
-            find: '    TextRun.share(',
-            replace:
-              '    for (const copy of this.late?.splice(0) ?? []) copyBytes(...copy);\n    TextRun.share(',
-          },
-        ],
-      },
+  ...bugsFor(forced(['imports'], ['compaction', 'crash']), /cannot be read|fewer entries than its header/, {
+    'loaded-value-refers-to-chunk': {
+      what: 'An undecoded value keeps referring to its chunk, and is read from it after the append has returned',
+      seed: 4,
+      file: TEXT_RUN_FILE,
+      find: 'this.#usedBytes += to - from;',
+      replace:
+        '(this.late ??= []).push([bytes, from, to, this.#buffer, this.#usedBytes]); this.#usedBytes += to - from;',
+      also: [
+        {
+          file: TEXT_RUN_FILE,
+          find: '    TextRun.share(',
+          replace:
+            '    for (const copy of this.late?.splice(0) ?? []) copyBytes(...copy);\n    TextRun.share(',
+        },
+      ],
     },
-  ),
+  }),
   ...bugsFor(forced(['slow-commands'], ['leader-change'], SLOW_COMMAND_SHAPE), /^linearizable:/, {
     'slow-script-misses-writes': {
       what: 'Other writes commit while a slow script runs, and its effects overwrite them',
