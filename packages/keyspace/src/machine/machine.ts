@@ -77,6 +77,12 @@ const MAX_EXPIRED_PER_TICK = 4_096;
  */
 const MAX_EXTRA_LEASE_MS = 100;
 
+/**
+ * A checkpoint above this multiple of the spare heap is decoded while it loads. A burst of writes can turn
+ * all undecoded values into garbage, which a node near its memory limit would take for live data.
+ */
+const MAX_UNDECODED_PER_SPARE_BYTE = 8;
+
 /** The most spare heap for pending writes, and likewise for overwritten values that were loaded. */
 const MAX_WRITE_SPARE_BYTES = 40 * 1024 * 1024;
 
@@ -689,7 +695,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * state.
    *
    * - While a snapshot is held, overwritten strings wait on the heap, instead of their blocks being copied.
-   * - A load leaves values undecoded, as long as their later decoding adds at most `bytes` to the heap.
+   * - A load leaves values undecoded, as long as their later decoding adds at most `bytes` to the heap, and
+   *   unless the checkpoint is more than eight times as large.
    * - A loaded string that is overwritten or deleted may stay on the heap, so that its neighbours stay
    *   undecoded.
    */
@@ -728,11 +735,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /** @throws RangeError if the version is unknown. */
-  emptySnapshot(version: number): Snapshot {
+  emptySnapshot(version: number, bytes = 0): Snapshot {
     if (version < 1 || version > KV_VERSION) {
       throw new RangeError(`unsupported snapshot version ${version} of ${this.signature}`);
     }
-    return new KvSnapshot(version, this.#spareHeap);
+    const staysUndecoded = bytes <= MAX_UNDECODED_PER_SPARE_BYTE * this.#spareHeap;
+    return new KvSnapshot(version, staysUndecoded ? this.#spareHeap : 0);
   }
 
   installSnapshot(snapshot: Snapshot): void {

@@ -84,7 +84,10 @@ export class HeapMeter {
     return true;
   }
 
-  /** Call this periodically: it caps the estimate at the heap that is actually in use. */
+  /**
+   * Caps the estimate at the heap that is actually in use. Call this before each report: a state that was
+   * measured during its load would otherwise count a second time once it is installed.
+   */
   capEstimate(): void {
     const { used } = this.#heap;
     if (used < this.needed) this.#setEstimate(used);

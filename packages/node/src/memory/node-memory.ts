@@ -37,9 +37,7 @@ const WARN_EVERY_MS = 60_000;
  */
 const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
-/**
- * The state machine may use this share of the heap limit to speed up loads, and writes during a checkpoint.
- */
+/** The state machine may use this share of the free memory to speed up loads and writes. */
 const SPARE_SHARE = 1 / 16;
 
 export interface NodeMemoryDeps {
@@ -111,7 +109,7 @@ export class NodeMemory implements KvMemory {
     this.#limit = deps.limit;
     this.#heapMeter = new HeapMeter(deps.heap, deps.state);
     this.#processMeter = new ProcessMeter(deps.heap, deps.state);
-    this.#allowSpareHeap(this.#heapLimit);
+    deps.state.allowHeap(spareBytesOf(this.#useToReport()));
     this.#stopObserving = deps.heap.collected(() => {
       this.#heapMeter.collected(deps.clock.now(), this.#heapLimit);
       this.#report();
@@ -214,11 +212,6 @@ export class NodeMemory implements KvMemory {
     return Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, this.#deps.heap.limit * USABLE_SHARE);
   }
 
-  /** The spare heap shrinks near the limit, so that it never causes a refusal. */
-  #allowSpareHeap(freeBytes: number): void {
-    this.#deps.state.allowHeap(Math.max(0, Math.min(this.#heapLimit * SPARE_SHARE, freeBytes / 4)));
-  }
-
   /**
    * Returns the use of each of the three limits. The state needs a limit of its own, because it keeps its
    * short strings, and those of more than a megabyte, outside the heap.
@@ -252,7 +245,6 @@ export class NodeMemory implements KvMemory {
       // covers the size of the state at the previous tick.
       this.#reportedStateBytes = Math.max(this.#reportedStateBytes, this.#stateBytesAtTick);
       this.#stateBytesAtTick = this.#deps.state.memory;
-      this.#heapMeter.capEstimate();
       this.#report();
       this.#measureGrowth();
       this.#collectGarbageIfFull();
@@ -297,12 +289,13 @@ export class NodeMemory implements KvMemory {
   }
 
   #report(): void {
+    this.#heapMeter.capEstimate();
     this.#processMeter.measure();
     const use = this.#useToReport();
     const { memory } = this.#deps.state;
     const free = use.limit - use.used;
     const changeBytes = use.limit * REPORT_CHANGE_SHARE;
-    this.#allowSpareHeap(free);
+    this.#deps.state.allowHeap(spareBytesOf(use));
     // Crossing the limit is always reported, in either direction.
     this.#reportAboveBytes = memory + (free > 0 ? Math.min(changeBytes, free) : changeBytes);
     this.#reportBelowBytes = memory - (free > 0 ? changeBytes : Math.min(changeBytes, 1 - free));
@@ -358,4 +351,8 @@ function toMemoryUse(used: number, limit: number): MemoryUse {
 
 function tightestOf(uses: readonly MemoryUse[]): MemoryUse {
   return uses.reduce((a, b) => (b.limit - b.used < a.limit - a.used ? b : a));
+}
+
+function spareBytesOf({ used, limit }: MemoryUse): number {
+  return Math.max(0, limit - used) * SPARE_SHARE;
 }

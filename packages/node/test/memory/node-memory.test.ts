@@ -82,11 +82,11 @@ beforeEach(() => {
 });
 
 describe('the memory of a node', () => {
-  it('gives the state a sixteenth of the limit as spare heap, and at most a quarter of the free memory', () => {
-    expect(state.allowHeap).toHaveBeenLastCalledWith(LIMIT / 16);
-    memory.setLimit(heap.used + 8);
+  it('gives the state a sixteenth of the free memory as spare heap', () => {
+    expect(state.allowHeap).toHaveBeenLastCalledWith((LIMIT - heap.used) / 16);
+    memory.setLimit(heap.used + 32);
     expect(state.allowHeap).toHaveBeenLastCalledWith(2);
-    memory.setLimit(heap.used - 8);
+    memory.setLimit(heap.used - 32);
     expect(state.allowHeap).toHaveBeenLastCalledWith(0);
   });
 
@@ -246,8 +246,17 @@ describe('the memory of a node', () => {
     });
   });
 
+  it('counts a state once that a collection has measured during its load', () => {
+    Object.assign(heap, { used: 900, lasting: 900 });
+    onCollected();
+    state.memory = 800;
+    expect(memory.full).toEqual([]);
+    expect(reported.at(-1)).toEqual({ used: 900, limit: LIMIT });
+  });
+
   it('reports growth when it is applied, without waiting for the timer', async () => {
     state.memory = 500;
+    heap.used = 700;
     applied();
     await vi.waitFor(() => expect(reported.at(-1)).toEqual({ used: 600, limit: LIMIT }), { interval: 1 });
   });

@@ -73,7 +73,7 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   declare readonly timeJumped?: (ms: number, context: ApplyContext) => void;
   declare readonly setCalendarLead?: (ms: number, context: ApplyContext) => void;
   declare readonly createSnapshot?: (version: number) => CheckedSnapshot;
-  declare readonly emptySnapshot?: (version: number) => CheckedSnapshot;
+  declare readonly emptySnapshot?: (version: number, bytes?: number) => CheckedSnapshot;
   declare readonly installSnapshot?: (snapshot: Snapshot) => void;
   declare readonly openSnapshot?: (view: CheckpointView, version: number) => CheckedSnapshot | null;
   readonly needsPaging: boolean;
@@ -259,8 +259,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       calendarLead: milliseconds('calendarLead'),
       createSnapshot: (version: number) =>
         this.#trackSnapshot(betweenBatches('createSnapshot', version), 'createSnapshot'),
-      emptySnapshot: (version: number) =>
-        this.#trackSnapshot(loading('emptySnapshot', version), 'emptySnapshot'),
+      emptySnapshot: (version: number, bytes?: number) =>
+        this.#trackSnapshot(loading('emptySnapshot', version, bytes), 'emptySnapshot'),
       openSnapshot: (view: CheckpointView, version: number) => {
         const snapshot = loading('openSnapshot', view, version);
         return snapshot === null ? null : this.#trackSnapshot(snapshot, 'openSnapshot');

@@ -104,7 +104,7 @@ export function* loadSteps(
     let base: CheckpointBase | null = null;
     if (snapshot === null) {
       // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
-      snapshot = emptySnapshot(version, machine, reader.title);
+      snapshot = emptySnapshot(version, machine, reader.title, metadata.bytes);
       base = yield* fillSnapshot(snapshot, reader, root, views === undefined);
     }
     const sessions = new SessionTableReader();
@@ -241,9 +241,14 @@ function openSnapshot(
   throw views.damage;
 }
 
-function emptySnapshot(version: number, machine: LoadDeps['machine'], title: string): Snapshot {
+function emptySnapshot(
+  version: number,
+  machine: LoadDeps['machine'],
+  title: string,
+  bytes?: number,
+): Snapshot {
   try {
-    return machine.emptySnapshot(version);
+    return machine.emptySnapshot(version, bytes);
   } catch (error) {
     throw machineError(`cannot load ${title}: emptySnapshot of the state machine`, error);
   }

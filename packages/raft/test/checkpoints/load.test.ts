@@ -18,7 +18,7 @@ function asLossless(snapshot: Snapshot): Snapshot {
 }
 
 /** Loads a checkpoint into the snapshot that `adapt` returns. */
-async function load(adapt: (empty: Snapshot) => Snapshot): Promise<LoadedCheckpoint> {
+async function load(adapt: (empty: Snapshot, bytes?: number) => Snapshot): Promise<LoadedCheckpoint> {
   const sim = new Simulation();
   const { ports } = sim.node('n');
   const script = new ScriptedLog(simHasher, 1, ['n1']);
@@ -27,12 +27,19 @@ async function load(adapt: (empty: Snapshot) => Snapshot): Promise<LoadedCheckpo
   const store = new FakeChunkStore(ports.scheduler);
   const anchor = store.storeCheckpoint((await new ApplierHarness(script, { sim }).run(sim)).captured);
   const list = new ListMachine();
-  const machine = { signature: list.signature, emptySnapshot: () => adapt(list.emptySnapshot(1)) };
+  const emptySnapshot = (version: number, bytes?: number) => adapt(list.emptySnapshot(version), bytes);
+  const machine = { signature: list.signature, emptySnapshot };
   const loaded = sim.call<LoadedCheckpoint | null>((done) =>
     loadCheckpoint({ ...ports, store, machine }, anchor, done),
   );
   return loaded as LoadedCheckpoint;
 }
+
+it('a load gives the state machine the size of the checkpoint', async () => {
+  const adapt = vi.fn((empty: Snapshot) => empty);
+  const { bytes } = await load(adapt);
+  expect(adapt).toHaveBeenCalledExactlyOnceWith(expect.anything(), bytes);
+});
 
 describe('the base for the checkpoint after a load', () => {
   it("is recorded for a lossless snapshot, has the machine's tree, and is handed over once", async () => {

@@ -229,8 +229,11 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * Returns an empty snapshot, to which the runtime appends items encoded for `version`. `version` is the
    * state machine version that was active when the original snapshot was taken. The runtime passes only
    * versions that this state machine supports.
+   *
+   * @param bytes the stored size of the checkpoint, if the items come from one. It is a hint for managing
+   * memory, and must not affect the state.
    */
-  emptySnapshot(version: number): Snapshot;
+  emptySnapshot(version: number, bytes?: number): Snapshot;
   /**
    * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a
    * snapshot that is verified and on disk, and releases the snapshot afterwards. An error stops applying on
