@@ -234,6 +234,13 @@ describe('threads that start early', () => {
     expect(workers).toHaveLength(3);
   });
 
+  it('leave the first places under a limit on threads to the thread pool', () => {
+    const workersAtPoolCall: number[] = [];
+    vi.mocked(fs.access).mockImplementationOnce(() => void workersAtPoolCall.push(workers.length));
+    startThreadsEarly(2);
+    expect([workersAtPoolCall, workers.length]).toEqual([[0], 2]);
+  });
+
   it('give no warning of a failed start while no disk needs them', () => {
     using warn = vi.spyOn(process, 'emitWarning');
     faults = new Error('no threads');

@@ -3,6 +3,7 @@
  * therefore start their threads first, so that they boot while its modules load. This module is an entry
  * point of its own, and must import little.
  */
+import { access } from 'node:fs';
 import { readSoftLimit } from '../process-settings.ts';
 import { setTimeout } from '../real-timers.ts';
 import { canUseThreads, DiskThread } from './disk-thread.ts';
@@ -23,6 +24,9 @@ export function startThreadsEarly(count: number): void {
   if (!canUseThreads()) return;
   // Whether a thread fits under a limit is known only once the program has loaded.
   if (Math.min(readSoftLimit('address space'), readSoftLimit('data size')) < Infinity) return;
+  // This call starts Node's thread pool. At a limit on threads, the pool aborts the process if it cannot
+  // start, whereas a disk thread only falls back to the pool.
+  access('.', () => {});
   const threads = Array.from({ length: count }, () => new DiskThread());
   registry[EARLY_THREADS] = threads;
   setTimeout(() => {
