@@ -106,6 +106,18 @@ describe('loaded long strings', () => {
     expect([hexItems(machine), hexItems(held)]).toEqual([hexItems(source), before]);
   });
 
+  it.each([
+    [8 * MIB, 128],
+    [8 * MIB + 1, 0],
+  ])('with 1 MiB of spare heap and a checkpoint of %d bytes, include %d undecoded ones', (bytes, count) => {
+    const machine = machineWith(times(128, (at) => set(at)));
+    machine.allowHeap(MIB);
+    const source = machine.createSnapshot();
+    const add = vi.spyOn(TextRunWriter.prototype, 'add');
+    machine.emptySnapshot(machine.version, bytes).append(source.items(0, source.length));
+    expect(add).toHaveBeenCalledTimes(count);
+  });
+
   it("fit into the writer's buffer at the greatest length", () => {
     // The first block ends just before the buffer would be emptied.
     const source = machineWith(times(130, (at) => set(at, valueAt(at, at < 64 ? 3_071 : 4_096))));
