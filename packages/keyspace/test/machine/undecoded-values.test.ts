@@ -128,6 +128,22 @@ describe('loaded long strings', () => {
 });
 
 describe('a loaded large collection', () => {
+  it('answers lookups of present and absent fields from a run, and decodes it at the sixteenth', () => {
+    const machine = load(machineWith(times(1_000, (at) => hset(at))));
+    const decode = vi.spyOn(TextRun.prototype, 'decode');
+    const lookUp = (at: number, suffix = '') =>
+      machine.query({ op: 'hget', key: 'large', fields: [keyAt(at) + suffix] });
+    // Every leaf has 64 consecutive fields, so these are at most eight lookups in each.
+    for (let at = 0; at < 1_000; at += 17) {
+      expect(lookUp(at)).toMatchObject({ values: [valueAt(at, 10)] });
+      expect(lookUp(at, '!')).toMatchObject({ values: [null] });
+    }
+    expect(decode).not.toHaveBeenCalled();
+    for (let count = 0; count < 16; count++)
+      expect(lookUp(500)).toMatchObject({ values: [valueAt(500, 10)] });
+    expect(decode).toHaveBeenCalledOnce();
+  });
+
   it.each([
     ['hash', hset],
     ['set', sadd],

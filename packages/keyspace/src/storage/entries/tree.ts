@@ -47,7 +47,7 @@ export class Tree implements Entries {
   }
 
   /** See `OrderedTree.appendLeaf`. */
-  appendLeaf(low: string, size: number, source: LeafSource): TreeNode<string, KvItem> {
+  appendLeaf(low: string, size: number, source: LeafSource<string, KvItem>): TreeNode<string, KvItem> {
     return this.#items.appendLeaf(low, size, source);
   }
 

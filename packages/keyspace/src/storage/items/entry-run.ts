@@ -9,7 +9,7 @@ import type { KvItem } from '../values/item.ts';
 import { DECODED_STRING_BYTES, MAX_RUN_BYTES, type TextRun, type TextRunWriter } from '../values/text-run.ts';
 
 /**
- * A run with enough entries for a leaf is full at this many bytes, because the first access to any of its
+ * A run with enough entries for a leaf is full at this many bytes, because the first write to any of its
  * entries decodes all of them.
  */
 const FULL_RUN_BYTES = 32 * 1024;
@@ -24,6 +24,8 @@ const ENTRIES_BEFORE_RUN = MAX_NODE_ITEMS;
  * The heap of an entry in a sorted set's `order` index, without the member: a string, a score and two slots.
  */
 const ORDER_ENTRY_BYTES = DECODED_STRING_BYTES + 24;
+/** A lookup in a run is slower than one in a filled leaf, but much cheaper than filling the leaf. */
+const LOOKUPS_BEFORE_FILL = 16;
 const ENTRY_OVERHEAD_BYTES = /* @__PURE__ */ entryBytes('', '');
 
 type Leaf = TreeNode<string, KvItem>;
@@ -92,7 +94,7 @@ export class EntryRunLoader {
     this.#lastOrderKey ??= order.at(order.size - 1)?.[0] ?? '';
     // Jobs have nearly the same order by id and by score.
     if (low > this.#lastOrderKey && isAscending(scores, count)) {
-      source.order = order.appendLeaf(low, count, source);
+      source.order = order.appendLeaf(low, count, { fill: () => source.fill() });
       this.#lastOrderKey = orderKeyAt(count - 1);
     } else {
       for (let i = 0; i < count; i++) order.append(orderKeyAt(i), '');
@@ -104,15 +106,28 @@ export class EntryRunLoader {
 /**
  * Fills a leaf of a collection's entries, and the leaf of the `order` index with the same members, if any.
  */
-class EntryRun implements LeafSource {
+class EntryRun implements LeafSource<string, KvItem> {
   entries: Leaf | null = null;
   order: Leaf | null = null;
   readonly #run: TextRun;
   readonly #dataType: DataType;
+  #lookups = 0;
 
   constructor(run: TextRun, dataType: DataType) {
     this.#run = run;
     this.#dataType = dataType;
+  }
+
+  get(member: string): string | undefined {
+    if (++this.#lookups === LOOKUPS_BEFORE_FILL) this.fill();
+    for (let low = 0, high = (this.entries as Leaf).size; low < high; ) {
+      const middle = (low + high) >> 1;
+      const found = this.#run.textAt(2 * middle);
+      if (found === member) return this.#run.textAt(2 * middle + 1);
+      if (found < member) low = middle + 1;
+      else high = middle;
+    }
+    return undefined;
   }
 
   /** Fills both leaves, so that neither keeps the run alive. */

@@ -95,6 +95,8 @@ export class OrderedTree<K, V> {
     for (let level = this.#height; level > 0; level--) {
       node = (node as Inner<K, V>).items[this.#childIndexFor(node, key)] as Node<K, V>;
     }
+    const { source } = node as Leaf<K, V>;
+    if (source?.get !== undefined) return source.get(key);
     const at = this.#order.upTo(node.open().keys, node.size, key) - 1;
     if (at < 0 || !this.#order.same(node.keys[at] as K, key)) return undefined;
     this.#lastLeaf = node as Leaf<K, V>;
@@ -150,7 +152,7 @@ export class OrderedTree<K, V> {
    * Appends a leaf that `source` fills when it is first used. Its `size` keys start with `low`, and must sort
    * after all others. The tree must already have at least `MIN_NODE_ITEMS` keys.
    */
-  appendLeaf(low: K, size: number, source: LeafSource): TreeNode<K, V> {
+  appendLeaf(low: K, size: number, source: LeafSource<K, V>): TreeNode<K, V> {
     if (this.#finalLeaf().size < MIN_NODE_ITEMS) {
       this.#leafToWrite(undefined);
       this.#rebalance();

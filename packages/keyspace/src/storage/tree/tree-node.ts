@@ -8,9 +8,11 @@ export const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 const GROWTH_SLOTS = 8;
 
 /** Holds the content of a leaf until the leaf is first used. */
-export interface LeafSource {
+export interface LeafSource<K, T> {
   /** Calls the leaf's `fill`. */
   fill(): void;
+  /** Returns a key's value. Without this method, a lookup fills the leaf. */
+  get?(key: K): T | undefined;
 }
 
 /**
@@ -31,7 +33,7 @@ export class TreeNode<K, T> {
   keys: K[];
   items: T[];
   /** Non-null in a leaf whose `keys` and `items` are still empty: call {@link open} before using them. */
-  source: LeafSource | null = null;
+  source: LeafSource<K, T> | null = null;
 
   constructor(
     generation: Generation,
