@@ -62,6 +62,12 @@ describe.each([
     expect(cachedFiles()).not.toEqual([]);
   });
 
+  it('keeps no copy of a config module', async () => {
+    writeFileSync(join(folder, 'config.mjs'), "export default { unknown: 'a secret' };");
+    expect(await launch(['node', '--config=config.mjs']).ended).toMatchObject({ code: 2 });
+    expect(readdirSync(cache)).toEqual([]);
+  });
+
   it.each([
     ['another command', ['status', '--help'], []],
     ['the permission model', ['node', '--help'], ['--permission', '--allow-fs-read=*', '--allow-fs-write=*']],

@@ -12,6 +12,9 @@ const WRITABLE_BY_OTHERS = 0o022;
 /** In a directory with this bit, such as `/tmp`, other users cannot rename or remove an entry. */
 const STICKY = 0o1000;
 
+/** Matches the name of a config file that is a module. */
+export const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Turns the compile cache on for the modules that load from now on, if the host has a safe place for it. */
@@ -19,6 +22,9 @@ export function enableCompileCache(): void {
   // Bun and Deno have caches of their own.
   const { bun, deno } = process.versions;
   if (bun !== undefined || deno !== undefined || process.permission !== undefined) return;
+  // The cache would keep a copy of any secret in a config module.
+  const settings = [...process.argv.slice(2), process.env.SMALTI_CONFIG ?? ''];
+  if (settings.some((text) => MODULE_FILE_PATTERN.test(text))) return;
   // Windows has no user id by which to check the directory.
   const user = process.geteuid?.();
   const directory = user === undefined ? null : prepareCacheDirectory(process.env, user);

@@ -13,10 +13,10 @@ import {
   SettingsSource,
   UsageError,
 } from '@smalti/node/internal';
+import { MODULE_FILE_PATTERN } from '../launch/compile-cache.ts';
 import { errorLine } from '../terminal/output.ts';
 import { importErrorLocation, stackLocation } from './error-location.ts';
 
-const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
 /** The frames that a stack keeps during the import. A library's own frames can fill the default of 10. */
 const IMPORT_STACK_FRAMES = 100;
 
