@@ -1,16 +1,5 @@
 const { relative } = require('node:path');
 
-/**
- * The packages of Node.js name their platform by a word where a list belongs. pnpm 10 copies it into the lockfile,
- * and pnpm 12 cannot read that lockfile.
- */
-function readPackage(manifest) {
-  for (const field of ['os', 'cpu']) {
-    if (typeof manifest[field] === 'string') manifest[field] = [manifest[field]];
-  }
-  return manifest;
-}
-
 /** Outside Windows, scripts run through a shell that lets signals and exit codes pass: see the comment in that file. */
 function useScriptShell(config) {
   if (process.platform === 'win32' || config.scriptShell) return config;
@@ -24,4 +13,4 @@ function excludeRoot(config) {
   return { ...config, filter: [...filter, `!{${relative(process.cwd(), __dirname) || '.'}}`] };
 }
 
-module.exports = { hooks: { readPackage, updateConfig: (config) => excludeRoot(useScriptShell(config)) } };
+module.exports = { hooks: { updateConfig: (config) => excludeRoot(useScriptShell(config)) } };

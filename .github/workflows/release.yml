@@ -33,11 +33,11 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - run: npx -y pnpm@10 install --frozen-lockfile
+      - run: npx -y pnpm@12 install --frozen-lockfile
       - id: changesets
         uses: changesets/action@v2
         with:
-          version-script: npx -y pnpm@10 release:version
+          version-script: npx -y pnpm@12 release:version
           commit-message: "all: version the packages"
           pr-title: "all: version the packages"
       # A push with the workflow's token starts no workflow, but a dispatch does.
@@ -69,10 +69,10 @@ jobs:
           check-latest: true
           package-manager-cache: false
           registry-url: https://registry.npmjs.org
-      - run: npx -y pnpm@10 install --frozen-lockfile
+      - run: npx -y pnpm@12 install --frozen-lockfile
       - uses: changesets/action@v2
         with:
-          publish-script: npx -y pnpm@10 release --publish
+          publish-script: npx -y pnpm@12 release --publish
         env:
           # Annotated tags need a committer.
           GIT_COMMITTER_NAME: github-actions[bot]

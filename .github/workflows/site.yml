@@ -23,8 +23,8 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - run: npx -y pnpm@10 install --frozen-lockfile
-      - run: npx -y pnpm@10 site
+      - run: npx -y pnpm@12 install --frozen-lockfile
+      - run: npx -y pnpm@12 site
       - uses: actions/upload-pages-artifact@v5
         with:
           path: .site/html

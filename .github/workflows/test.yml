@@ -45,12 +45,12 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - run: npx -y pnpm@10 install --frozen-lockfile
+      - run: npx -y pnpm@12 install --frozen-lockfile
       # With CI=true, the tests that need Linux or Debian's packages would count as failed instead of skipped.
       - run: |
           status=0
-          CI=false npx -y pnpm@10 test || status=1
-          CI=false npx -y pnpm@10 test:rest --no-install || status=1
+          CI=false npx -y pnpm@12 test || status=1
+          CI=false npx -y pnpm@12 test:rest --no-install || status=1
           exit "$status"
         timeout-minutes: 50
         env:

@@ -38,6 +38,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/set-up
-      - run: npx -y pnpm@10 test:thorough ${{ matrix.part }}
+      - run: npx -y pnpm@12 test:thorough ${{ matrix.part }}
         env:
           SMALTI_SEED: ${{ inputs.seed }}

@@ -6,7 +6,7 @@
 FROM node:24-bookworm-slim AS build
 WORKDIR /smalti
 COPY . .
-RUN npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts \
+RUN npx --yes pnpm@12 install --filter '{.}' --frozen-lockfile --ignore-scripts \
  && mkdir /project \
  && npm pack --pack-destination /project
 WORKDIR /project

@@ -6,10 +6,10 @@ FROM node:24-bookworm-slim AS build
 WORKDIR /smalti
 COPY . .
 # What the root package.json names, in the versions of the lock file; then one package of all that the command consists of.
-RUN npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts \
+RUN npx --yes pnpm@12 install --filter '{.}' --frozen-lockfile --ignore-scripts \
  && node tooling/repo-scripts/src/one-package.js \
  && rm -r node_modules \
- && npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts --prod \
+ && npx --yes pnpm@12 install --filter '{.}' --frozen-lockfile --ignore-scripts --prod \
  && mkdir /app \
  && mv package.json dist node_modules apps/node-cluster/deploy/health.mjs /app
 

@@ -1,5 +1,5 @@
 import { type ChunkName, SmaltiError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeManifest } from '../src/checkpoint/manifest.ts';
 import { encodeMagic, encodeRecordHead, encodeTrailer, HashChain } from '../src/file/format.ts';

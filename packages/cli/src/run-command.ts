@@ -86,7 +86,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   // Keep an exit code that is already set, which happens if the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
   // Everything has been closed, and a leaked handle must not keep the process alive.
-  if (process.connected === true) process.disconnect();
+  if (process.connected === true) process.disconnect?.();
   setTimeout(() => process.exit(), FLUSH_TIMEOUT_MS).unref();
 }
 

@@ -278,7 +278,7 @@ export class Calls {
   async flush(): Promise<void> {
     const { clock, link } = this.#deps;
     this.#isClosing = true;
-    for (let left = Number.POSITIVE_INFINITY; this.#openWriteCount > 0 && this.#openWriteCount < left; ) {
+    for (let left = Number.POSITIVE_INFINITY; this.#openWriteCount > 0 && this.#openWriteCount < left;) {
       left = this.#openWriteCount;
       await this.#writeEnded.until(clock, () => this.#openWriteCount === 0, MAX_FLUSH_IDLE_MS);
     }

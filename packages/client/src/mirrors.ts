@@ -202,7 +202,7 @@ export class Mirrors {
     copy.update();
     const isOver = (): boolean => copy.at >= 0 || copy.failure !== null || signal?.aborted === true;
     const startedAt = clock.now();
-    for (let leftMs = timeoutMs; leftMs > 0 && !isOver(); ) {
+    for (let leftMs = timeoutMs; leftMs > 0 && !isOver();) {
       await copy.changed.until(continuous(clock), isOver, leftMs, (wake) => onAbort([signal], wake));
       const { link } = this.#subscriptions;
       const isSlow = options.timeoutMs === undefined && link.slowFrameAt > startedAt;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { DecodeError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
 import {

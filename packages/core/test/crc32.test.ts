@@ -1,5 +1,5 @@
 import { crc32 as ofZlib } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { crc32, crc32OfLatin1 } from '../src/codec/crc32.ts';
 

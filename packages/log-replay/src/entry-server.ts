@@ -132,7 +132,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
 
   /** Starts one read per peer, round-robin, while the limits allow. */
   #startReads(cx: Context): void {
-    for (let started = true; started; ) {
+    for (let started = true; started;) {
       started = false;
       for (const [peer, state] of [...this.#peers]) {
         if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;

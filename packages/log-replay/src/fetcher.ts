@@ -53,7 +53,7 @@ export class Fetcher {
       // If less than a batch is missing beyond the session's target `position`, let the leader replicate it.
       // Otherwise a steady write load would keep the session alive forever.
       if (hole.first > position.index && missing < settings.batchEntries && hole.first > lastHeld) return;
-      for (let first = hole.first; first <= hole.last; ) {
+      for (let first = hole.first; first <= hole.last;) {
         const span = this.#requestRange({ first, last: hole.last });
         if (span === 'no-room') return;
         first = span === 'no-peer' ? this.#nextBoundary(first) : span.last + 1;

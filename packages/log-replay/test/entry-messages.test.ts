@@ -1,5 +1,5 @@
 import { DecodeError, toHex } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type EntryMessage, entryCodec, RUN_OVERHEAD_BYTES } from '../src/entry-messages.ts';
 

@@ -1,6 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import { damageFrames, makeLog, sealEntries } from '@smalti/sync-harness';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Harness } from './harness.ts';
 

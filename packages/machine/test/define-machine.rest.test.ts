@@ -3,7 +3,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, RejectCommand, type SnapshotItem, toHex } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core-internal';
 import { SimRandom } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   type CommandContext,

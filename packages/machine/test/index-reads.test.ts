@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { defineMachine, defineService, mapOf, type ReadableState } from '../src/index.ts';
 import { encodeParts, parseField } from '../src/indexes/entry-keys.ts';

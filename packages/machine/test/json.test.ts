@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromTagged, parseExactJson, toTagged } from '../src/values/json.ts';
 import { encodeStored } from '../src/values/value-codec.ts';

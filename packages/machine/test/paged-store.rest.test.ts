@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, type Snapshot, type SnapshotItem, textCodec } from '@smalti/core';
 import { OrderedTree } from '@smalti/keyspace/internal/tree';
 import { itemSource } from '@smalti/raft/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, mapOf, PagedStore } from '../src/index.ts';
 import { PagedState } from '../src/store/paged-state.ts';

@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, type Snapshot } from '@smalti/core';
 import { type CheckpointBase, CheckpointCutter, isLossless } from '@smalti/raft/internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type DefinedMachine,

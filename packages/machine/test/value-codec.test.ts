@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { DecodeError, toHex } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, inputCodec, valueCodec } from '../src/index.ts';
 import { decodeStored, encodeStored, validateInput } from '../src/values/value-codec.ts';

@@ -144,7 +144,7 @@ function isWholeZstdFrame(bytes: Uint8Array): boolean {
   const dictionaryBytes = (1 << (descriptor & 0b11)) >> 1;
   const sizeBytes = descriptor >> 6 === 0 ? 1 - windowBytes : 1 << (descriptor >> 6);
   // The checksum of four bytes follows the last block.
-  for (let at = 5 + windowBytes + dictionaryBytes + sizeBytes; at + 4 <= bytes.length; ) {
+  for (let at = 5 + windowBytes + dictionaryBytes + sizeBytes; at + 4 <= bytes.length;) {
     const header = view.getUint32(at, true) & 0xff_ffff;
     const repeatsOneByte = (header & 0b110) === 0b010;
     at += 3 + (repeatsOneByte ? 1 : header >> 3);

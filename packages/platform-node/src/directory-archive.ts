@@ -132,7 +132,7 @@ class DirectoryArchive implements CheckpointArchive {
         const size = isShort ? Number.POSITIVE_INFINITY : (await file.stat()).size;
         const { offset, length } = range ?? { offset: 0, length: size };
         const bytes = new Uint8Array(Math.max(0, Math.min(length, size - offset)));
-        for (let done = 0; done < bytes.length; ) {
+        for (let done = 0; done < bytes.length;) {
           const { bytesRead } = await file.read(bytes, done, bytes.length - done, offset + done);
           if (bytesRead === 0) return bytes.slice(0, done);
           done += bytesRead;
@@ -169,7 +169,7 @@ class DirectoryArchive implements CheckpointArchive {
     prefix: string,
     signal: AbortSignal,
   ): AsyncGenerator<ArchiveObject, void> {
-    for (let last = ''; ; ) {
+    for (let last = ''; ;) {
       const found = await this.#queue.run(signal, () => this.#keysIn(folder, prefix));
       const keys = found.filter((key) => key > last).sort();
       if (keys.length === 0) return;

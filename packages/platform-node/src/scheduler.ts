@@ -48,7 +48,7 @@ export class NodeScheduler implements Scheduler {
       for (let i = 0; i < MAX_ROUNDS && this.#endOfTurnWork.length > 0; i++) {
         round = this.#endOfTurnWork;
         this.#endOfTurnWork = [];
-        for (done = 0; done < round.length; ) round[done++]?.();
+        for (done = 0; done < round.length;) round[done++]?.();
       }
     } finally {
       // If a task threw, the rest of its round still runs, in order, in the next event loop turn.

@@ -90,7 +90,7 @@ describe('smalti rows', () => {
 
   it('pages through any keys, and prints no control character', async () => {
     const keys = [];
-    for (let after: string | null = ''; after !== null; ) {
+    for (let after: string | null = ''; after !== null;) {
       const { rows, next, cache } = await send(`GET /admin/rows?map=odd&limit=1${after}`);
       expect(cache).toBe('no-store');
       keys.push(rows[0].key);

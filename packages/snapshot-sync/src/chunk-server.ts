@@ -163,7 +163,7 @@ export class ChunkServer {
 
   /** Starts one response per peer, round-robin, while the limits allow. */
   #startReplies(snapshots: SnapshotView, cx: Context): void {
-    for (let began = true; began; ) {
+    for (let began = true; began;) {
       began = false;
       for (const [peer, state] of [...this.#peers]) {
         // A requester discards a response that comes after its timeout, and asks again. Serving old requests

@@ -132,7 +132,7 @@ export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
     const { parts: chunks } = this.store.data;
     const walk = verifyCheckpoint(anchor.root, simHasher);
     try {
-      for (let step = walk.next(); step.done !== true; ) {
+      for (let step = walk.next(); step.done !== true;) {
         step =
           'get' in step.value
             ? walk.next(step.value.get.map((name) => chunks.get(name) ?? null))

@@ -275,7 +275,7 @@ export class Collector {
     // Neighbouring chunks are read together.
     const needed = [...content.needed].sort((a, b) => index.offsetOf(a) - index.offsetOf(b));
     const bytes = pack.end;
-    for (let at = 0; at < needed.length; ) {
+    for (let at = 0; at < needed.length;) {
       const some: Row[] = [];
       for (let size = 0; at < needed.length && size < COPY_BYTES; at++) {
         const row = needed[at] as Row;

@@ -197,7 +197,7 @@ export class Journal {
 
 /** Runs `steps`, and calls `onProgress` after each disk call or other wait that succeeds. */
 function* withProgress(steps: Steps<void>, onProgress: () => void): Steps<void> {
-  for (let step = steps.next(); step.done !== true; ) {
+  for (let step = steps.next(); step.done !== true;) {
     let value: unknown;
     try {
       value = yield step.value;

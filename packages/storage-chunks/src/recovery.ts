@@ -260,7 +260,7 @@ function* salvageRead(
     if (!(error instanceof DiskError)) throw error;
   }
   const bytes = new Uint8Array(length);
-  for (let at = 0, failedBytes = 0; at < length; ) {
+  for (let at = 0, failedBytes = 0; at < length;) {
     const size = Math.min(length - at, BLOCK_BYTES - ((from + at) % BLOCK_BYTES));
     try {
       bytes.set(yield* read(pack.file, from + at, size), at);

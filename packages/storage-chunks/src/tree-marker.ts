@@ -81,7 +81,7 @@ export function* markTree(
   }
   try {
     const search = reach(root, env.hasher, (name) => index.isComplete(name, generation), checkInPlace);
-    for (let step = search.next(); step.done !== true; ) {
+    for (let step = search.next(); step.done !== true;) {
       if ('names' in step.value) {
         const unreadable: ChunkName[] = [];
         for (const chunk of step.value.names) {

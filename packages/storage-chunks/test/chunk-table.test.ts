@@ -1,6 +1,6 @@
 import { type ChunkName, fromHex } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChunkTable, type Row } from '../src/chunk-table.ts';
 

@@ -27,7 +27,7 @@ it.each([
   world.keep(store, kept[0] as Checkpoint);
   writtenBytes = 0;
   for (let index = 2; index <= CHECKPOINTS; index++) {
-    for (const end = commandBytes + (kept.at(-1)?.manifest.bytes ?? 0) / 2; commandBytes < end; ) {
+    for (const end = commandBytes + (kept.at(-1)?.manifest.bytes ?? 0) / 2; commandBytes < end;) {
       const item = items[
         random.below(places) * apart + random.below(Math.ceil(apart / 2))
       ] as (typeof items)[0];

@@ -265,7 +265,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     let lacksParent = false;
     try {
       const search = reach(root, this.#options.hasher, (name) => names.has(name));
-      for (let step = search.next(); step.done !== true; ) {
+      for (let step = search.next(); step.done !== true;) {
         if ('get' in step.value) {
           const parents = step.value.get.map((name) => chunks.get(name) ?? null);
           lacksParent ||= parents.includes(null);

@@ -43,7 +43,7 @@ export async function* listObjects(
   const tried = new Set<string>();
   let last = '';
   let ignoresStartAfter = false;
-  for (let cursor = V2_CURSOR; ; ) {
+  for (let cursor = V2_CURSOR; ;) {
     tried.add(JSON.stringify(cursor));
     const page = await readPage(client, what, prefix, cursor, signal);
     for (const object of page?.objects ?? []) {

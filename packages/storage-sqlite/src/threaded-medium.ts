@@ -44,7 +44,7 @@ export class ThreadedMedium implements LogMedium {
       name: 'smalti sqlite',
     });
     this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
-    this.#thread.on('error', (error) => this.#onExit(error));
+    this.#thread.on('error', (error: Error) => this.#onExit(error));
     this.#thread.on('exit', () => this.#onExit(new Error('the database thread has exited')));
     this.#thread.unref();
   }

@@ -5,8 +5,7 @@ import { CallbackResult, NODE, SMALL_SEGMENTS } from './world.ts';
 
 /** The result of opening a directory. */
 export type OpenResult =
-  | { readonly store: LogStore; readonly sim: Simulation }
-  | { readonly error: SmaltiError };
+  { readonly store: LogStore; readonly sim: Simulation } | { readonly error: SmaltiError };
 
 /** Copies a directory, applies `change` to the copy and opens it. The original is unchanged. */
 export function openCopy(

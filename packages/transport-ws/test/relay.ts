@@ -90,7 +90,7 @@ export class Relay {
       [near, far],
       [far, near],
     ] as const) {
-      from.on('data', (bytes) => to.write(this.edit(this.#record(bytes)), 'latin1')).resume();
+      from.on('data', (bytes: Buffer) => to.write(this.edit(this.#record(bytes)), 'latin1')).resume();
       from.once('close', () => to.end());
     }
   }

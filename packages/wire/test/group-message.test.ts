@@ -1,5 +1,5 @@
 import { allocateWithHeadroom, DecodeError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { smalti } from '../src/generated/messages.js';
 import { encodeMessage } from '../src/group-message.ts';

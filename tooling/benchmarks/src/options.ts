@@ -168,7 +168,7 @@ function parseCheckout(text: string): string {
   if (existsSync(programOf(directory))) return directory;
   throw new InvalidArgumentError(
     existsSync(resolve(directory, 'apps/node-cluster'))
-      ? `'${basename(directory)}' is not built: run npx pnpm@10 build in it`
+      ? `'${basename(directory)}' is not built: run npx pnpm@12 build in it`
       : `'${directory}' is not a checkout of Smalti`,
   );
 }

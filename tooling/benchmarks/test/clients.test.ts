@@ -84,7 +84,7 @@ test('a missing key does not count as a success', async () => {
 /** Starts an HTTP/2 server that decodes requests independently of the client's own encoding code. */
 async function etcd(received: string[], answer: (stream: ServerHttp2Stream) => void): Promise<number> {
   const server = http2Server();
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     const chunks: Buffer[] = [];
     stream.on('data', (chunk: Buffer) => chunks.push(chunk));
     stream.on('end', () => {

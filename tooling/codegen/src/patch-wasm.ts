@@ -51,7 +51,7 @@ export interface Patch {
 /** Returns the patched module. It must import only functions, and must have a data section. */
 export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
   const sections = new Map<number, Uint8Array | number[]>();
-  for (const reader = new Reader(binary.subarray(8)); !reader.isDone; )
+  for (const reader = new Reader(binary.subarray(8)); !reader.isDone;)
     sections.set(reader.byte(), reader.readSized());
   const section = (id: number): Uint8Array => Uint8Array.from(sections.get(id) ?? []);
   const count = (id: number): number => new Reader(section(id)).number();

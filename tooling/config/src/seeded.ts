@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FIRST_SEED } from './thorough.ts';
 
 // Property tests use the same values in every default run, unless a test sets its own seed.

@@ -12,7 +12,7 @@ const member = await openSmalti({
   logger: silentLogger,
 });
 const [total] = await member.query({ sql: 'SELECT sum(100 - stock) AS sold FROM products' });
-for (let sold = Number(total?.sold); ; ) {
+for (let sold = Number(total?.sold); ;) {
   await member.execute({ type: 'sell', id: sold % 500, count: 1 });
   writeSync(1, `${++sold}\n`);
 }

@@ -2,7 +2,7 @@
 import type { CommandDescription } from '@smalti/server/internal/reference';
 
 const SHELL_BLOCK_PATTERN = /^( *)```sh\n([\s\S]*?)^\1```/gm;
-const COMMAND_PATTERN = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
+const COMMAND_PATTERN = /^(?:npx )?(?:pnpm@12 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
 
 /** Lists the commands and flags in a text that do not exist. */
 export function wrongCommands(text: string, known: readonly CommandDescription[]): readonly string[] {

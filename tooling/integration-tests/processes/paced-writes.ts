@@ -21,7 +21,7 @@ export class PacedWrites {
   async #writeUntilStopped(node: ClusterNode, atOnce: number, everyMs: number): Promise<void> {
     const client = await RespClient.connect(node.resp);
     const open: Promise<void>[] = [];
-    for (let number = 0; !this.#stopped; ) {
+    for (let number = 0; !this.#stopped;) {
       for (let i = 0; i < atOnce; i++) {
         number += 1;
         const key = `paced-${number}`;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** The words of one command, in latin1. */
 export type Words = readonly string[];

@@ -3,7 +3,7 @@ import { checkPackageReadmes } from '../src/package-readmes.ts';
 import { format, type Package } from '../src/repository.ts';
 import { sampleRepo } from './fixture.ts';
 
-const INSTALL = '```sh\nnpx -y pnpm@10 plugin-kit ../my-app @smalti/core \\\n  @smalti/node\n```\n';
+const INSTALL = '```sh\nnpx -y pnpm@12 plugin-kit ../my-app @smalti/core \\\n  @smalti/node\n```\n';
 const EXAMPLE = "```ts\nimport { adaptMeter } from '@smalti/node';\n```\n";
 const OTHER_EXAMPLE = EXAMPLE.replace('/node', '/node-cluster');
 

@@ -21,7 +21,7 @@ if (installed && hasPnpm) {
   process.argv = [node, path, ...args];
   await import(`./${script}.ts`);
 } else {
-  const command = `npx pnpm@10 ${process.env.npm_lifecycle_event ?? 'install'}`;
+  const command = `npx pnpm@12 ${process.env.npm_lifecycle_event ?? 'install'}`;
   // The package manager treats an installation that lacks a tool, as after a failed download, as complete.
   const remedy =
     hasPnpm && existsSync(modules) ? `remove ${modules}, then type: ${command}` : `type: ${command}`;

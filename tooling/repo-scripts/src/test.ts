@@ -100,7 +100,7 @@ progress.log(`\n=== summary`);
 if (isQuick) {
   const count = findTestFiles(root, 'rest').length;
   progress.log(
-    `left to "npx -y pnpm@10 test:rest": the linter, the type check, and ${count} test files that are slow or need redis-server`,
+    `left to "npx -y pnpm@12 test:rest": the linter, the type check, and ${count} test files that are slow or need redis-server`,
   );
 }
 const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');

@@ -54,12 +54,12 @@ describe('without the tools', () => {
   it('one line shows the command to run', () => {
     const needs = 'this needs pnpm, and the tools that it installs';
     const byNpm = start('');
-    expect(byNpm.stderr).toBe(`${needs}; type: npx pnpm@10 start\n`);
+    expect(byNpm.stderr).toBe(`${needs}; type: npx pnpm@12 start\n`);
     expect(byNpm.status).toBe(1);
     const modules = join(clone, 'node_modules');
     mkdirSync(modules);
     writeFileSync(join(clone, 'pnpm'), '');
-    expect(start(clone).stderr).toBe(`${needs}; remove ${modules}, then type: npx pnpm@10 start\n`);
+    expect(start(clone).stderr).toBe(`${needs}; remove ${modules}, then type: npx pnpm@12 start\n`);
   });
 });
 

@@ -99,7 +99,7 @@ async function runGeneratedPlugin(project: string): Promise<void> {
 
 beforeAll(async () => {
   await stagePackages(root, repository, pathOf('packages'));
-  const tools = withPath(installManagers(machine, ['pnpm@10', 'jest@30.5.2']), dirname(process.execPath));
+  const tools = withPath(installManagers(machine, ['pnpm@12', 'jest@30.5.2']), dirname(process.execPath));
   const isOwn = (name: string) => versions.has(name) || name === 'my-sync';
   registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', isOwn);
   env = await publishTo(registry, machine, pathOf('packages'), tools);

@@ -119,7 +119,7 @@ describe('the workflows', () => {
 
   it('call only scripts that exist', () => {
     const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-    const called = [...text.matchAll(/pnpm@10 (\S+)/g)].map(([, name = '']) => name);
+    const called = [...text.matchAll(/pnpm@12 (\S+)/g)].map(([, name = '']) => name);
     expect([...new Set(called)].filter((name) => !(name in scripts))).toEqual(['install']);
   });
 

@@ -116,7 +116,7 @@ function segmentFolder(layout: Layout, cluster: ClusterId): string {
 function coveringPrefixes(low: number, high: number): string[] {
   const prefixes: string[] = [];
   const lowest = low - (high - low + 1);
-  for (let next = low, digits = 1; next <= high; ) {
+  for (let next = low, digits = 1; next <= high;) {
     const startOf = (width: number): number => next - (next % 10 ** width);
     const floor = prefixes.length === 0 ? lowest : next;
     while (startOf(digits) + 10 ** digits <= high && startOf(digits + 1) >= floor) digits++;

@@ -137,7 +137,7 @@ export class CheckpointDownload {
     const plan = this.#plan;
     while (!plan.done) {
       const names: ChunkName[] = [];
-      for (let bytes = 0; bytes < BATCH_BYTES; ) {
+      for (let bytes = 0; bytes < BATCH_BYTES;) {
         const [name] = plan.take(1);
         if (name === undefined) break;
         names.push(name);

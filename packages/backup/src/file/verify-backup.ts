@@ -89,7 +89,7 @@ async function verifyChunkTree(
   const search = verifyCheckpoint(manifest.root, hasher);
   try {
     let step = search.next();
-    for (let gets = 0; step.done !== true; ) {
+    for (let gets = 0; step.done !== true;) {
       if ('items' in step.value) {
         step = search.next();
         continue;

@@ -149,7 +149,7 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   // history's. If that record joins, it excludes the claims with those states, although they may be this
   // history's past. These *rivals* stay excluded, but an open claim that conflicts with one is disputed.
   const rivals: Claim[] = [];
-  for (let { tip } = first; ; ) {
+  for (let { tip } = first; ;) {
     const linked = openClaims().find(
       (each) => each.names.has(tip.name) || members.some(({ names }) => names.has(each.tip.name)),
     );

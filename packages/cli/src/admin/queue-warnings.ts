@@ -10,8 +10,7 @@ const MAX_REQUESTS = 20;
 
 /** The queues that have dead jobs or are paused, or the reason why they are unknown. */
 export type QueueWarnings =
-  | { readonly queues: readonly QueueSummary[]; readonly hasMore: boolean }
-  | { readonly failure: Failure };
+  { readonly queues: readonly QueueSummary[]; readonly hasMore: boolean } | { readonly failure: Failure };
 
 /** Returns null if the node has no such listing, because it runs a custom machine. */
 export async function fetchQueueWarnings(

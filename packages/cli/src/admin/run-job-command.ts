@@ -90,7 +90,7 @@ async function list(
  */
 async function readPages(command: ListCommand, settings: AdminSettings): Promise<Listing> {
   const rows: Body[] = [];
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const parameters = after === null ? [] : [`after=${after}`];
     const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
     const isStored = command.name === 'schedules' && command.queue !== null;

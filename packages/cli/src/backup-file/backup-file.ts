@@ -107,7 +107,7 @@ export class BackupFile implements ByteSource {
 
   append(bytes: Uint8Array): Promise<void> {
     return this.#mapWriteErrors(async () => {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         const { bytesWritten } = await this.#handle.write(bytes, done, bytes.length - done, this.length);
         done += bytesWritten;
         this.length += bytesWritten;

@@ -210,7 +210,7 @@ export class ArchiveSource {
     checkpoints: readonly ArchivedCheckpoint[],
   ): Promise<ArchivedState> {
     let [left, damage] = [checkpoints, null as unknown];
-    for (let point: RestorePoint | null = selected; point !== null; ) {
+    for (let point: RestorePoint | null = selected; point !== null;) {
       const { checkpoint } = point;
       try {
         const download = await CheckpointDownload.open(this.#client, checkpoint, signal);

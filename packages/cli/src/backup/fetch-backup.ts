@@ -144,7 +144,7 @@ async function receiveBackup(
   const all = Number(response.headers['smalti-bytes'] ?? 0);
   const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();
   try {
-    for (let done = 0; ; ) {
+    for (let done = 0; ;) {
       let next: IteratorResult<Buffer>;
       try {
         next = await chunks.next();

@@ -77,7 +77,7 @@ export class LoadConnection {
   }
 
   #parseChunk(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#bytesToSkip > 0) {
         const passed = Math.min(this.#bytesToSkip, chunk.length - at);
         this.#bytesToSkip -= passed;

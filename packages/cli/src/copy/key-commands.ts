@@ -156,7 +156,7 @@ async function* readConsumerGroup({ source, key }: SourceKey, group: string): As
 async function* pageByStreamId<Item extends readonly [string, ...Reply[]]>(
   pageFrom: (start: string) => Promise<readonly Item[]>,
 ): AsyncGenerator<Item> {
-  for (let start = '-'; ; ) {
+  for (let start = '-'; ;) {
     const page = await pageFrom(start);
     yield* page;
     if (page.length < PAGE_SIZE) return;

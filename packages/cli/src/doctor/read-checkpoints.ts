@@ -112,7 +112,7 @@ async function checkChunks(
   let [chunks, missing] = [0, 0];
   try {
     const search = reach(name, hasher, () => false);
-    for (let step = search.next(); step.done !== true; ) {
+    for (let step = search.next(); step.done !== true;) {
       if ('get' in step.value) {
         step = search.next(await Promise.all(step.value.get.map(get)));
         continue;

@@ -164,7 +164,7 @@ function membersOf({
 async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher) {
   const framer = new Framer(cluster, hasher);
   const newest = { version: 0, activation: 0 };
-  for (let next = (log.base.index + 1) as Index; next <= log.last.index; ) {
+  for (let next = (log.base.index + 1) as Index; next <= log.last.index;) {
     const from = next;
     const entries = await awaitStore<readonly Entry[]>((done) =>
       log.read(from, log.last.index, PAGE_BYTES, done),

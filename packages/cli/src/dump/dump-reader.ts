@@ -112,7 +112,7 @@ export class DumpReader {
   async *sortedRows(activity = 'storing rows'): AsyncGenerator<StoredRow> {
     const rows = this.#sorter.sorted();
     let done = 0;
-    for (let next = (await rows.next()).value; next !== undefined; ) {
+    for (let next = (await rows.next()).value; next !== undefined;) {
       const { key } = next;
       let derived: string | undefined;
       let given: SequencedRow | undefined;

@@ -97,7 +97,7 @@ export async function openStoredState(
 }
 
 async function* readLog(log: GroupLog): AsyncGenerator<readonly Entry[]> {
-  for (let next = log.base.index + 1; next <= log.last.index; ) {
+  for (let next = log.base.index + 1; next <= log.last.index;) {
     const batch = await awaitStore<readonly Entry[]>((done) =>
       log.read(toIndex(next), log.last.index, READ_BYTES, done),
     );
@@ -251,7 +251,7 @@ async function* sectionItems(
           Buffer.from(range[0], 'latin1'),
           Buffer.from(range[1], 'latin1'),
         ]);
-  for (let step = walk.next(); step.done !== true; ) {
+  for (let step = walk.next(); step.done !== true;) {
     if ('items' in step.value) yield step.value.items;
     step = walk.next('get' in step.value ? await chunks.get(step.value.get) : undefined);
   }

@@ -33,8 +33,7 @@ export function asList(value: unknown): Body[] {
 
 /** The outcome of a request, as the node reported it or as the client inferred it. */
 export type NodeAnswer =
-  | { readonly ok: true; readonly body: Body }
-  | { readonly ok: false; readonly failure: Failure };
+  { readonly ok: true; readonly body: Body } | { readonly ok: false; readonly failure: Failure };
 
 type FailedAnswer = Extract<NodeAnswer, { readonly ok: false }>;
 

@@ -1,5 +1,5 @@
 import { jsonCodec } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { setUp } from '../support.ts';
 

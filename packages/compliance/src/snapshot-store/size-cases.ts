@@ -46,7 +46,7 @@ export const sizeCases: readonly SnapshotStoreCase[] = [
       // A store may find garbage again after a restart. But if each collection removes the same number of
       // chunks, it has a limit.
       const removed: number[] = [];
-      for (let before = countStored(store, large); before > 0 && removed.length < 2; ) {
+      for (let before = countStored(store, large); before > 0 && removed.length < 2;) {
         await collect(fixture, store, large, kept);
         await reopen();
         const after = countStored(store, large);

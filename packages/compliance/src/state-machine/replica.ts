@@ -100,7 +100,7 @@ export class Replica<C, Q, R> {
   /** Applies steps in batches of up to `max` commands. */
   runInBatches(steps: readonly Step[], max: number, random: SimRandom): string[] {
     const outcomes: string[] = [];
-    for (let at = 0; at < steps.length; ) {
+    for (let at = 0; at < steps.length;) {
       const [step] = steps.slice(at, at + 1);
       if (step?.command === null) {
         outcomes.push(...this.run([step]));
@@ -195,7 +195,7 @@ export class Replica<C, Q, R> {
 
   #buildSnapshot(items: readonly SnapshotItem[], version: number, count: () => number): Snapshot {
     const snapshot = this.snapshotMachine.emptySnapshot(version);
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       const next = items.slice(at, at + count());
       if (snapshot.appendFrom !== undefined && at % 2 === 0) appendInPlace(snapshot, next);
       else snapshot.append(next);

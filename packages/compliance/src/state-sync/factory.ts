@@ -16,13 +16,7 @@ import type { AnyStateMachine, StateSync } from '@smalti/core';
  *   checkpoint exists. A strategy with `installs: true` is tested for this without declaring it.
  */
 export type StateSyncAbility =
-  | 'tolerant'
-  | 'asks-again'
-  | 'several'
-  | 'spares-leader'
-  | 'slow-lines'
-  | 'reports'
-  | 'checkpoints';
+  'tolerant' | 'asks-again' | 'several' | 'spares-leader' | 'slow-lines' | 'reports' | 'checkpoints';
 
 /**
  * A strategy-specific way for a provider to send wrong data. The function receives each message that the

@@ -43,7 +43,7 @@ export function* walkRange(
   /** Filters each step as it arrives, because the split items of one leaf may not fit in memory together. */
   function* walkLeaf(leaf: Tree): Walk {
     const steps = walkTree(leaf, format, hasher);
-    for (let step = steps.next(); step.done !== true; ) {
+    for (let step = steps.next(); step.done !== true;) {
       if ('items' in step.value) {
         const below = step.value.items.filter(({ key }) => compareBytes(key, to) < 0);
         yield { items: below.filter(({ key }) => compareBytes(key, from) >= 0) };

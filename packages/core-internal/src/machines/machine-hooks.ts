@@ -46,8 +46,7 @@ export interface DefinedCall {
  * only changes the input. `isChecked` is false if there is an input but no schema.
  */
 export type InputVerdict =
-  | { readonly input: Uint8Array; readonly isChecked: boolean }
-  | { readonly rejection: SmaltiError | null };
+  { readonly input: Uint8Array; readonly isChecked: boolean } | { readonly rejection: SmaltiError | null };
 
 /**
  * Checks a client's call with this node's schema.

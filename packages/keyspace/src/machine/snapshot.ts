@@ -108,7 +108,7 @@ export class KvSnapshot implements Snapshot {
   /** @throws DecodeError like {@link append}. */
   appendFrom(item: ItemCursor): void {
     this.#sections = null;
-    for (let hasMore = item.next(); hasMore; ) {
+    for (let hasMore = item.next(); hasMore;) {
       const section = currentSection(item);
       if (section === TIME_SECTION || (section > MAIN_STRINGS && this.#version < COLLECTIONS_VERSION)) {
         // Group time appears once, before all keys.

@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine } from '../../src/index.ts';
 import { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../../src/machine/budget.ts';

@@ -26,7 +26,7 @@ export function loadCheckpoint(
   const section = root.sections[0] as Section;
   const recorder = new BaseRecorder(root, section, simHasher);
   const walk = observeWalk(section, root.format, simHasher, { onLeaf: (leaf) => recorder.addLeaf(leaf) });
-  for (let step = walk.next(); step.done !== true; ) {
+  for (let step = walk.next(); step.done !== true;) {
     const { value } = step;
     if ('items' in value) {
       if (value.cursor === undefined) snapshot.append(value.items);

@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   type KvCommand,

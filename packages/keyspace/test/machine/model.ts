@@ -8,16 +8,7 @@ import type {
 } from '../../src/machine/types.ts';
 
 type CommandName =
-  | 'set'
-  | 'mset'
-  | 'del'
-  | 'incrby'
-  | 'append'
-  | 'expire'
-  | 'persist'
-  | 'flushall'
-  | 'getdel'
-  | 'expireat';
+  'set' | 'mset' | 'del' | 'incrby' | 'append' | 'expire' | 'persist' | 'flushall' | 'getdel' | 'expireat';
 type QueryName = 'get' | 'mget' | 'strlen' | 'exists' | 'dbsize' | 'expiry' | 'scan';
 /** The model covers the operations of machine versions 1 and 2. */
 type StringCommand = Extract<KvPlainCommand, { op: CommandName }>;

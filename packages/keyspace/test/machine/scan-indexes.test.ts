@@ -1,5 +1,5 @@
 import { crc32OfLatin1 } from '@smalti/core/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine } from '../../src/index.ts';
 import { MemberScans } from '../../src/machine/member-scans.ts';
@@ -47,7 +47,7 @@ describe.each(Object.entries(SCAN_TARGETS))('the scan index of %s', (_, { add, r
   function scanAll(machine: KvMachine): string[] {
     const found: string[] = [];
     while (!grow(machine, 100));
-    for (let from: number | null = 0; from !== null; ) {
+    for (let from: number | null = 0; from !== null;) {
       const { keys, next } = page(machine, from, 200);
       found.push(...keys);
       from = next;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KvMachine } from '../../src/index.ts';
 
@@ -17,7 +17,7 @@ function put(machine: KvMachine, key: string, expiry: number | 'never' = 'never'
 
 function scanAll(machine: KvMachine, count: number, between: () => void = () => {}): string[] {
   const seen: string[] = [];
-  for (let from: number | null = 0; from !== null; ) {
+  for (let from: number | null = 0; from !== null;) {
     while (!machine.prepareScan(3)) between();
     const { keys, next } = machine.scan(from, count);
     seen.push(...keys);

@@ -1,5 +1,5 @@
 import { DecodeError, RejectCommand } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, type KvCondition, KvMachine } from '../../src/index.ts';
 import { kvCommands } from '../../src/machine/codecs.ts';

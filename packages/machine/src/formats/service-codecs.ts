@@ -43,10 +43,7 @@ interface LoggedRejection extends MachineCommand {
 
 /** A command without a `form` has the encoding of `defineMachine`. */
 export type ServiceCommand =
-  | ServiceCall
-  | LoggedWrites
-  | LoggedRejection
-  | (MachineCommand & { readonly form?: undefined });
+  ServiceCall | LoggedWrites | LoggedRejection | (MachineCommand & { readonly form?: undefined });
 
 /** These bytes encode `undefined`. */
 export const NO_INPUT: Uint8Array = Uint8Array.of(0);

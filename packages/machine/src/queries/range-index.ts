@@ -117,7 +117,7 @@ function collectOverlapping<Owner>(
   last: string,
   found: IndexedRange<Owner>[],
 ): void {
-  for (let node = root; node !== null; ) {
+  for (let node = root; node !== null;) {
     if (node.from > last) node = node.left;
     else if (node.maxTo <= first) return;
     else {

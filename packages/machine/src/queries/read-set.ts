@@ -116,7 +116,7 @@ function widen(ranges: readonly KeyRange[], maxBytes: number): KeyRange[] {
   };
   let best = join(0, Number.POSITIVE_INFINITY) as KeyRange[];
   let high = 1 + sharedWithNext.reduce((a, b) => Math.max(a, b), 0);
-  for (let low = 1; low <= high; ) {
+  for (let low = 1; low <= high;) {
     const middle = (low + high) >>> 1;
     const joined = join(middle, maxBytes);
     if (joined === null) high = middle - 1;

@@ -151,7 +151,7 @@ export class Overlay {
     const { rank } = this.#changes.get(key) as Change;
     const [changeIndex, removedIndex] = [this.#changes.rankOf(key), this.#removedKeys.rankOf(key)];
     let end = { key, rank };
-    for (let low = 0, high = this.#removedKeys.size - 1; low < high; ) {
+    for (let low = 0, high = this.#removedKeys.size - 1; low < high;) {
       // The distance at most doubles, so a short run takes few steps.
       const distance = Math.min(2 * low + 1, (low + high + 1) >> 1);
       const offset = reverse ? -distance : distance;

@@ -222,7 +222,7 @@ class ViewCursor {
 /** Returns the index of the piece that holds the item `at`, or the number of pieces if there is none. */
 function findPiece(pieces: readonly Piece[], at: number): number {
   let low = 0;
-  for (let high = pieces.length; low < high; ) {
+  for (let high = pieces.length; low < high;) {
     const middle = (low + high) >> 1;
     const piece = pieces[middle] as Piece;
     if (piece.at + piece.length <= at) low = middle + 1;

@@ -147,7 +147,7 @@ export class Tasks {
   /** Counts the pending tasks whose names have no handler. It reads one row for each name. */
   findUnhandled({ commands, actions }: HandlerTable): ServiceStats['unhandledTasks'] {
     const found: { name: string; pending: number }[] = [];
-    for (let from = 'p'; found.length < MAX_UNHANDLED_NAMES; ) {
+    for (let from = 'p'; found.length < MAX_UNHANDLED_NAMES;) {
       const [key] = this.#index.keys({ prefix: 'p', from });
       if (key === undefined) break;
       const name = key.slice(1, key.indexOf('\0'));

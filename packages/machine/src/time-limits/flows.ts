@@ -45,7 +45,7 @@ class Line<Item> {
 
   /** Only the current waiter may leave during the iteration. */
   *[Symbol.iterator](): Generator<Waiter<Item>> {
-    for (let waiter = this.#first; waiter !== null; ) {
+    for (let waiter = this.#first; waiter !== null;) {
       const { next } = waiter;
       yield waiter;
       waiter = next;

@@ -70,7 +70,7 @@ export function decodeText(binary: string): string {
   if (!NON_ASCII.test(binary)) return binary;
   const units = new Uint16Array(binary.length);
   let length = 0;
-  for (let i = 0; i < binary.length; ) {
+  for (let i = 0; i < binary.length;) {
     const first = binary.charCodeAt(i++);
     const following = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
     let point = following === 0 ? first : first & (0x3f >> following);

@@ -91,7 +91,7 @@ async function* readOffsetChanges(
   first: number,
   last: number,
 ): AsyncGenerator<CalendarLeadChange & { readonly entry: Entry }, void> {
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const entries = await log.read(next, READ_BYTES);
     if (entries.length === 0)
       throw new Error(

@@ -257,7 +257,7 @@ export class Archiver {
       await last.log.flush();
     }
     // More entries may be committed during an upload.
-    for (let reached: number | null = null; !isArchived() && last.log.restorableIndex !== reached; ) {
+    for (let reached: number | null = null; !isArchived() && last.log.restorableIndex !== reached;) {
       reached = last.log.restorableIndex;
       await this.#flushCommitted(last);
     }

@@ -92,8 +92,7 @@ export function isLogFile(name: string): boolean {
  * Describes what belongs to the node in one folder: everything, or the files and folders with certain names.
  */
 export type OwnContents =
-  | 'all'
-  | { isOwnFile(name: string): boolean; ownFolder?(name: string): OwnContents | undefined };
+  'all' | { isOwnFile(name: string): boolean; ownFolder?(name: string): OwnContents | undefined };
 
 /** Describes all that a node and its stores may write in the data directory. */
 export const NODE_CONTENTS: OwnContents = {

@@ -69,8 +69,7 @@ export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine
  * with that declared type.
  */
 type EitherMachine<Command, Query, Result> =
-  | NodeMachine<Command, Query, Result>
-  | StateMachine<Command, Query, Result>;
+  NodeMachine<Command, Query, Result> | StateMachine<Command, Query, Result>;
 
 /**
  * The `machine` option for a hand-written state machine.
@@ -83,8 +82,7 @@ type EitherMachine<Command, Query, Result> =
  * after `close` has finished.
  */
 export type HandWrittenMachine<Command, Query, Result> =
-  | (() => EitherMachine<Command, Query, Result>)
-  | MachineOpener<EitherMachine<Command, Query, Result>>;
+  (() => EitherMachine<Command, Query, Result>) | MachineOpener<EitherMachine<Command, Query, Result>>;
 
 /** A group that runs the given machine. */
 export type GroupOf<Machine> =

@@ -108,7 +108,7 @@ export class ResultTrimmer {
     const { machine, clock } = this.#deps;
     let fullPages = 0;
     for (const tier of TIERS) {
-      for (let after: string | null = null; this.#bytesToDrop(tier.share) > 0; ) {
+      for (let after: string | null = null; this.#bytesToDrop(tier.share) > 0;) {
         const { runs, next } = machine.unneededResults(after);
         const chosen = this.#chooseRuns(tier, runs);
         if (chosen.length > 0) {

@@ -56,7 +56,7 @@ export class RemoteKeySet {
    * @throws KeysUnavailable if the provider may have a key that this node could not fetch yet.
    */
   async verifies(id: unknown, verify: (keys: readonly TicketKey[]) => Promise<boolean>): Promise<boolean> {
-    for (let isConfirmed = false; ; ) {
+    for (let isConfirmed = false; ;) {
       const fetchedAt = this.#fetchedAt;
       const keys = this.#deps.clock.now() - fetchedAt < MAX_STALE_MS ? this.#keys : [];
       const named = keys.filter((key) => key.id !== undefined && key.id === id);

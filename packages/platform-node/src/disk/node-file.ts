@@ -154,7 +154,7 @@ export class NodeFile implements DiskFile {
     const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
     try {
       const descriptor = this.#parked === null ? this.#descriptor : this.#pool.acquireNow(this.#parked);
-      for (let at = 0; at < length; ) {
+      for (let at = 0; at < length;) {
         const count = fs.readSync(descriptor, bytes, at, length - at, offset + at);
         if (count === 0) return bytes.slice(0, at);
         at += count;
@@ -361,7 +361,7 @@ export class NodeFile implements DiskFile {
     if (this.#syncError !== null) return this.#syncError;
     let syncing = false;
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const count = fs.writeSync(this.#descriptor, bytes, at, bytes.length - at, offset + at);
         if (count === 0) return new DiskError('io', this.path, `no bytes could be written to ${this.path}`);
         at += count;

@@ -62,10 +62,7 @@ export interface CheckpointStoreContext extends StoreContext {
  * `logStore: (context) => openWal({ ...context, options })`.
  */
 export type PluginFactory<Context, Plugin> =
-  | ((context: Context) => Plugin | Promise<Plugin>)
-  | (new (
-      context: Context,
-    ) => Plugin);
+  ((context: Context) => Plugin | Promise<Plugin>) | (new (context: Context) => Plugin);
 
 /** Connects the nodes of one process, as `memoryHub` does. */
 export interface TransportHub {

@@ -34,8 +34,7 @@ import type { SyncCounters } from './sync-counters.ts';
 
 /** The result of a session that was not stopped from outside. */
 export type SessionEnding =
-  | { readonly done: Cursor }
-  | { readonly failed: SmaltiError; readonly wasDiskFull: boolean };
+  { readonly done: Cursor } | { readonly failed: SmaltiError; readonly wasDiskFull: boolean };
 
 /** A session's interface to the catch-up episode that started it. */
 export interface SessionHost {

@@ -45,7 +45,7 @@ export function* findLostChunks(
   }
   try {
     const search = reach(root, hasher, () => false);
-    for (let step = search.next(); step.done !== true && !check.isCancelled(); ) {
+    for (let step = search.next(); step.done !== true && !check.isCancelled();) {
       if ('get' in step.value) {
         step = search.next(yield* read(step.value.get));
         continue;

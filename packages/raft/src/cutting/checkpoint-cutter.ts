@@ -277,7 +277,7 @@ export class CheckpointCutter {
   *#findRank(key: Uint8Array, stored: StoredBase | null, source: ItemSource): Generator<void, number> {
     if (stored !== null) return stored.seek(key).rank;
     let low = 0;
-    for (let high = source.length; low < high; ) {
+    for (let high = source.length; low < high;) {
       const middle = Math.floor((low + high) / 2);
       const item = readItems(source, middle, middle + 1)[0] as SnapshotItem;
       if (isBeforeFrontier(item.key, key)) low = middle + 1;

@@ -30,7 +30,7 @@ export function* readItemBatches(
   end = source.length,
 ): Generator<readonly SnapshotItem[], void> {
   let average = bytes;
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const count = Math.max(1, Math.min(MAX_BATCH_ITEMS, Math.floor(bytes / average)));
     const to = Math.min(end, at + count);
     const items = readItems(source, at, to);

@@ -77,7 +77,7 @@ export class InitialView implements CheckpointView {
   seek(key: Uint8Array): KeyPosition {
     this[CHECK_HEAP]();
     let rank = 0;
-    for (let end = this.length; rank < end; ) {
+    for (let end = this.length; rank < end;) {
       const middle = (rank + end) >> 1;
       const item = this.#read(middle, middle + 1)[0] as SnapshotItem;
       const order = compareBytes(item.key, key);

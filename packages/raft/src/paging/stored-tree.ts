@@ -107,7 +107,7 @@ export class StoredTree {
   /** Returns the items `from`, inclusive, to `to`, exclusive. Their bytes may be those of the cache. */
   borrowItems(from: number, to: number): SnapshotItem[] {
     const items: SnapshotItem[] = [];
-    for (let rank = from; rank < to; ) {
+    for (let rank = from; rank < to;) {
       const { ref, start } = this.#findScannedLeaf(rank);
       const { leaf } = this.node(ref) as LeafNode;
       for (const end = Math.min(to, start + leaf.items); rank < end; rank++)
@@ -235,7 +235,7 @@ export class StoredTree {
    */
   #ceilingIndex(node: TreeNode, count: number, key: Uint8Array): number {
     let low = 0;
-    for (let high = count - 1; low < high; ) {
+    for (let high = count - 1; low < high;) {
       const middle = (low + high) >> 1;
       if (this.#compareKeyAt(node, middle, key) < 0) low = middle + 1;
       else high = middle;

@@ -52,7 +52,7 @@ export async function bootstrapFromSurvivor(
       ? await beginWithGenesisEntry(from.log, founder, to.log, hardState, hasher)
       : await beginWithCheckpoint(from, checkpoint, founder, to, hardState, hasher);
   const translator = new Translator(from.log, survivor.cluster, founder.cluster, hasher);
-  for (let next = (start.index + 1) as Index; next <= last.index; ) {
+  for (let next = (start.index + 1) as Index; next <= last.index;) {
     const entries = await awaitCallback<readonly Entry[]>((done) =>
       from.log.read(next, last.index, COPY_BATCH_BYTES, done),
     );

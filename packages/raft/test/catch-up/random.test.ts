@@ -1,5 +1,5 @@
 import { cursor, type Index, SmaltiError } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeSyncEntry } from '../../src/catch-up/sync-entry-payload.ts';
 import { createEntries, type FakeEngineSession } from './support/engine-session.ts';

@@ -11,7 +11,7 @@ import {
   sessionKeyOf,
   toClientSessionId,
 } from '@smalti/core-internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { OpenSession } from '../../src/client-sessions/open-session.ts';
 import { decodeResults, encodeResults, UNWRITTEN_RESULTS } from '../../src/client-sessions/session-reply.ts';

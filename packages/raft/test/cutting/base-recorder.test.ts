@@ -4,7 +4,7 @@ import type { CheckpointFormat, CheckpointRoot, Section } from '@smalti/core/che
 import type { Subtree } from '@smalti/core/internal';
 import { observeWalk } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BaseRecorder } from '../../src/cutting/base-recorder.ts';
 import { type CheckpointBase, CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';

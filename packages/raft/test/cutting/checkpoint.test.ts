@@ -16,7 +16,7 @@ import {
 } from '@smalti/core/checkpoint';
 import { decodeChunk } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
 import { itemSource } from '../../src/cutting/item-source.ts';
@@ -59,7 +59,7 @@ function reachableChunks(root: ChunkName, chunks: Chunks): { names: ChunkName[];
   const names: ChunkName[] = [];
   let read = 0;
   const search = reach(root, simHasher, () => false);
-  for (let step = search.next(); step.done !== true; ) {
+  for (let step = search.next(); step.done !== true;) {
     if ('names' in step.value) {
       names.push(...step.value.names);
       step = search.next();
@@ -86,7 +86,7 @@ describe('a walk over split items', () => {
         const seen: SnapshotItem[] = [];
         let gets = 0;
         const walk = walkTree(cut.tree, DEFAULT_CHECKPOINT_FORMAT, simHasher);
-        for (let step = walk.next(); step.done !== true; ) {
+        for (let step = walk.next(); step.done !== true;) {
           if ('items' in step.value) {
             const long = step.value.items.filter(({ value }) => value.length > 4_096);
             const bytes = long.reduce((sum, { value }) => sum + value.length, 0);

@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import type { SnapshotItem, SnapshotSpan } from '@smalti/core';
 import type { CheckpointHeader } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type CheckpointBase, CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
 import { itemSource } from '../../src/cutting/item-source.ts';

@@ -212,7 +212,7 @@ it('a walk decodes only the names of new chunks, if the caller knows the others 
   const search = reach(checkpoint.name, simHasher, known, (bytes, offset) =>
     earlier.has(toChunkName(toHex(bytes.subarray(offset, offset + 32)))),
   );
-  for (let step = search.next(); step.done !== true; ) {
+  for (let step = search.next(); step.done !== true;) {
     const { value } = step;
     if ('names' in value) for (const name of value.names) listed.add(name);
     step = search.next('get' in value ? value.get.map((name) => chunks.get(name) ?? null) : undefined);

@@ -1,7 +1,7 @@
 import { DecodeError } from '@smalti/core';
 import { DEFAULT_CHECKPOINT_FORMAT, toChunkName } from '@smalti/core/checkpoint';
 import { type CheckpointOutcome, decodeOutcome, encodeOutcome } from '@smalti/core-internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeMarker, encodeMarker } from '../../src/cutting/marker.ts';
 

@@ -2,7 +2,7 @@ import { ByteWriter, compareBytes } from '@smalti/core';
 import { DamagedChunk, nameOfChunk, walkTree } from '@smalti/core/checkpoint';
 import { ChunkKind, decodeChunk, writeChild, writeEntry } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cutTree, item, runWalk, SMALL_FORMAT } from './fixtures.ts';
 

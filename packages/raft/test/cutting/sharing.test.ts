@@ -1,6 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import type { SnapshotItem } from '@smalti/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { addedBytes, bytesOf, cutTree, FORMAT, item } from './fixtures.ts';
 

@@ -2,7 +2,7 @@ import { ByteWriter, type ChunkName, compareBytes, type SnapshotItem, textCodec 
 import { type CutChunk, ReusedChunkMemory, SEGMENT_BOUNDS, TreeBuilder } from '@smalti/core/checkpoint';
 import { ChunkKind, decodeChunk, nameToBytes, writeChild, writeEntry } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   addedBytes,

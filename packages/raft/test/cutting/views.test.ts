@@ -10,7 +10,7 @@ import {
 } from '@smalti/core';
 import { type CheckpointFormat, DamagedChunk } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CheckpointCutter } from '../../src/cutting/checkpoint-cutter.ts';
 import { itemSource } from '../../src/cutting/item-source.ts';

@@ -1,7 +1,7 @@
 import type { SnapshotItem } from '@smalti/core';
 import { walkRange } from '@smalti/core-internal';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type CutTree, cutTree, FORMAT, formatItems, SMALL_FORMAT, seededBytes } from './fixtures.ts';
 
@@ -13,7 +13,7 @@ const itemsOf = (length: number): SnapshotItem[] =>
 function read({ tree, chunks }: CutTree, from: number, to: number, format = SMALL_FORMAT) {
   const found = { items: [] as SnapshotItem[], chunks: new Set<string>(), readBytes: 0, maxYieldBytes: 0 };
   const walk = walkRange(tree, format, simHasher, [keyOf(from), keyOf(to)]);
-  for (let step = walk.next(); step.done !== true; ) {
+  for (let step = walk.next(); step.done !== true;) {
     const names = 'get' in step.value ? step.value.get : [];
     const items = 'items' in step.value ? step.value.items : [];
     found.items.push(...items);

@@ -1,6 +1,6 @@
 import { ByteWriter, DecodeError, fromHex, toHex } from '@smalti/core';
 import { sessionKeyAt, sessionKeyOf, toClientSessionId } from '@smalti/core-internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type CommandEnvelope,

@@ -9,7 +9,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeGenesis, encodeGenesis } from '../../src/formats/genesis.ts';
 import { deriveGroupId, type GroupIdInputs } from '../../src/formats/group-id.ts';

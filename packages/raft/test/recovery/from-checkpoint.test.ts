@@ -59,7 +59,7 @@ function readItems(
   if (section === undefined) throw new Error(`there is a section ${name}`);
   const items: SnapshotItem[] = [];
   const walk = walkTree(section, root.format, simHasher);
-  for (let step = walk.next(); step.done !== true; ) {
+  for (let step = walk.next(); step.done !== true;) {
     if ('items' in step.value) items.push(...step.value.items);
     step = walk.next(
       'get' in step.value ? step.value.get.map((chunk) => chunks.get(chunk) ?? null) : undefined,

@@ -127,7 +127,7 @@ export function parseInput(body: Uint8Array, revive = checkFinite): Uint8Array {
 
 /** Returns parsed JSON, unless one of its literals has overflowed to infinity. */
 function checkFinite(json: unknown): unknown {
-  for (const pending = [json]; pending.length > 0; ) {
+  for (const pending = [json]; pending.length > 0;) {
     const value = pending.pop();
     if (typeof value === 'number' && !Number.isFinite(value))
       throw new RangeError(`a number is out of range, and would become ${value}: write it as a string`);

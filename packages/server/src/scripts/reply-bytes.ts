@@ -29,7 +29,7 @@ const MAX_LOOP_COPY_LENGTH = 32;
 /** Returns the bytes that {@link writeReply} needs for a well-formed RESP reply. */
 export function encodedReplySize(reply: string): number {
   let bytes = 0;
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     const [type, start, end] = [reply[at], at + 1, lineEnd(reply, at)];
     at = end + 2;
     bytes += HEAD_BYTES;
@@ -49,7 +49,7 @@ export function encodedReplySize(reply: string): number {
 /** Converts a well-formed RESP reply, and writes it at `offset`. */
 export function writeReply(reply: string, memory: Buffer, offset: number): void {
   let to = offset;
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     const [type, start, end] = [reply[at], at + 1, lineEnd(reply, at)];
     at = end + 2;
     if (type === ':') {

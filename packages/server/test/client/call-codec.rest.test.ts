@@ -6,7 +6,7 @@ import { SmaltiError } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvResult } from '@smalti/keyspace';
 import { kvCommands, kvQueries, operations, touchesOf } from '@smalti/keyspace/internal';
 import type { NodeService } from '@smalti/node/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   decodeCommand,

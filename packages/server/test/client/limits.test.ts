@@ -9,7 +9,7 @@ import {
 } from '@smalti/client/internal';
 import type { KvCommand } from '@smalti/keyspace';
 import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   follow,

@@ -1,6 +1,6 @@
 import { type KvCommand, KvMachine, type KvQuery } from '@smalti/keyspace';
 import { isQueryOpcode, kvCommands, kvQueries, operations } from '@smalti/keyspace/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export type Row = (typeof operations)[number];
 export type Operation = KvCommand | KvQuery;

@@ -92,7 +92,7 @@ async function connect(credential: { ticket: string } | { password: string } = {
   vi.spyOn(hooks, 'ask').mockImplementation((...run) => (isPaused ? void runs.push(run) : ask(...run)));
   /** Lets the node finish all it can, and returns the replies of each new frame. */
   const settle = async (): Promise<string[][]> => {
-    for (let seen = -1; seen !== client.frames; ) {
+    for (let seen = -1; seen !== client.frames;) {
       seen = client.frames;
       await group.openSession();
       for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));

@@ -30,7 +30,7 @@ describe('a page of keys', () => {
     const all = Array.from({ length: 230 }, (_, at) => `k${String(at).padStart(4, '0')}`);
     for (const key of all) put(key);
     const found: string[] = [];
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const { keys, next, total } = keyPage(machine, NOW, { ...ANY, after });
       expect(total).toBe(230);
       found.push(...keys.map(({ key }) => key));

@@ -87,7 +87,7 @@ describe('the listings', () => {
     const names = ['', '..', ...numbered(197), toStored('a &?%+ü'), '\xff'];
     for (const name of names) kind === 'queues' ? work.put(name, ['x']) : work.lock(name, 'p');
     const pages: string[][] = [];
-    for (let query: string | null = ''; query !== null; ) {
+    for (let query: string | null = ''; query !== null;) {
       const page: QueueListing & LockListing = await get(work, `/${kind}${query}`);
       pages.push(page[kind].map(({ encodedName }) => encodedName));
       query = page.next === null ? null : `?after=${page.next}`;
@@ -256,7 +256,7 @@ describe('the listings', () => {
       keepDead: null,
     });
     const pages: string[][] = [];
-    for (let query: string | null = ''; query !== null; ) {
+    for (let query: string | null = ''; query !== null;) {
       const page: QueueListing = await get(work, ATTENTION + query);
       pages.push(page.queues.map(({ name }) => name));
       query = page.next === null ? null : `?after=${page.next}`;

@@ -418,7 +418,7 @@ describe('conditional HTTP writes in a real group', () => {
     const statuses = new Set<number>();
     await Promise.all(
       writers.map(async (node) => {
-        for (let done = 0; done < 5; ) {
+        for (let done = 0; done < 5;) {
           const { count, etag } = await read(node);
           const { status } = await put(node, String(count + 1), { 'if-match': etag });
           statuses.add(status);

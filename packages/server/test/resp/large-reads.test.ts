@@ -67,7 +67,7 @@ async function stall(): Promise<{ pages: number; released: () => number }> {
   const release = vi.spyOn(KvStream.prototype, 'release');
   client.socket.pause();
   client.send('LRANGE list 0 -1\r\nLRANGE list 0 -1\r\n');
-  for (let before = -1; pages === 0 || pages !== before; ) {
+  for (let before = -1; pages === 0 || pages !== before;) {
     before = pages;
     for (let turn = 0; turn < 50; turn++) await nextTurn();
   }

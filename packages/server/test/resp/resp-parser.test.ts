@@ -1,5 +1,5 @@
 import { encodeCommand } from '@smalti/config/resp-client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError, RespParser } from '../../src/resp/protocol/resp-parser.ts';
 

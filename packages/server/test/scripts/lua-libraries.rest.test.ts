@@ -8,7 +8,7 @@ import { often } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import type { Member } from '@smalti/node/internal';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';

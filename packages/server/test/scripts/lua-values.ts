@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /* Generators of Lua source code for the arguments of library functions. */
 

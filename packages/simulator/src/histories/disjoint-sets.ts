@@ -11,7 +11,7 @@ export class DisjointSets {
     const parent = this.#parent;
     let root = member;
     while (parent[root] !== root) root = parent[root] as number;
-    for (let at = member; at !== root; ) {
+    for (let at = member; at !== root;) {
       const next = parent[at] as number;
       parent[at] = root;
       at = next;

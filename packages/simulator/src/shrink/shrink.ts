@@ -62,7 +62,7 @@ export async function shrink<Item>(
   best = await ddmin(await cutTail(best, runs), runs);
   const simplerOnce = memoize(simpler ?? (() => []));
   // Simplifying one item may make another unnecessary.
-  for (let simplest = await simplify(best, simplerOnce, runs); simplest !== best; ) {
+  for (let simplest = await simplify(best, simplerOnce, runs); simplest !== best;) {
     best = await ddmin(simplest, runs);
     simplest = await simplify(best, simplerOnce, runs);
   }
@@ -128,7 +128,7 @@ async function simplify<Item>(
   runs: ShrinkRuns<Item>,
 ): Promise<readonly Item[]> {
   let best = items;
-  for (let i = 0; i < best.length; ) {
+  for (let i = 0; i < best.length;) {
     const replaced = simpler(best[i] as Item).map((item) => best.with(i, item));
     const simplest = await firstFailing(replaced, runs);
     if (simplest === undefined) i++;

@@ -11,9 +11,7 @@ import { eventsUntil, SETTLE_MS } from './rig.ts';
 
 /** Every kind of call, request and observation. Each needs a scenario that sends it. */
 export type Kind =
-  | CallKind
-  | Exclude<keyof OutgoingRequest, 'id' | 'keepOpen' | 'body' | `$${string}`>
-  | ObservedQuery['op'];
+  CallKind | Exclude<keyof OutgoingRequest, 'id' | 'keepOpen' | 'body' | `$${string}`> | ObservedQuery['op'];
 
 interface ScenarioContext {
   readonly client: SmaltiClient;

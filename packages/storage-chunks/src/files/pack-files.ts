@@ -119,7 +119,7 @@ export class PackFiles {
    */
   *write(chunks: readonly NamedChunk[]): Steps<void> {
     const { batchBytes } = this.#env.options;
-    for (let at = 0; at < chunks.length; ) {
+    for (let at = 0; at < chunks.length;) {
       let bytes = 0;
       let to = at;
       while (to < chunks.length && (to === at || bytes < batchBytes)) {

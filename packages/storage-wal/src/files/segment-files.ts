@@ -328,7 +328,7 @@ export function* createSegment(
   const name = segmentName(number);
   const file = yield* open(env.disk, name, 'create');
   try {
-    for (let length = 0, piece = PIECE_BYTES; length < bytes; ) {
+    for (let length = 0, piece = PIECE_BYTES; length < bytes;) {
       length = Math.min(bytes, length + piece);
       yield* allocate(file, length);
       yield* sync(file);

@@ -97,13 +97,7 @@ export interface CopyRecord {
 
 /** A record in the table of a batch. */
 export type WalRecord =
-  | SegmentRecord
-  | GroupRecord
-  | OpenRecord
-  | WriteRecord
-  | PruneRecord
-  | ResetRecord
-  | CopyRecord;
+  SegmentRecord | GroupRecord | OpenRecord | WriteRecord | PruneRecord | ResetRecord | CopyRecord;
 
 const KINDS = ['segment', 'group', 'open', 'write', 'prune', 'reset', 'copy'] as const;
 const MAX_VOTE_BYTES = 128;

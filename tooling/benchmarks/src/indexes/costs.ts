@@ -45,7 +45,7 @@ class Replica {
       mayRun: true,
     }));
     return cpuMicrosEach(count, () => {
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         const commands = this.#hooks.prepare(calls.slice(done, done + ROUND_CALLS), Number.POSITIVE_INFINITY);
         for (const command of commands) machine.apply(machine.commands.decode(command), context);
         done += commands.length;

@@ -68,7 +68,7 @@ function runFollower(): void {
       word.writeDoubleLE(bytes);
       socket.write(word);
     });
-    socket.on('data', (chunk) => disk.append(chunk));
+    socket.on('data', (chunk: Buffer) => disk.append(chunk));
   }).listen(ports[index], '127.0.0.1');
   serveLoads(false, () => Promise.reject(new Error('this node is not the leader')));
 }
@@ -106,7 +106,7 @@ async function runLeader(): Promise<void> {
   const followers = await Promise.all(ports.slice(1).map(connectWithRetry));
   for (const [i, socket] of followers.entries()) {
     let rest = Buffer.alloc(0);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       const words = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
       const whole = words.length - (words.length % ACK_BYTES);
       // Acknowledgements are cumulative, so only the newest matters.

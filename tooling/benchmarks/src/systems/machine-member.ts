@@ -24,8 +24,7 @@ export interface KeySelection {
 
 /** A task for a member, which answers with a {@link MachineReport}. */
 export type MachineTask =
-  | ({ readonly type: 'write' | 'read' } & KeySelection)
-  | { readonly type: 'checkpoint' | 'report' };
+  ({ readonly type: 'write' | 'read' } & KeySelection) | { readonly type: 'checkpoint' | 'report' };
 
 /** A member's state after its start, or after a task. */
 export interface MachineReport {

@@ -39,7 +39,7 @@ const ZEROS = Buffer.alloc(SCAN_BYTES);
 
 /** Searches backwards, because most segments are full or nearly full. */
 function findWrittenEnd(path: string, size: number): number {
-  for (let to = size; to > 0; ) {
+  for (let to = size; to > 0;) {
     const from = Math.max(0, to - SCAN_BYTES);
     const piece = readBytes({ path }, from, to - from);
     if (!piece.equals(ZEROS.subarray(0, piece.length))) {

@@ -86,7 +86,7 @@ export async function runSoak({ lengthMs, snapshots, print }: SoakOptions): Prom
 async function runCalmPeriod({ nodes }: ChaosCluster, ms: number): Promise<ReadonlyMap<string, Usage>> {
   await pause(ms * (1 - SAMPLED_FRACTION));
   const looks: ReadonlyMap<string, Usage>[] = [];
-  for (const until = performance.now() + ms * SAMPLED_FRACTION; performance.now() < until; ) {
+  for (const until = performance.now() + ms * SAMPLED_FRACTION; performance.now() < until;) {
     looks.push(measureAllUsage(nodes));
     await pause(POLL_INTERVAL_MS);
   }

@@ -165,7 +165,7 @@ async function replay(cx: SessionContext, peer: PeerId): Promise<void> {
 async function ask(cx: SessionContext, peer: PeerId, request: Request): Promise<Uint8Array> {
   const nonce = Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
   const until = cx.clock.now() + 2 * cx.timing.electionMs;
-  for (let isSent = false; cx.clock.now() < until; ) {
+  for (let isSent = false; cx.clock.now() < until;) {
     if (!isSent) isSent = cx.sendTo(peer, { ...request, nonce });
     const { sender, message } = (await cx.receive(cx.timing.heartbeatMs)) ?? {};
     if (sender !== peer || message?.nonce !== nonce || !('data' in message)) continue;

@@ -27,7 +27,7 @@ export async function* dump<Message>(
   let text = `${toHex(rootChunk)}\n`;
   for (const section of sections) {
     const walk = walkTree(section, format, cx.hasher);
-    for (let step = walk.next(); !step.done; ) {
+    for (let step = walk.next(); !step.done;) {
       const { value } = step;
       if ('items' in value) text += value.items.map((it) => `${toHex(it.key)} ${toHex(it.value)}\n`).join('');
       for (; text.length > pageBytes; text = text.slice(pageBytes)) {

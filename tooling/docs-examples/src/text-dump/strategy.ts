@@ -114,7 +114,7 @@ function createProvider(cx: ProviderContext): SyncProvider<AnyStateMachine, Mess
 async function ask(cx: SessionContext, peer: PeerId, request: Request): Promise<Uint8Array> {
   const nonce = Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
   const until = cx.clock.now() + 2 * cx.timing.electionMs;
-  for (let sent = false; cx.clock.now() < until; ) {
+  for (let sent = false; cx.clock.now() < until;) {
     if (!sent) sent = cx.sendTo(peer, { ...request, nonce });
     const { sender, message } = (await cx.receive(cx.timing.heartbeatMs)) ?? {};
     if (sender !== peer || message?.kind !== 'reply' || message.nonce !== nonce) continue;

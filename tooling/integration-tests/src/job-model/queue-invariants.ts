@@ -143,7 +143,7 @@ export class QueueInvariants {
     if (job.dedupKey === '' || job.startedAtVersion < 5) return;
     for (const liveId of this.#idsInStates(machine, 'waiting', 'delayed', 'running')) {
       const other = this.#jobs.get(liveId);
-      const overlaps =
+      const overlaps: boolean =
         other !== job && other?.dedupKey === job.dedupKey && (other.startedAtVersion ?? 0) >= 5;
       ok(!overlaps, 'promise: two started jobs have one deduplication key');
     }

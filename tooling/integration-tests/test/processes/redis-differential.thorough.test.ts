@@ -1,6 +1,6 @@
 import { needs } from '@smalti/config/requirements';
 import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { type Step, sequences, type Words } from '../../processes/redis-commands.ts';

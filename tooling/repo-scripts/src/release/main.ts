@@ -57,7 +57,7 @@ async function packAndTest(): Promise<void> {
   console.log(`${tarballs.length} packages are in .release`);
 
   const names = new Set(folders.map(readPackageName));
-  const managersEnv = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
+  const managersEnv = withPath(installManagers(machine, ['pnpm@12', 'yarn@1']), dirname(process.execPath));
   await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
     names.has(name),
   );

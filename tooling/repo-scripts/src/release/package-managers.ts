@@ -10,7 +10,7 @@ export const ADD_COMMANDS = {
 } as const;
 export type PackageManager = keyof typeof ADD_COMMANDS;
 
-/** Installs package managers, such as `pnpm@10`, and returns an environment that finds them first. */
+/** Installs package managers, such as `pnpm@12`, and returns an environment that finds them first. */
 export function installManagers(machine: FreshMachine, packages: readonly string[]): NodeJS.ProcessEnv {
   const folder = mkdtempSync(join(machine.directory, 'managers-'));
   machine.runSync('npm', ['install', '--silent', '--prefix', folder, ...packages]);

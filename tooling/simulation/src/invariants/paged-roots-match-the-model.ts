@@ -18,7 +18,7 @@ export const pagedRootsMatchTheModel: CheckerFactory = (oracle) => {
   let checkedIndex = 0;
   const topAt = (index: number, format: CheckpointFormat) => {
     model ??= createPagedKvState(oracle.initialRecords);
-    for (let next = commands[modelCount]; next !== undefined && next[0].index <= index; ) {
+    for (let next = commands[modelCount]; next !== undefined && next[0].index <= index;) {
       const [{ version, ...at }, command] = next;
       model.apply(PAGED_KV.command('change', command), { at, version } as ApplyContext);
       next = commands[++modelCount];

@@ -147,7 +147,7 @@ class PackageTests {
   }
 
   async #run(tests: readonly TestFile[], sources: TestRequest['sources']): Promise<CaughtByTest | null> {
-    for (let left = tests; left.length > 0; ) {
+    for (let left = tests; left.length > 0;) {
       let { failure } = await this.#runner.run({ tests: left, sources });
       if (failure === null) return null;
       const { test } = failure;

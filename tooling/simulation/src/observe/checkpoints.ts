@@ -147,7 +147,7 @@ export class Checkpoints {
     if (known !== undefined) return known;
     const names = new Set<ChunkName>();
     const search = reach(root, nodeHasher, (name) => names.has(name));
-    for (let step = search.next(); !step.done; ) {
+    for (let step = search.next(); !step.done;) {
       const { value } = step;
       if ('names' in value) for (const name of value.names) names.add(name);
       step = search.next(

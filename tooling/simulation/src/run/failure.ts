@@ -17,7 +17,7 @@ export function failureLines(outcome: Outcome, commit: string): readonly string[
     '',
     `seed ${plan.settings.seed} of commit ${commit} violates: ${violation.invariant}`,
     `at ${violation.at.toFixed(1)} ms: ${violation.what}`,
-    `again: npx pnpm@10 sim --seed ${plan.settings.seed} --trace`,
+    `again: npx pnpm@12 sim --seed ${plan.settings.seed} --trace`,
     '',
     ...formatTimeline(outcome),
   ];

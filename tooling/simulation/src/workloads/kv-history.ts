@@ -3,8 +3,7 @@ import { type KvCommand, type KvResult, valueAfter } from '../world/kv-machine.t
 
 /** A client's request: a write or a read. */
 export type KvRequest =
-  | Pick<KvCommand, 'op' | 'key' | 'value' | 'expected'>
-  | { readonly op: 'get'; readonly key: string };
+  Pick<KvCommand, 'op' | 'key' | 'value' | 'expected'> | { readonly op: 'get'; readonly key: string };
 
 /** The value of one key. */
 interface Register {

@@ -40,10 +40,7 @@ interface Offer {
  * entries that accompany chunks.
  */
 type SyncMessage =
-  | LogReplayMessage
-  | ChunksAnswer
-  | Offer
-  | { readonly type: 'entries'; readonly message: LogReplayMessage };
+  LogReplayMessage | ChunksAnswer | Offer | { readonly type: 'entries'; readonly message: LogReplayMessage };
 
 /** The fields that are inspected in a peer's request. */
 interface PeerRequest {

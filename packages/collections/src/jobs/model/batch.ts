@@ -211,7 +211,7 @@ export class Batch<R = unknown> {
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#storedKey.where, options);
     const { name, run } = this.#reference;
-    for (let [cancelled, next] = [0, { run, before: null as string | null }]; ; ) {
+    for (let [cancelled, next] = [0, { run, before: null as string | null }]; ;) {
       const command = {
         op: 'cancelbatch',
         batch: { name, run: next.run },

@@ -83,7 +83,7 @@ export async function* queueViews(
   options: ReadOptions,
 ): AsyncIterable<QueueView> {
   const at = new StoredKey(client, 'list of', scheduled ? 'schedules' : 'queues');
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const page: readonly QueueView[] = parseJson(
       (await at.query({ op: 'queues', after, scheduled }, options)).result,
     );

@@ -62,7 +62,7 @@ export class ResultWaiters {
     this.#markStale();
     if (!this.#isFollowing) void this.#followQueue();
     try {
-      for (let progress: string | undefined; ; ) {
+      for (let progress: string | undefined; ;) {
         const { view } = waiter;
         if (waiter.failure !== undefined) throw waiter.failure;
         if (view?.state === 'completed' && view.result !== undefined) return parseStoredJson(view.result);

@@ -50,7 +50,7 @@ export async function cancel(at: StoredKey, job: JobReference, options: CancelOp
 }
 
 export async function drain(at: StoredKey, options: CallOptions): Promise<Drained> {
-  for (let [removed, before] = [0, null as string | null]; ; ) {
+  for (let [removed, before] = [0, null as string | null]; ;) {
     const placed = await awaitNextPart(
       at.execute({ op: 'drainjobs', name: at.key, before }, options),
       removed,

@@ -53,7 +53,7 @@ export class DeadJobs<V> {
   }
 
   async *#list(options: ReadOptions): AsyncGenerator<DeadJob<V>[]> {
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const { dead }: QueueState = await this.#readQueueState(after, JOBS_PER_PAGE, options);
       yield dead.map(({ member, score, value }) => {
         const { attempt: attempts, header, reason, error, payload } = decodeDeadJob(value ?? '');

@@ -130,7 +130,7 @@ async function* eventsOfSeries(
   const ending = abortEvent(closed);
   const observation = viewOf(client).observe({ op: 'jobevents', name, after: 0, count: 0 });
   const unlisten = onAbort([closed], () => observation.close());
-  for (let [after, observed] = [start, known]; !closed.aborted; ) {
+  for (let [after, observed] = [start, known]; !closed.aborted;) {
     const current = observation.current();
     const before = observed;
     if (current !== undefined) observed = parseJson<JobEventPage>(current);

@@ -199,7 +199,7 @@ export class WorkQueue<V, R = unknown> {
     const check = createJobCheck(this.#storedKey, this.#codec, undefined);
     const clock = continuous(this.#storedKey.client.clock);
     const startedAt = clock.now();
-    for (let rest = call; ; ) {
+    for (let rest = call; ;) {
       const lease = await this.#takeLease(rest);
       if (lease === undefined) return undefined;
       const job = new Job(lease, this.#codec);
@@ -287,7 +287,7 @@ export class WorkQueue<V, R = unknown> {
   async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {
     if (!JOB_STATES.includes(state))
       throw badOption(this.#storedKey.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
-    for (let after: string | null = ''; after !== null; ) {
+    for (let after: string | null = ''; after !== null;) {
       const { result } = await this.#storedKey.query(
         { op: 'listjobs', name: this.#storedKey.key, state, after, count: JOBS_PER_PAGE },
         options,

@@ -113,7 +113,7 @@ export class Calendar {
     let found = this.next(after);
     if (found === null || found[0] > until) return null;
     // No occurrence lies in (`high`, `until`], and occurrences are whole seconds apart.
-    for (let high = until; high - found[0] >= 1_000; ) {
+    for (let high = until; high - found[0] >= 1_000;) {
       const middle = Math.floor((found[0] + high) / 2);
       const later = this.next(middle);
       if (later !== null && later[0] <= until) found = later;
@@ -159,7 +159,7 @@ export class Calendar {
   #findOffsetChange(from: number, to: number, offset: number): number | null {
     let high = [Math.min(to, from + DAY_MS), to].find((time) => this.#offsetAt(time) !== offset);
     if (high === undefined) return null;
-    for (let low = from; high - low > 1; ) {
+    for (let low = from; high - low > 1;) {
       const middle: number = Math.floor((low + high) / 2);
       if (this.#offsetAt(middle) === offset) low = middle;
       else high = middle;

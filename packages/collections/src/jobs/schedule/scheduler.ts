@@ -66,7 +66,7 @@ export class Scheduler {
     try {
       // The local state may be behind, and lack the calendar offset. A declaration whose first occurrence is
       // in the past changes no record, and returns the current view.
-      for (let view = await this.#send(() => this.#buildDeclaration([0, 0]), signal); !isOver(); ) {
+      for (let view = await this.#send(() => this.#buildDeclaration([0, 0]), signal); !isOver();) {
         view = newerView(view, observation.current());
         this.#observeView(view, onStored);
         const now = client.time();

@@ -205,7 +205,7 @@ export async function* listSchedules<V>(
   queue: FedQueue<V>,
   options: ReadOptions,
 ): AsyncGenerator<StoredScheduleInfo<V>[]> {
-  for (let from: string | null = ''; from !== null; ) {
+  for (let from: string | null = ''; from !== null;) {
     const { infos, next }: Page<V> = await readPage(queue, from, SCHEDULES_PER_PAGE, options);
     yield infos;
     from = next;

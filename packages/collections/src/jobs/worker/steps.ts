@@ -234,7 +234,7 @@ export class JobSteps {
   async #sendRecord({ name: step, endsAttempt }: RunningStep, result: string): Promise<void> {
     const [lease, { at, job }] = [this.#lease, this.#lease];
     // A step that has completed its job needs no record.
-    for (let refusals = 0; !lease.isCompleted; ) {
+    for (let refusals = 0; !lease.isCompleted;) {
       // A lease that has run out on the local clock is worth one try, because the group may still accept its
       // token.
       if (lease.isEnded && (endsAttempt || this.#settledWaitCount === 0)) lease.checkActive();

@@ -235,7 +235,7 @@ function decodeEntries(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEn
     reader.skip(length);
     return new Uint8Array(buffer, at, length);
   };
-  for (let split = 0; reader.remaining > 0; ) {
+  for (let split = 0; reader.remaining > 0;) {
     const head = reader.varint();
     if (head % 2 === 0) {
       entries.push({ key: view(head / 2), value: view(reader.varint()) });
@@ -252,7 +252,7 @@ function scanOffsets(bytes: Uint8Array): number[] {
   const places: number[] = [];
   const reader = new ByteReader(bytes);
   reader.skip(LEAF_HEADER_BYTES);
-  for (let split = 0; reader.remaining > 0; ) {
+  for (let split = 0; reader.remaining > 0;) {
     const { offset } = reader;
     const head = reader.varint();
     if (head % 2 === 0) {

@@ -188,7 +188,7 @@ export class InnerChunk {
   /** Returns the index of the child that holds this node's item `rank`. */
   indexOfRank(rank: number): number {
     let low = 0;
-    for (let high = this.count - 1; low < high; ) {
+    for (let high = this.count - 1; low < high;) {
       const middle = (low + high + 1) >> 1;
       if ((this.starts[middle] as number) <= rank) low = middle;
       else high = middle - 1;

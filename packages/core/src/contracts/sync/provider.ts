@@ -78,5 +78,4 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
 
 /** The result of a task passed to `context.start`. */
 export type Settled =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly error: unknown };
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: unknown };

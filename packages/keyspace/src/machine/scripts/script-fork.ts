@@ -140,7 +140,7 @@ export class ScriptFork {
     const limits = { ...given, isLate };
     const replaced = new Map<KvStep, ScriptEffects>();
     const scripts = this.machine.applyWithScripts(command, context);
-    for (let next = scripts.next(); !next.done; ) {
+    for (let next = scripts.next(); !next.done;) {
       const [request, target] = next.value;
       this.#sha = request.sha;
       const run = new ScriptRun(target, limits, this.#services);

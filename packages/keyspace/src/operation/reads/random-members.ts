@@ -56,7 +56,7 @@ function* sampleWithRepeats(
   random: CommandRandom,
   count: number,
 ): Steps<Entry> {
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     const entry = stored.at(random.below(stored.size));
     const chosen = entry !== undefined && isLive(entry[1], time);
     if (chosen) left--;

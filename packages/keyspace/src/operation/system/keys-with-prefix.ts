@@ -12,7 +12,7 @@ export function* keysWithPrefix(
   after: string | null = null,
 ): Iterable<string> {
   if (after === null && system.typeOf(prefix) !== null) yield prefix;
-  for (let cursor: string | null = after ?? prefix; cursor?.startsWith(prefix); ) {
+  for (let cursor: string | null = after ?? prefix; cursor?.startsWith(prefix);) {
     const page = system.page(cursor, KEYS_PER_PAGE);
     for (const key of page.keys) if (key.startsWith(prefix)) yield key;
     cursor = page.next;

@@ -33,7 +33,7 @@ export function packFields(fields: readonly string[]): string {
  */
 export function unpackFields(text: string, from = 0): string[] | null {
   const fields: string[] = [];
-  for (let at = from; at < text.length; ) {
+  for (let at = from; at < text.length;) {
     let length = 0;
     for (let scale = 1, byte = 0x80; byte > 0x7f; scale *= 0x80) {
       byte = text.charCodeAt(at++);

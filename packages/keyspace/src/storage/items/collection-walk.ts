@@ -45,7 +45,7 @@ export class CollectionWalk {
   /** Skips `count` items. */
   skip(count: number): void {
     this.#itemIndex += count;
-    for (let left = count; this.#place !== null; ) {
+    for (let left = count; this.#place !== null;) {
       const ahead = 1 + this.#place.collection.size - this.#place.done;
       if (left < ahead) {
         this.#place.done += left;
@@ -84,7 +84,7 @@ export class CollectionWalk {
   #skipLeaves(count: number): number {
     if (this.#nextInLeaf !== this.#leaf?.size) return count;
     this.#nextInLeaf = 0;
-    for (let left = count; ; ) {
+    for (let left = count; ;) {
       this.#leaf = this.#leaves.next().value;
       const items = this.#leaf === undefined ? Number.POSITIVE_INFINITY : countItemsInLeaf(this.#leaf);
       if (left < items) return left;

@@ -120,7 +120,7 @@ class EntryRun implements LeafSource<string, KvItem> {
 
   get(member: string): string | undefined {
     if (++this.#lookups === LOOKUPS_BEFORE_FILL) this.fill();
-    for (let low = 0, high = (this.entries as Leaf).size; low < high; ) {
+    for (let low = 0, high = (this.entries as Leaf).size; low < high;) {
       const middle = (low + high) >> 1;
       const found = this.#run.textAt(2 * middle);
       if (found === member) return this.#run.textAt(2 * middle + 1);

@@ -63,7 +63,7 @@ export function decodeJobNotes(text: string | null | undefined): JobNotes {
 /** Returns the result of each step by its name. */
 export function decodeSteps({ steps = '' }: JobNotes): Map<string, string> {
   const results = new Map<string, string>();
-  for (const reader = new PackedReader(steps); !reader.isAtEnd; ) results.set(reader.text(), reader.text());
+  for (const reader = new PackedReader(steps); !reader.isAtEnd;) results.set(reader.text(), reader.text());
   return results;
 }
 

@@ -296,7 +296,7 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
   );
   // Look at the first ready job of each priority. A job whose lease has expired has returned to an earlier
   // place, so it is skipped.
-  for (let [rank, skipsLeft] = [0, MAX_JOBS_PER_ENTRY]; ; ) {
+  for (let [rank, skipsLeft] = [0, MAX_JOBS_PER_ENTRY]; ;) {
     const first = jobs.scoredAt(rank);
     if (first === undefined || first.score > time) break;
     const band = priorityBandOf(first.score);

@@ -69,7 +69,7 @@ function leaseJobs(
   }
   const notes = queue.part('notes').size > 0 ? queue.part('notes') : null;
   queue.batch(() => {
-    for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
+    for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY;) {
       const job = queue.firstDue();
       if (job === null || (job.header.hasDeadline && budget.isSpent)) break;
       if (job.header.hasDeadline && /* mark: take-checks-deadline */ queue.deadlines.buryIfLate(job, budget))

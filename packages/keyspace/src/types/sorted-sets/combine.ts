@@ -107,7 +107,7 @@ export function toEntries(members: readonly KvScored[]): readonly Entry[] {
 /** Each pass selects the `batchSize` lowest members that come after the previous batch. */
 function* sortInBatches(open: OpenCombination, batchSize: number): Steps<KvScored> {
   let last: KvScored | undefined;
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     more = false;
     const batch = new Heap<KvScored>((a, b) => compareScored(a, b) > 0);
     for (const each of combineByMember(open)) {

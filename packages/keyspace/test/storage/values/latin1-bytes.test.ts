@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { narrowInteger } from '../../../src/storage/values/integer.ts';
 import { fieldBytes, Latin1Reader, Latin1Writer } from '../../../src/storage/values/latin1-bytes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../../../src/index.ts';
 import { kvCommands, kvQueries } from '../../../src/machine/codecs.ts';

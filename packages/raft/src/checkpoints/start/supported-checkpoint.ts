@@ -25,7 +25,7 @@ export function* findSupportedCheckpoint(
 ): Steps<Anchor | null> {
   let isNeeded = after > 0;
   let supportedFrom = Number.POSITIVE_INFINITY;
-  for (let next = after + 1; next <= log.last.index; ) {
+  for (let next = after + 1; next <= log.last.index;) {
     const entries = yield* call<readonly Entry[]>((done) =>
       log.read(next as Index, log.last.index, READ_BYTES, done),
     );

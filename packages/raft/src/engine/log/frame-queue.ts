@@ -31,7 +31,7 @@ export class FrameQueue {
 
   push(frame: Uint8Array): void {
     const from = this.#offsetAt(this.length);
-    for (let done = 0; done < frame.length; ) {
+    for (let done = 0; done < frame.length;) {
       const at = (from + done) % this.#slabBytes;
       if (at === 0) this.#slabs.push(this.#spareSlabs.pop() ?? new Uint8Array(this.#slabBytes));
       const bytes = Math.min(frame.length - done, this.#slabBytes - at);
@@ -45,7 +45,7 @@ export class FrameQueue {
   copy(from: number, to: number): Uint8Array {
     const start = this.#offsetAt(from);
     const frames = new Uint8Array(this.#offsetAt(to) - start);
-    for (let done = 0; done < frames.length; ) {
+    for (let done = 0; done < frames.length;) {
       const at = (start + done) % this.#slabBytes;
       const bytes = Math.min(frames.length - done, this.#slabBytes - at);
       frames.set(this.#slabAt(start + done).subarray(at, at + bytes), done);

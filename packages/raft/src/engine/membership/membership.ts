@@ -18,8 +18,7 @@ export type MemberChange =
 
 /** A change of the members, or a replacement of the configuration's extension. */
 export type ConfigurationChange =
-  | MemberChange
-  | { readonly type: 'extend'; readonly extension: ConfigurationExtension };
+  MemberChange | { readonly type: 'extend'; readonly extension: ConfigurationExtension };
 
 /** The reason why a change was refused. Nothing has changed. */
 export interface ChangeRefusal {

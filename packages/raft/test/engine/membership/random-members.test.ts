@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { arbitraryEvent, arbitraryEventWithCheckpoints, MemberHistory } from '../support/member-history.ts';
 

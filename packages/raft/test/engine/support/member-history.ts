@@ -1,5 +1,5 @@
 import { keyOf, membersOf } from '@smalti/core/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';
 import { configuration, member, TIMING } from './members.ts';

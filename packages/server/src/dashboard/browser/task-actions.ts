@@ -114,7 +114,7 @@ async function askToChange(verb: BulkVerb, shown: TaskFilter): Promise<void> {
 /** Returns the keys of the tasks on all pages that a change with this filter would reach. */
 async function listKeys(filter: TaskFilter, signal: AbortSignal): Promise<string[]> {
   const keys: string[] = [];
-  for (let after: string | null = ''; after !== null; ) {
+  for (let after: string | null = ''; after !== null;) {
     // Without the token, the node leaves out the inputs.
     const path: string = `tasks?${toQuery(filter)}limit=${MAX_TASKS_PER_PAGE}${after}`;
     const { tasks, next } = await askCluster<TaskListing>(path, { token: null, signal });

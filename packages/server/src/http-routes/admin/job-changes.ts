@@ -82,7 +82,7 @@ export class JobChanges {
   ): Promise<JobsChanged> {
     const name = this.#queueName;
     const total = Math.min(queueView(this.#machine, name)[state], limit ?? Number.POSITIVE_INFINITY);
-    for (let after: string | null = ''; after !== null && this.changed < total; ) {
+    for (let after: string | null = ''; after !== null && this.changed < total;) {
       if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
       const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
       const page = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
@@ -100,7 +100,7 @@ export class JobChanges {
    * @param start spares the jobs from this stored id on, unless it is null.
    */
   async drain(start: string | null, shouldStop: () => boolean): Promise<JobsChanged> {
-    for (let before = start; ; ) {
+    for (let before = start; ;) {
       const result = await this.#executeAndCount({ op: 'drainjobs', name: this.#queueName, before });
       const next: KvResult | undefined = result.kind === 'results' ? result.results[1] : undefined;
       before = next?.kind === 'value' ? next.value : null;

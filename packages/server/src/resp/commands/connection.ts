@@ -149,7 +149,7 @@ function hello(call: Call): string {
     if (text !== '2' && text !== '3') return failure('NOPROTO unsupported protocol version');
     protocol = text === '2' ? 2 : 3;
   }
-  for (let at = 2; at < words.length; ) {
+  for (let at = 2; at < words.length;) {
     const option = word(call, at).toLowerCase();
     const left = words.length - at - 1;
     if (option === 'auth' && left >= 2) {

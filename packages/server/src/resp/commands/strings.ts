@@ -228,7 +228,7 @@ function setAll(call: Call, op: 'mset' | 'msetnx'): string | null {
 
 function getAndExpire(call: Call): string | null {
   const options = new ExpiryParser('getex', 'persist');
-  for (let at = 2; at < call.words.length; ) {
+  for (let at = 2; at < call.words.length;) {
     const taken = options.take(call.words, at);
     if (taken === 0) return SYNTAX_ERROR;
     at += taken;

@@ -63,7 +63,7 @@ export function sha1Hex(source: string): string {
 /** Converts a well-formed RESP3 reply to RESP2, as Redis does for the result of a script. */
 function toResp2(reply: string): string {
   let converted = '';
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     const type = reply.charAt(at);
     const end = reply.indexOf('\r\n', at);
     const line = reply.slice(at + 1, end);

@@ -210,7 +210,7 @@ class Store implements SnapshotStore {
   async #mark(root: ChunkName, reached: Set<ChunkName>, onProgress?: () => void): Promise<boolean> {
     let isComplete = true;
     const walk = reach(root, this.#ports.hasher, (name) => reached.has(name));
-    for (let step = walk.next(); step.done !== true; ) {
+    for (let step = walk.next(); step.done !== true;) {
       const parents: (Uint8Array | null)[] = [];
       if ('names' in step.value) for (const name of step.value.names) reached.add(name);
       else for (const name of step.value.get) parents.push(await this.#read(name));

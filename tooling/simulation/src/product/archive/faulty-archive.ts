@@ -44,7 +44,7 @@ export class FaultyArchive implements CheckpointArchive {
 
   async *list(prefix: string): AsyncGenerator<ArchiveObject, void> {
     const { objects, storedAt } = this.#sharedArchive;
-    for (let last = ''; ; ) {
+    for (let last = ''; ;) {
       const page = await this.#request(() =>
         [...objects.keys()]
           .filter((key) => key.startsWith(prefix) && key > last)

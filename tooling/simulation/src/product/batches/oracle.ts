@@ -107,7 +107,7 @@ export class BatchOracle {
         views.set(view.id, view);
     }
     // One move can allow the next, as when a failure cascades up a tree.
-    for (let hasMoved = true; hasMoved; )
+    for (let hasMoved = true; hasMoved;)
       hasMoved = jobs.some((job) => this.#advanceJobState(job, stateOf(views.get(job.id))));
     for (const job of jobs) {
       const view = views.get(job.id);

@@ -145,7 +145,7 @@ async function fetchChunks(
   const known = new Set<ChunkName>();
   const here = new Map<ChunkName, Uint8Array>();
   const search = reach(root, cx.hasher, (name) => known.has(name));
-  for (let step = search.next(); step.done !== true; ) {
+  for (let step = search.next(); step.done !== true;) {
     if ('get' in step.value) {
       const chunks = await Promise.all(
         step.value.get.map(
