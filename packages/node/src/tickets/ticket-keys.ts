@@ -165,7 +165,7 @@ function readKeySet(members: readonly unknown[], half: KeyHalf) {
   return { keys, refusals };
 }
 
-function keyOfJwk(jwk: webcrypto.JsonWebKey, half: KeyHalf): TicketKey {
+function keyOfJwk(jwk: webcrypto.JsonWebKey & { kid?: unknown }, half: KeyHalf): TicketKey {
   const { use = 'sig', key_ops: operations, alg, kid } = jwk;
   // A private key that may sign also serves to verify its own signatures.
   const needed = half === 'private' ? ['sign'] : jwk.d === undefined ? ['verify'] : ['verify', 'sign'];
