@@ -32,7 +32,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y pnpm@12 install --frozen-lockfile
       - id: changesets
         uses: changesets/action@v2
@@ -62,10 +62,10 @@ jobs:
           persist-credentials: false
           # The release checks that each version has its tag.
           fetch-depth: 0
-      # Trusted publishing needs npm 11.5.1 or newer, which the latest Node.js 24 includes.
+      # Trusted publishing needs npm 11.5.1 or newer, which Node.js 26 includes.
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
           package-manager-cache: false
           registry-url: https://registry.npmjs.org

@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y pnpm@12 install --frozen-lockfile
       - run: npx -y pnpm@12 site
       - uses: actions/upload-pages-artifact@v5

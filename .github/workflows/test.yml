@@ -23,7 +23,7 @@ jobs:
     timeout-minutes: 30
     # `test:rest` installs Debian's packages.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v7
@@ -44,7 +44,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y pnpm@12 install --frozen-lockfile
       # With CI=true, the tests that need Linux or Debian's packages would count as failed instead of skipped.
       - run: |

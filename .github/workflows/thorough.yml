@@ -31,7 +31,7 @@ jobs:
     timeout-minutes: 90
     # The tests install Debian's packages, create network namespaces, mount file systems and run containers.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7

@@ -3,7 +3,7 @@
 #   docker build -t seats -f apps/seats/Dockerfile .
 
 # Two stages turn the example into an ordinary npm project. Your own project needs only the last stage, without `--from=project`.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /smalti
 COPY . .
 RUN npx --yes pnpm@12 install --filter '{.}' --frozen-lockfile --ignore-scripts \
@@ -17,7 +17,7 @@ RUN cp -r /smalti/apps/seats/src . \
 FROM scratch AS project
 COPY --from=build /project /
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends tini && rm -r /var/lib/apt/lists/*
 RUN install --directory --owner 1000 --group 1000 --mode 700 /data
 WORKDIR /app

@@ -2,7 +2,7 @@
 #
 #   docker build -t smalti -f apps/node-cluster/deploy/Dockerfile .
 
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /smalti
 COPY . .
 # What the root package.json names, in the versions of the lock file; then one package of all that the command consists of.
@@ -13,10 +13,10 @@ RUN npx --yes pnpm@12 install --filter '{.}' --frozen-lockfile --ignore-scripts 
  && mkdir /app \
  && mv package.json dist node_modules apps/node-cluster/deploy/health.mjs /app
 
-# Nothing of Node.js but its program: no package manager, no headers.
+# Nothing of Node.js but its program, which needs libatomic: no package manager, no headers.
 FROM debian:bookworm-slim
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends tini \
+ && apt-get install --yes --no-install-recommends libatomic1 tini \
  && apt-get clean \
  && rm -r /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/

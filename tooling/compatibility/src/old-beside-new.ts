@@ -14,7 +14,7 @@
  * Usage: pnpm test:upgrade [--clients 8] [--rounds 2]
  */
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { readRepository, repositoryRoot } from '@smalti/repo-checks';
@@ -25,7 +25,6 @@ import {
   readPackageName,
   stagePackages,
   tryPlugins,
-  withPath,
 } from '@smalti/repo-scripts/release';
 import { KINDS } from 'create-smalti-plugin';
 import { MixedGroup } from './mixed-group.ts';
@@ -84,12 +83,7 @@ async function tryRelease(release: Release): Promise<void> {
     const names = new Set([GENERATOR_PACKAGE, ...old.map(readPackageName)]);
     const elsewhere = machine.env.npm_config_registry ?? '';
     await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));
-    const env = await publishTo(
-      registry,
-      machine,
-      packages,
-      withPath(machine.env, dirname(process.execPath)),
-    );
+    const env = await publishTo(registry, machine, packages, machine.env);
     // The package.json files at a release's commit may still have the previous version.
     const versionOf = (name: string): string =>
       JSON.parse(readFileSync(join(packages, name, 'package.json'), 'utf8')).version;

@@ -24,7 +24,7 @@ export async function withReleaseSource(
 }
 
 function build(source: string): void {
-  // Any installed pnpm 10 will do.
+  // The releases were built with pnpm 10, and any version of that will do.
   appendFileSync(join(source, 'pnpm-workspace.yaml'), '\nmanagePackageManagerVersions: false\n');
   // Bypass the build cache.
   const env = { ...process.env, TURBO_FORCE: 'true' };

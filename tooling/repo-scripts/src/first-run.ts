@@ -2,7 +2,7 @@
  * Runs the README's commands as on a fresh machine: in a new clone of the committed state, with an empty home
  * directory and so no cached packages, for each given version of pnpm and Node.js.
  *
- * Usage: node run.js first-run [--pnpm 10.34.9,10.34.10] [--node 20,22,24] [--base-port 7000] [--test]
+ * Usage: node run.js first-run [--pnpm 10,12] [--node 26.0.0,26] [--base-port 7000] [--test]
  */
 import { spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -14,8 +14,8 @@ import { root } from './turbo.ts';
 
 const { values } = parseArgs({
   options: {
-    pnpm: { type: 'string', default: '10.34.9,10.34.10' },
-    node: { type: 'string', default: '20,22,24' },
+    pnpm: { type: 'string', default: '10,12' },
+    node: { type: 'string', default: '26.0.0,26' },
     /** Use this if the README's ports are taken. */
     'base-port': { type: 'string' },
     /** Runs the tests as well, after each start. */

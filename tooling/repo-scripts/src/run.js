@@ -1,6 +1,6 @@
 /**
  * Runs a script of this folder. This file works on any Node.js version and without installed dependencies. If
- * the tools are missing, it prints the command that installs them.
+ * Node.js is too old or the tools are missing, it prints the remedy.
  *
  * Usage: node run.js <script> <arguments of the script>
  */
@@ -8,15 +8,22 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+const MIN_NODE_VERSION = 26;
+
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url));
-const installed = existsSync(join(modules, '.bin', 'turbo')) && Boolean(process.features.typescript);
+const installed = existsSync(join(modules, '.bin', 'turbo'));
 // Turborepo needs pnpm to run package scripts.
 const hasPnpm = (process.env.PATH ?? '')
   .split(delimiter)
   .some((folder) => ['pnpm', 'pnpm.cmd', 'pnpm.exe'].some((name) => existsSync(join(folder, name))));
 const [node, , script, ...args] = process.argv;
 
-if (installed && hasPnpm) {
+if (Number.parseInt(process.versions.node, 10) < MIN_NODE_VERSION) {
+  console.error(
+    `this needs Node.js ${MIN_NODE_VERSION} or newer, but runs on ${process.version}; upgrade Node.js`,
+  );
+  process.exitCode = 1;
+} else if (installed && hasPnpm) {
   const path = fileURLToPath(new URL(`${script}.ts`, import.meta.url));
   process.argv = [node, path, ...args];
   await import(`./${script}.ts`);

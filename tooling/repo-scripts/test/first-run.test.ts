@@ -1,6 +1,4 @@
-/**
- * Checks that this repository can be used on a machine that has only npm and an arbitrary version of Node.js.
- */
+/** Checks that this repository can be used on a machine that has only Node.js and npm. */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +16,7 @@ describe('the first command', () => {
     const { name, version, onFail } = manifest.devEngines.packageManager;
     expect([name, onFail]).toEqual(['pnpm', 'ignore']);
     expect(version, 'corepack takes no range, and no mirror has signatures').toMatch(
-      /^10\.\d+\.\d+\+sha512\.[0-9a-f]{128}$/,
+      /^12\.\d+\.\d+\+sha512\.[0-9a-f]{128}$/,
     );
   });
 
@@ -26,16 +24,12 @@ describe('the first command', () => {
     const settings = read('pnpm-workspace.yaml');
     expect(settings).toMatch(/^verifyDepsBeforeRun: install$/m);
     expect(settings).toMatch(/^useStderr: true$/m);
-    expect(settings, 'or it ends where there is no terminal').toMatch(/^confirmModulesPurge: false$/m);
   });
 
   it('needs no install script of any package, which many machines forbid', () => {
-    expect(read('pnpm-workspace.yaml')).not.toMatch(/^(onlyBuiltDependencies|allowBuilds):/m);
+    const allowed = /^allowBuilds:\n(( .*\n)+)/m.exec(read('pnpm-workspace.yaml'))?.[1];
+    expect(allowed).toMatch(/^( .*: false\n)+$/);
     expect(read('pnpm-lock.yaml')).not.toMatch(/^ {2}node@/m);
-  });
-
-  it('has a lockfile that pnpm 12 can read: platforms are lists', () => {
-    expect(read('pnpm-lock.yaml').match(/^ +(os|cpu|libc): [^[].*$/gm)).toBeNull();
   });
 });
 
@@ -44,8 +38,8 @@ describe('without the tools', () => {
   const scripts = join(clone, 'tooling', 'repo-scripts', 'src');
   mkdirSync(scripts, { recursive: true });
   copyFileSync(join(root, 'tooling/repo-scripts/src/run.js'), join(scripts, 'run.js'));
-  const start = (path: string) =>
-    spawnSync(process.execPath, [join(scripts, 'run.js'), 'test'], {
+  const start = (path: string, ...flags: string[]) =>
+    spawnSync(process.execPath, [...flags, join(scripts, 'run.js'), 'test'], {
       encoding: 'utf8',
       env: { PATH: path, npm_lifecycle_event: 'start' },
     });
@@ -60,6 +54,12 @@ describe('without the tools', () => {
     mkdirSync(modules);
     writeFileSync(join(clone, 'pnpm'), '');
     expect(start(clone).stderr).toBe(`${needs}; remove ${modules}, then type: npx pnpm@12 start\n`);
+  });
+
+  it('an older Node.js is refused', () => {
+    const older = "Object.defineProperty(process.versions, 'node', { value: '24.21.0' })";
+    const { stderr, status } = start('', `--import=data:text/javascript,${older}`);
+    expect([status, stderr]).toEqual([1, expect.stringMatching(/^this needs Node.js 26 or newer, but /)]);
   });
 });
 

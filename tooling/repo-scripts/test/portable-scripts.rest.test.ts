@@ -2,10 +2,10 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { FreshMachine, withPath } from '../src/machine.ts';
+import { FreshMachine } from '../src/machine.ts';
 import { root } from '../src/turbo.ts';
 
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -14,11 +14,6 @@ it('no script uses syntax that cmd.exe lacks', () => {
   const manifests = globSync(['package.json', '{packages,apps,tooling}/*/package.json'], { cwd: root });
   const scripts = manifests.flatMap((path) => Object.values<string>(JSON.parse(read(path)).scripts ?? {}));
   expect(scripts.filter((script) => /[$'`;]|(^|&& )(\w+=|(exec|rm|cp|export) )/.test(script))).toEqual([]);
-});
-
-it('Node.js 24 is pinned for Linux, macOS and Windows', () => {
-  const pins = Object.keys(JSON.parse(read('tooling/node-24/package.json')).optionalDependencies);
-  for (const system of ['linux', 'darwin', 'win']) expect(pins).toContain(`node-24-${system}-x64`);
 });
 
 it('the filter smalti selects the package, and not the root of the same name', () => {
@@ -58,12 +53,7 @@ describe('a program that a root script launches', () => {
     async ({ platform, signal, receiver }) => {
       const pnpm = spawn('pnpm', ['--silent', 'start', "it's $HOME"], {
         cwd: clone,
-        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would intercept the
-        // signal.
-        env: withPath(
-          { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
-          dirname(process.execPath),
-        ),
+        env: { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
         detached: true,
         stdio: ['ignore', 'pipe', 'inherit'],
       });

@@ -15,7 +15,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { extractExamples, publishedPackages, readRepository, TSC } from '@smalti/repo-checks';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { FreshMachine, withPath } from '../src/machine.ts';
+import { FreshMachine } from '../src/machine.ts';
 import { LocalRegistry } from '../src/release/local-registry.ts';
 import { publishTo } from '../src/release/pack.ts';
 import { installIn, installManagers, type PackageManager } from '../src/release/package-managers.ts';
@@ -99,7 +99,7 @@ async function runGeneratedPlugin(project: string): Promise<void> {
 
 beforeAll(async () => {
   await stagePackages(root, repository, pathOf('packages'));
-  const tools = withPath(installManagers(machine, ['pnpm@12', 'jest@30.5.2']), dirname(process.execPath));
+  const tools = installManagers(machine, ['pnpm@12', 'jest@30.5.2']);
   const isOwn = (name: string) => versions.has(name) || name === 'my-sync';
   registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', isOwn);
   env = await publishTo(registry, machine, pathOf('packages'), tools);

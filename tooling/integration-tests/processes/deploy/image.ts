@@ -9,7 +9,7 @@ export const DEPLOY_DIRECTORY = join(root, 'apps', 'node-cluster', 'deploy');
 export const IMAGE = 'localhost/smalti';
 
 export const DEBIAN_IMAGE = 'docker.io/library/debian:bookworm-slim';
-const NODE_IMAGE = 'docker.io/library/node:24-bookworm-slim';
+const NODE_IMAGE = 'docker.io/library/node:26-bookworm-slim';
 /** The path of Debian's trusted CA certificates. */
 const CA_BUNDLE = '/etc/ssl/certs/ca-certificates.crt';
 
@@ -58,6 +58,7 @@ async function buildNodeImage(place: string): Promise<void> {
   cpSync(npm, join(place, 'npm'), { recursive: true, dereference: true });
   const lines = [
     `FROM ${DEBIAN_IMAGE}`,
+    'RUN apt-get update && apt-get install --yes --no-install-recommends libatomic1',
     'COPY node /usr/local/bin/node',
     'COPY npm /usr/local/lib/node_modules/npm',
     'RUN cd /usr/local/bin && for name in npm npx; do ln -s ../lib/node_modules/npm/bin/$name-cli.js $name; done',

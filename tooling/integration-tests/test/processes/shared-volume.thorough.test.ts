@@ -11,8 +11,6 @@ import { Namespaces } from '../../processes/namespaces.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
 import { writeSampleBackup } from '../../processes/sample-backup.ts';
 
-const NODE_22 = join(import.meta.dirname, '../../../node-22/node_modules/.bin/node');
-
 /** Two nodes share a disk and nothing else, like two containers with one volume. Requires Linux and root. */
 describe('H35: a volume that two containers share', needs('namespaces'), () => {
   let places: Namespaces;
@@ -73,8 +71,8 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     const args = [...node, ...at, '--directory-timeout', '1m'];
     const isOnline = ({ output }: Program) => output.includes('"online"');
     const waitCount = ({ output }: Program) => output.split('startup is waiting').length - 1;
-    const old = new Program(args, run(0, `old-${place}`));
-    await until('the old node is ready', () => isOnline(old));
+    const holder = new Program(args, run(0, `holder-${place}`));
+    await until('the holder node is ready', () => isOnline(holder));
     const waiters: Program[] = [];
     for (const name of ['a', 'b']) {
       const waiter = new Program(args, run(place, `${name}-${place}`));
@@ -82,7 +80,7 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
       await until('the node waits', () => waitCount(waiter) > 0);
     }
 
-    old.signal('SIGTERM');
+    holder.signal('SIGTERM');
     const winner = await until('a waiting node takes over', () => waiters.find(isOnline));
     const loser = waiters.find((each) => each !== winner) as Program;
     loser.signal('SIGTERM');
@@ -106,15 +104,23 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     await first.ended;
   });
 
-  it('is locked on the oldest Node.js too, without a warning', async () => {
+  it('is locked without a warning', async () => {
     const folder = mkdtempSync(join(directory, 'locked-'));
     const program = `
       const { openDisk } = await import(${JSON.stringify(import.meta.resolve('@smalti/platform-node'))});
       const disk = await openDisk(${JSON.stringify(folder)});
       disk.lock('lock', (error) => console.log(error === null ? 'held' : error.code));
       process.stdin.resume();`;
-    const lockBy = (node: string, place: number) => {
-      const command = ['netns', 'exec', places.name(place), node, '--input-type=module', '-e', program];
+    const lockBy = (place: number) => {
+      const command = [
+        'netns',
+        'exec',
+        places.name(place),
+        process.execPath,
+        '--input-type=module',
+        '-e',
+        program,
+      ];
       const child = spawn('ip', command, { stdio: ['pipe', 'pipe', 'pipe'] });
       let output = '';
       for (const stream of [child.stdout, child.stderr]) {
@@ -124,15 +130,15 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
       }
       return { child, output: () => output };
     };
-    const old = lockBy(NODE_22, 0);
-    await once(old.child.stdout, 'data');
-    const recent = lockBy(process.execPath, 1);
-    await once(recent.child.stdout, 'data');
-    for (const { child } of [old, recent]) {
+    const holder = lockBy(0);
+    await once(holder.child.stdout, 'data');
+    const next = lockBy(1);
+    await once(next.child.stdout, 'data');
+    for (const { child } of [holder, next]) {
       const closed = once(child, 'close');
       child.stdin.end();
       await closed;
     }
-    expect([old.output(), recent.output()]).toEqual(['held\n', 'locked\n']);
+    expect([holder.output(), next.output()]).toEqual(['held\n', 'locked\n']);
   });
 });

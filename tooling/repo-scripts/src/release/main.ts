@@ -5,10 +5,10 @@
  *
  * Usage: node run.js release/main [--publish [--no-provenance]]
  */
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { publishedPackages, readRepository } from '@smalti/repo-checks';
-import { FreshMachine, withPath } from '../machine.ts';
+import { FreshMachine } from '../machine.ts';
 import { root, turbo } from '../turbo.ts';
 import { LocalRegistry } from './local-registry.ts';
 import { packFolders, publishTo, readPackageName } from './pack.ts';
@@ -57,7 +57,7 @@ async function packAndTest(): Promise<void> {
   console.log(`${tarballs.length} packages are in .release`);
 
   const names = new Set(folders.map(readPackageName));
-  const managersEnv = withPath(installManagers(machine, ['pnpm@12', 'yarn@1']), dirname(process.execPath));
+  const managersEnv = installManagers(machine, ['pnpm@12', 'yarn@1']);
   await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
     names.has(name),
   );

@@ -6,10 +6,10 @@
  * Usage: node run.js release/try-install [--base-port 17000] [--only yarn]
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { FreshMachine, withPath } from '../machine.ts';
+import { FreshMachine } from '../machine.ts';
 import { tryStart } from '../try-start.ts';
 import { root } from '../turbo.ts';
 import { installManagers, type PackageManager } from './package-managers.ts';
@@ -20,20 +20,18 @@ interface Installation {
   /** The package that provides the manager. */
   readonly provider: string;
   readonly from: 'git' | 'tarball';
-  /** One of the pinned versions of Node.js. */
-  readonly node: 22 | 24;
 }
 
 const INSTALLATIONS: readonly Installation[] = [
-  { manager: 'npm', provider: 'npm@10', from: 'git', node: 22 },
-  { manager: 'npm', provider: 'npm@11', from: 'git', node: 24 },
-  { manager: 'npm', provider: 'npm@12', from: 'git', node: 24 },
-  { manager: 'npm', provider: 'npm@12', from: 'tarball', node: 22 },
-  { manager: 'pnpm', provider: 'pnpm@10', from: 'git', node: 24 },
-  { manager: 'pnpm', provider: 'pnpm@10', from: 'tarball', node: 22 },
-  { manager: 'pnpm', provider: 'pnpm@12', from: 'tarball', node: 24 },
-  { manager: 'yarn', provider: 'yarn@1', from: 'tarball', node: 22 },
-  { manager: 'yarn', provider: '@yarnpkg/cli-dist@4', from: 'tarball', node: 24 },
+  { manager: 'npm', provider: 'npm@11', from: 'git' },
+  { manager: 'npm', provider: 'npm@12', from: 'git' },
+  { manager: 'npm', provider: 'npm@12', from: 'tarball' },
+  { manager: 'pnpm', provider: 'pnpm@10', from: 'git' },
+  { manager: 'pnpm', provider: 'pnpm@10', from: 'tarball' },
+  { manager: 'pnpm', provider: 'pnpm@12', from: 'git' },
+  { manager: 'pnpm', provider: 'pnpm@12', from: 'tarball' },
+  { manager: 'yarn', provider: 'yarn@1', from: 'tarball' },
+  { manager: 'yarn', provider: '@yarnpkg/cli-dist@4', from: 'tarball' },
 ];
 
 const { values } = parseArgs({
@@ -61,18 +59,14 @@ function documentedArgs(document: string, verb: string): string[] {
   return [...args.trim().split(' '), gitUrl];
 }
 
-function buildEnv({ provider, node }: Pick<Installation, 'provider' | 'node'>): NodeJS.ProcessEnv {
-  const program = join(root, 'tooling', `node-${node}`, 'node_modules', '.bin', 'node');
-  const env = withPath(
-    installManagers(machine, [provider]),
-    dirname(machine.runSync(program, ['-p', 'process.execPath'])),
-  );
+function buildEnv(provider: string): NodeJS.ProcessEnv {
+  const env = installManagers(machine, [provider]);
   // Yarn 4 ignores npm's settings, and by default creates no node_modules for plain `node` to search.
   return { ...env, YARN_NPM_REGISTRY_SERVER: env.npm_config_registry, YARN_NODE_LINKER: 'node-modules' };
 }
 
 function buildTarball(): string {
-  const env = buildEnv({ provider: 'npm@12', node: 24 });
+  const env = buildEnv('npm@12');
   const output = machine.runSync('npm', documentedArgs('docs/start/manual.md', 'pack'), env);
   return output.split('\n').at(-1) ?? '';
 }
@@ -90,7 +84,7 @@ function installArgs({ manager, from }: Installation): string[] {
 
 async function tryInstallation(installation: Installation, cwd: string): Promise<string> {
   const { manager } = installation;
-  const env = buildEnv(installation);
+  const env = buildEnv(installation.provider);
   mkdirSync(cwd);
   writeFileSync(join(cwd, 'package.json'), '{ "private": true }\n');
   await machine.run(manager, installArgs(installation), env, cwd);
@@ -103,8 +97,8 @@ async function tryInstallation(installation: Installation, cwd: string): Promise
 }
 
 for (const [index, installation] of INSTALLATIONS.entries()) {
-  const { provider, from, node } = installation;
-  const name = `${provider}, from ${from}, on Node.js ${node}`;
+  const { provider, from } = installation;
+  const name = `${provider}, from ${from}`;
   if (!new RegExp(values.only).test(name)) continue;
   try {
     console.log(

@@ -21,13 +21,13 @@ import { tryNextJsRecipe, tryPm2Recipe } from './recipes.ts';
 
 const TOOLS = [
   'bun@1.5.0',
-  'deno@2.9.6',
+  'deno@2.9.10',
   'jest@30.5.2',
   'next@16.5.3',
-  'pm2@7.0.4',
+  'pm2@7.1.5',
   'react@19.3.1',
   'react-dom@19.3.1',
-  'vitest@5.1.1',
+  'vitest@5.1.2',
 ];
 
 /**
@@ -130,7 +130,6 @@ const CASES: Readonly<Record<string, () => unknown>> = {
   },
   'bun client': () => tryClient('node_modules/.bin/bun'),
   'deno client': () => tryClient('node_modules/.bin/deno', 'run', '--allow-net'),
-  'node 22 peers': () => tryPeers('node 22'),
   'bun peers': () => tryPeers('bun'),
   'deno peers': () => tryPeers('deno'),
   'node:test, disk threads'() {

@@ -9,13 +9,10 @@ import { join } from 'node:path';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { FIRST } from '@smalti/config/certificates';
-import { root } from '../turbo.ts';
 import { env, node, project } from './project.ts';
 
 const RUNTIMES = {
   node: [node],
-  // The script in .bin starts a child process, which would survive a kill.
-  'node 22': [join(root, `tooling/node-22/node_modules/node-linux-${process.arch}/bin/node`)],
   bun: ['node_modules/.bin/bun'],
   deno: ['node_modules/.bin/deno', 'run', '-A'],
 } as const;
@@ -95,7 +92,7 @@ async function tryBorrowedCertificate(dialler: Runtime): Promise<void> {
   assert.ok(!isConnected, `${dialler} has accepted a certificate without its key`);
 }
 
-/** Checks the links of a runtime with itself, and with the default Node.js in both directions. */
+/** Checks the links of a runtime with itself, and with Node.js in both directions. */
 export async function tryPeers(runtime: Runtime): Promise<void> {
   cpSync(join(import.meta.dirname, '../../programs/peer.js'), join(project, 'peer.mjs'));
   await tryPair(runtime, runtime);
