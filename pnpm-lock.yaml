@@ -237,7 +237,7 @@ catalogs:
       specifier: 6.0.3
       version: 6.0.3
 
-pnpmfileChecksum: sha256-099pn75AXAlVepbjQLFTSCb3pjLEkyhwoFJ9cX4nt+o=
+pnpmfileChecksum: sha256-RECYhekd/HtnYtqUQRCDv6xmHDU6ssB8zlme29ndPGg=
 
 importers:
 

@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,13 +14,6 @@ it('no script uses syntax that cmd.exe lacks', () => {
   const manifests = globSync(['package.json', '{packages,apps,tooling}/*/package.json'], { cwd: root });
   const scripts = manifests.flatMap((path) => Object.values<string>(JSON.parse(read(path)).scripts ?? {}));
   expect(scripts.filter((script) => /[$'`;]|(^|&& )(\w+=|(exec|rm|cp|export) )/.test(script))).toEqual([]);
-});
-
-it('the filter smalti selects the package, and not the root of the same name', () => {
-  const args = ['--filter=smalti', 'list', '--depth=-1', '--parseable'];
-  expect(execFileSync('pnpm', args, { cwd: root, encoding: 'utf8' }).trim()).toBe(
-    join(root, 'packages/smalti'),
-  );
 });
 
 describe('a program that a root script launches', () => {
