@@ -65,7 +65,7 @@ describe('a backup', () => {
   it('passes verification for any state', async () => {
     const state = fc.record({ machine: fc.nat(200), sessions: fc.nat(20), seed: fc.string() });
     await fc.assert(
-      fc.asyncProperty(state, async ({ machine, sessions, seed }) => {
+      fc.property(state, async ({ machine, sessions, seed }) => {
         const checkpoint = buildCheckpoint({
           machine: items(machine, seed),
           sessions: items(sessions, seed),
@@ -174,7 +174,7 @@ describe('verification detects', () => {
       fc.nat(all.length - 1).map((i) => [...all, i]),
     );
     await fc.assert(
-      fc.asyncProperty(other, async (order) => {
+      fc.property(other, async (order) => {
         fc.pre(order.join() !== all.join());
         expect(await findProblem(build(order))).toBe('STORAGE_CORRUPT');
       }),

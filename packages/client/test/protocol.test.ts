@@ -46,7 +46,7 @@ it('decodes 64-bit fields as numbers', () => {
   ]);
 });
 
-it('writes the bytes that protobufjs writes, and reads them', () => {
+it('writes the bytes that protobufjs writes, and reads them', async () => {
   const reference = protobuf
     .loadSync(join(import.meta.dirname, '../proto/client.proto'))
     .lookupType('smalti.client.v1.NodeFrame');
@@ -77,7 +77,7 @@ it('writes the bytes that protobufjs writes, and reads them', () => {
     expect(Buffer.compare(encodeNodeFrame(frame), expected)).toBe(0);
     expect(Buffer.compare(reference.encode(decodeNodeFrame(expected)).finish(), expected)).toBe(0);
   });
-  fc.assert(property, { ...RUNS, numRuns: 150 });
+  await fc.assert(property, { ...RUNS, numRuns: 150 });
 });
 
 it('skips the fields of a later version', () => {
@@ -100,7 +100,7 @@ it.each([
     decodeNodeFrame,
   ],
   ['plain value', COMMAND, decodePlain],
-])('throws only DecodeError for a damaged %s', (_, sample, decode) => {
+])('throws only DecodeError for a damaged %s', async (_, sample, decode) => {
   let refused = 0;
   const property = fc.property(damaged(sample), (bytes) => {
     try {
@@ -110,7 +110,7 @@ it.each([
       expect(error).toBeInstanceOf(DecodeError);
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
   expect(refused).toBeGreaterThan(RUNS.numRuns / 4);
   expect(refused).toBeLessThan(RUNS.numRuns);
 });

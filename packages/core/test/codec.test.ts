@@ -17,8 +17,8 @@ import { decodeTrusted, prependHeader } from '../src/internal.ts';
 const safeInteger = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe('bytes', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(
         safeInteger,
         safeInteger,
@@ -38,12 +38,12 @@ describe('bytes', () => {
     );
   });
 
-  it('returned by cut are unaffected by later writes', () => {
+  it('returned by cut are unaffected by later writes', async () => {
     const pieces = fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), safeInteger), {
       minLength: 1,
       maxLength: 30,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(pieces, fc.nat({ max: 64 }), (all, capacity) => {
         const writer = new ByteWriter(capacity);
         const cut = all.map(([bytes, number]) => {
@@ -64,8 +64,8 @@ describe('bytes', () => {
     }
   });
 
-  it('are rejected if truncated, for every type', () => {
-    fc.assert(
+  it('are rejected if truncated, for every type', async () => {
+    await fc.assert(
       fc.property(safeInteger, fc.uint8Array({ minLength: 1 }), fc.nat(), (number, bytes, cut) => {
         const whole = new ByteWriter().varint(number).bytes(bytes).u64(number).finish();
         const reader = new ByteReader(whole.subarray(0, cut % whole.length));
@@ -134,8 +134,8 @@ describe('bytes', () => {
 });
 
 describe('codecs', () => {
-  it('round-trip hex', () => {
-    fc.assert(
+  it('round-trip hex', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(bytes);
       }),
@@ -148,9 +148,9 @@ describe('codecs', () => {
       expect(() => fromHex(text)).toThrow(RangeError);
   });
 
-  it('round-trip text and JSON', () => {
-    fc.assert(
-      fc.property(fc.json(), (json) => {
+  it('round-trip text and JSON', async () => {
+    await fc.assert(
+      fc.property(fc.json({ depthSize: 'medium' }), (json) => {
         const value: unknown = JSON.parse(json);
         const codec = jsonCodec<unknown>();
         expect(codec.decode(codec.encode(value))).toEqual(JSON.parse(JSON.stringify(value)));

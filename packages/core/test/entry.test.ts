@@ -31,8 +31,8 @@ const drafts = fc.array(
 );
 
 describe('entry frames', () => {
-  it('are read and verified as they were sealed', () => {
-    fc.assert(
+  it('are read and verified as they were sealed', async () => {
+    await fc.assert(
       fc.property(drafts, fc.nat(), fc.nat(), fc.nat(), (list: EntryDraft[], index, term, stamp) => {
         const sealed = framer.seal(list, toIndex(index + 1), toTerm(term), stamp);
         const opened = framer.open(joinFrames(sealed));

@@ -35,7 +35,7 @@ describe('configurations', () => {
     expect(decodeConfiguration(encodeConfiguration(configuration))).toEqual(configuration);
   });
 
-  it('are rejected unless they are complete and list each member once', () => {
+  it('are rejected unless they are complete and list each member once', async () => {
     const bytes = encodeConfiguration(configuration);
     for (let end = 0; end < bytes.length; end++) {
       expect(() => decodeConfiguration(bytes.slice(0, end)), `cut at ${end}`).toThrow(DecodeError);
@@ -44,7 +44,7 @@ describe('configurations', () => {
     expect(() => decodeConfiguration(twice)).toThrow('duplicate member n1');
     const none = encodeConfiguration({ ...configuration, voters: [] });
     expect(() => decodeConfiguration(none)).toThrow('without a voter');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (garbage) => {
         for (const decode of [decodeConfiguration]) {
           try {

@@ -34,8 +34,8 @@ const any: fc.Arbitrary<EntryMessage> = fc.oneof(
 const read = (message: EntryMessage) => entryCodec.decode(Uint8Array.from(entryCodec.encode(message)));
 
 describe('entry messages', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(any, (message) => {
         // In Node.js, an absent byte field decodes as an empty Buffer.
         const back = read(message);
@@ -73,8 +73,8 @@ describe('entry messages', () => {
     for (const [message, hex] of golden) expect(toHex(entryCodec.encode(message))).toBe(hex);
   });
 
-  it('are rejected if malformed', () => {
-    fc.assert(
+  it('are rejected if malformed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
           entryCodec.decode(bytes);

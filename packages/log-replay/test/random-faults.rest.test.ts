@@ -33,8 +33,8 @@ const scenario = fc.record({
   events: fc.array(event, { maxLength: 12 }),
 });
 
-it('appends only the entries of the source under random faults, and all of them once the faults end', () => {
-  fc.assert(
+it('appends only the entries of the source under random faults, and all of them once the faults end', async () => {
+  await fc.assert(
     fc.property(scenario, ({ seed, length, batch, window, lane, events, ...conditions }) => {
       const third = Math.ceil(length / 3);
       const source = makeLog(length, { 1: 1, [1 + third]: 3, [2 + 2 * third]: 4 });

@@ -96,13 +96,13 @@ describe('the maps of a defined machine', () => {
     ]);
   });
 
-  it('scan like a sorted array, paged or not, also while the entries are deleted', () => {
+  it('scan like a sorted array, paged or not, also while the entries are deleted', async () => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', '\uff5e', '😀'), maxLength: 2 });
     const ranges = fc.record(
       { prefix: key, from: key, to: key, reverse: fc.boolean(), limit: fc.nat(4) },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(key), ranges, fc.boolean(), (keys, range, isPaged) => {
         const { prefix = '', from, to, reverse, limit } = range;
         const order = (x: string, y: string) =>

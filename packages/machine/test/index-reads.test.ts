@@ -49,15 +49,20 @@ describe('the parts of an entry', () => {
     );
   });
 
-  it('do not depend on the other properties of a row', () => {
+  it('do not depend on the other properties of a row', async () => {
     const fields = ['m.n', '-m.o'].map(parseField);
     const parts = (row: object) => encodeParts(encodeStored(row), fields);
-    const other = fc.anything({ withBigInt: true, withDate: true, stringUnit: 'binary' });
+    const other = fc.anything({
+      withBigInt: true,
+      withDate: true,
+      stringUnit: 'binary',
+      depthSize: 'medium',
+    });
     const property = fc.property(other, other, (a, z) => {
       const extra = { a, bytes: Uint8Array.of(13, 1), z };
       expect(parts({ ...extra, m: { ...extra, n: -0, o: 'x' } })).toBe(parts({ m: { n: 0, o: 'x' } }));
     });
-    fc.assert(property, { seed: 1, numRuns: often(100, 2500) });
+    await fc.assert(property, { seed: 1, numRuns: often(100, 2500) });
   });
 });
 
@@ -101,38 +106,43 @@ describe('a read of an index', () => {
     return reverse ? keys.reverse() : keys;
   }
 
-  it.each(['maintained', 'backfilled', 'unusable', 'paged'])('equals a scan if the index is %s', (mode) => {
-    const property = fc.property(
-      fc.array(change, { minLength: 8, maxLength: 24 }),
-      first,
-      options,
-      (changes, a, given) => {
-        let replica = new IndexedReplica(mode === 'maintained' || mode === 'paged' ? service : cardService());
-        replica.write(...changes.slice(0, 6));
-        if (mode === 'paged') replica.page();
-        if (mode === 'paged') replica.hooks.onInstalled(1);
-        else replica = replica.successor(service);
-        for (const each of changes.slice(6)) replica.write(each);
-        if (mode === 'backfilled') replica.build();
-        if (mode !== 'unusable') expect(replica.indexes[0]?.state).toBe('ready');
-        const expected = scan(changes, a, given);
-        const { reverse, ...bounds } = given;
-        expect(replica.keys('byAB', [a], { ...given })).toEqual(expected);
-        expect(replica.read('byAB', [a], 'count', { ...bounds })).toBe(expected.length);
-        const paged = [];
-        let after = null;
-        do {
-          const page = replica.read('byAB', [a], 'page', { ...given, after, limit: 2 }) as Page;
-          paged.push(...page.rows.map(([each]) => each));
-          after = page.next;
-        } while (after !== null);
-        expect(paged).toEqual(expected);
-      },
-    );
-    fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
-  });
+  it.each(['maintained', 'backfilled', 'unusable', 'paged'])(
+    'equals a scan if the index is %s',
+    async (mode) => {
+      const property = fc.property(
+        fc.array(change, { minLength: 8, maxLength: 24 }),
+        first,
+        options,
+        (changes, a, given) => {
+          let replica = new IndexedReplica(
+            mode === 'maintained' || mode === 'paged' ? service : cardService(),
+          );
+          replica.write(...changes.slice(0, 6));
+          if (mode === 'paged') replica.page();
+          if (mode === 'paged') replica.hooks.onInstalled(1);
+          else replica = replica.successor(service);
+          for (const each of changes.slice(6)) replica.write(each);
+          if (mode === 'backfilled') replica.build();
+          if (mode !== 'unusable') expect(replica.indexes[0]?.state).toBe('ready');
+          const expected = scan(changes, a, given);
+          const { reverse, ...bounds } = given;
+          expect(replica.keys('byAB', [a], { ...given })).toEqual(expected);
+          expect(replica.read('byAB', [a], 'count', { ...bounds })).toBe(expected.length);
+          const paged = [];
+          let after = null;
+          do {
+            const page = replica.read('byAB', [a], 'page', { ...given, after, limit: 2 }) as Page;
+            paged.push(...page.rows.map(([each]) => each));
+            after = page.next;
+          } while (after !== null);
+          expect(paged).toEqual(expected);
+        },
+      );
+      await fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
+    },
+  );
 
-  it('equals a scan after each write of a command that has sorted the map', () => {
+  it('equals a scan after each write of a command that has sorted the map', async () => {
     const changes = fc.array(change, { minLength: 8, maxLength: 24 });
     const property = fc.property(changes, first, fc.boolean(), (later, a, reverse) => {
       const earlier: Change = ['k', { a: 1, b: { c: 1 } }];
@@ -144,7 +154,7 @@ describe('a read of an index', () => {
         later.map((_, at) => scan([earlier, ...later.slice(0, at + 1)], a, { reverse })),
       );
     });
-    fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
+    await fc.assert(property, { seed: 1, numRuns: often(40, 1000) });
   });
 
   it('sees the earlier writes of its own command', () => {
@@ -223,7 +233,7 @@ describe('a cursor', () => {
     expect(pageOf(replica, { limit: 1, after: page.next }).keys).toEqual(['r20']);
   });
 
-  it('selects no row outside its range, whatever its position', () => {
+  it('selects no row outside its range, whatever its position', async () => {
     const replica = new IndexedReplica(byRank).fill(9, (at) => ({ rank: at % 3 }));
     const real = [1, 2, 4, 7, 8].map((limit) => pageOf(replica, { limit }).next as string);
     const forged = fc
@@ -234,7 +244,7 @@ describe('a cursor', () => {
       const { keys } = pageOf(replica, { after, until, reverse, limit: 9 }, [1]);
       expect(['r1', 'r4', 'r7']).toEqual(expect.arrayContaining(keys));
     });
-    fc.assert(property, { seed: 1, numRuns: often(200, 5000) });
+    await fc.assert(property, { seed: 1, numRuns: often(200, 5000) });
   });
 
   it('is invalid input if it is malformed, or belongs to another index', () => {

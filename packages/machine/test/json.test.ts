@@ -6,7 +6,7 @@ import { encodeStored } from '../src/values/value-codec.ts';
 const read = (text: string): unknown => fromTagged(parseExactJson(text));
 
 describe('tagged JSON', () => {
-  it('keeps every kind of plain data', () => {
+  it('keeps every kind of plain data', async () => {
     const key = fc.constantFrom('a', '', '1', '$', '$date', '$$date', '__proto__', 'toJSON', '\ud800');
     const values = [
       key,
@@ -16,8 +16,8 @@ describe('tagged JSON', () => {
       fc.uint8Array(),
       fc.constantFrom(undefined, null, true, -0, Number.NaN, 2 ** 63, 1e20),
     ];
-    fc.assert(
-      fc.property(fc.anything({ key, values, maxKeys: 3 }), (value) => {
+    await fc.assert(
+      fc.property(fc.anything({ key, values, maxKeys: 3, depthSize: 'medium' }), (value) => {
         expect(encodeStored(read(JSON.stringify(toTagged(value))))).toBe(encodeStored(value));
       }),
       { seed: 1, numRuns: 400 },

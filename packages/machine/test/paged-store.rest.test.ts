@@ -39,7 +39,7 @@ describe('a paged store', () => {
     { weight: 1, arbitrary: fc.tuple(fc.constant('scan'), key, fc.boolean()) },
   );
 
-  it('equals a sorted map, as do its snapshots and their checkpoints, in whatever order they are stored', () => {
+  it('equals a sorted map, as do its snapshots and their checkpoints, in whatever order they are stored', async () => {
     const property = fc.property(fc.array(step, { minLength: 20, maxLength: 70, size: 'max' }), (steps) => {
       const [disk, store, model] = [new Disk(), new PagedStore(), new Map<string, string>()];
       const captures: { snapshot: Snapshot; model: Model }[] = [];
@@ -82,7 +82,7 @@ describe('a paged store', () => {
       last.release();
       expect([store.overlayBytes, disk.leases]).toEqual([0, 1]);
     });
-    void fc.assert(property, { numRuns: often(150, 10_000) });
+    await fc.assert(property, { numRuns: often(150, 10_000) });
   });
 
   it('keeps a value that was changed back to that of a stored snapshot, while a later snapshot has another', () => {
@@ -133,7 +133,7 @@ describe('a scan over deleted keys', () => {
     }
   });
 
-  it('equals the scan of a sorted map, with writes between its steps', () => {
+  it('equals the scan of a sorted map, with writes between its steps', async () => {
     const write = fc.record({
       kind: fc.constantFrom('delete', 'delete', 'delete', 'set', 'set', 'clear'),
       at: fc.nat(80),
@@ -170,7 +170,7 @@ describe('a scan over deleted keys', () => {
         expect(nextInModel()).toBeUndefined();
       }
     });
-    fc.assert(property, { seed: 1, numRuns: often(100, 5_000) });
+    await fc.assert(property, { seed: 1, numRuns: often(100, 5_000) });
   });
 });
 

@@ -79,7 +79,7 @@ const writes = fc.record<Write>({
 });
 
 describe('the round trip through a checkpoint', () => {
-  it.each(Object.entries(REPLICAS))('keeps the items and the spans of %s', (_, create) => {
+  it.each(Object.entries(REPLICAS))('keeps the items and the spans of %s', async (_, create) => {
     let reusedBytes = 0;
     const lists = fc.array(writes, { minLength: 1, maxLength: 5 });
     const property = fc.property(lists, lists, (before, after) => {
@@ -98,7 +98,7 @@ describe('the round trip through a checkpoint', () => {
       expect(incremental.root).toBe(cut(original.machine.createSnapshot(1)).root);
       reusedBytes += incremental.reused;
     });
-    fc.assert(property, { numRuns: often(30, 1_000) });
+    await fc.assert(property, { numRuns: often(30, 1_000) });
     expect(reusedBytes).toBeGreaterThan(0);
   });
 

@@ -37,14 +37,14 @@ describe('the value encoding', () => {
     expect(decode(bytes(hex))).toStrictEqual(value);
   });
 
-  it('round-trips arbitrary values', () => {
+  it('round-trips arbitrary values', async () => {
     const unit = fc.integer({ min: 0, max: 0xffff }).map((code) => String.fromCharCode(code));
     const text = fc.oneof(fc.string({ unit }), fc.string({ unit: fc.constantFrom('\ud83d', '\ude00', 'a') }));
     const values = [text, fc.double(), fc.maxSafeInteger(), fc.bigInt(), fc.date(), fc.uint8Array()];
-    const property = fc.property(fc.anything({ values, key: text }), (value) => {
+    const property = fc.property(fc.anything({ values, key: text, depthSize: 'medium' }), (value) => {
       expect(decode(encode(value))).toEqual(value);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   it('round-trips a text that is too long for one call of fromCharCode', () => {
@@ -109,7 +109,7 @@ describe('the value encoding', () => {
     expect(() => validateInput(bytes(hex))).toThrow(DecodeError);
   });
 
-  it('validates exactly the inputs that it decodes, with the same errors', () => {
+  it('validates exactly the inputs that it decodes, with the same errors', async () => {
     function errorOf(read: (input: Uint8Array) => unknown, input: Uint8Array): string | null {
       try {
         read(input);
@@ -135,7 +135,7 @@ describe('the value encoding', () => {
       expect(errorOf(validateInput, input)).toBe(error);
       if (error === null) expect(toHex(encode(decode(input)))).toBe(toHex(input));
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 
   it('round-trips more keys than its cache of names holds', () => {

@@ -75,7 +75,7 @@ describe('a read-only directory', () => {
       text: fc.string({ minLength: 1, maxLength: 9, unit: 'grapheme-ascii' }),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { maxLength: 12 }), async (changes) => {
+      fc.property(fc.array(change, { maxLength: 12 }), async (changes) => {
         disk = await openDisk(dir, { readOnly: true });
         const file = await open('a');
         let expected = 'the first file';

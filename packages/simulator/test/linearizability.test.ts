@@ -123,8 +123,8 @@ describe('checkLinearizability', () => {
     expect([outcomeOf(history), hasLinearization(kvModel, history)]).toEqual(['violation', false]);
   });
 
-  it('agrees with trying every order, on small histories with open operations, ties and several keys', () => {
-    fc.assert(
+  it('agrees with trying every order, on small histories with open operations, ties and several keys', async () => {
+    await fc.assert(
       fc.property(smallHistory, (history) => {
         const expected = hasLinearization(kvModel, history) ? 'linearizable' : 'violation';
         expect(outcomeOf(history)).toBe(expected);
@@ -134,8 +134,8 @@ describe('checkLinearizability', () => {
     );
   });
 
-  it('accepts whatever clients of a real register see', () => {
-    fc.assert(
+  it('accepts whatever clients of a real register see', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 1, max: 4 }),

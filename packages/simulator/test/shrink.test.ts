@@ -112,7 +112,7 @@ describe('shrink', () => {
 
   it('keeps the order, still fails, needs each item and runs no list twice, whatever the failure depends on', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 0, max: 40 }),
         fc.integer(),
         fc.boolean(),

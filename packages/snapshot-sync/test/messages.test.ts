@@ -71,17 +71,17 @@ function plain(value: unknown): unknown {
 }
 
 describe('messages', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(plain(messageCodec.decode(messageCodec.encode(message)))).toEqual(plain(message));
       }),
     );
   });
 
-  it('with chunks match the protobuf encoding', () => {
+  it('with chunks match the protobuf encoding', async () => {
     const several = fc.array(bytes, { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, several, (nonce, id, chunks) => {
         const plain = smalti.snapshotsync.v1.SnapshotSyncMessage.encode({
           parts: { nonce, id, parts: chunks },
@@ -94,8 +94,8 @@ describe('messages', () => {
     );
   });
 
-  it('are rejected with a specific error if malformed', () => {
-    fc.assert(
+  it('are rejected with a specific error if malformed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => {
         try {
           messageCodec.decode(noise);

@@ -25,8 +25,8 @@ const steps = fc.array(
 );
 
 describe('a table of chunks', () => {
-  it('matches a Map, whatever is added and removed', () => {
-    fc.assert(
+  it('matches a Map, whatever is added and removed', async () => {
+    await fc.assert(
       fc.property(steps, (all: readonly Step[]) => {
         const table = new ChunkTable(2);
         const model = new Map<ChunkName, { readonly row: Row; readonly value: number }>();

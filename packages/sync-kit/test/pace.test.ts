@@ -18,12 +18,12 @@ describe('Pace', () => {
     expect(pace.waitMs(60_000)).toBe(80);
   });
 
-  it('holds the rate over any interval, apart from one burst and one spend', () => {
+  it('holds the rate over any interval, apart from one burst and one spend', async () => {
     const batches = fc.array(fc.record({ amount: fc.integer({ min: 1, max: 5_000 }), idle: fc.nat(300) }), {
       minLength: 1,
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(batches, fc.integer({ min: 100, max: 100_000 }), (all, perSecond) => {
         const pace = new Pace(20);
         let now = 5_000;

@@ -19,8 +19,8 @@ const step = fc.oneof(
 );
 
 describe('RunAssembler', () => {
-  it('loses, duplicates and reorders nothing, and stays within its budget', () => {
-    fc.assert(
+  it('loses, duplicates and reorders nothing, and stays within its budget', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 150 }), fc.array(step, { maxLength: 60 }), (budget, steps) => {
         const runs = new RunAssembler<number>(1, budget, sizeOf);
         const taken: number[] = [];
@@ -67,9 +67,10 @@ describe('RunAssembler', () => {
     );
   });
 
-  it('eventually yields everything, whatever the arrival order', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 40 }), fc.infiniteStream(fc.nat(99)), (budget, chance) => {
+  it('eventually yields everything, whatever the arrival order', async () => {
+    const endless = fc.iterator(fc.nat(99), { minLength: Infinity });
+    await fc.assert(
+      fc.property(fc.integer({ min: 1, max: 40 }), endless, (budget, chance) => {
         const runs = new RunAssembler<number>(1, budget, sizeOf);
         for (let tries = 0; runs.next <= 50 && tries < 5_000; tries++) {
           const first = tries % 2 === 0 ? runs.next : 1 + ((chance.next().value as number) % 50);

@@ -12,8 +12,8 @@ const positions = (spans: readonly Span[]) =>
   );
 
 describe('spans', () => {
-  it('have disjoint, ascending holes that cover exactly what other spans leave out', () => {
-    fc.assert(
+  it('have disjoint, ascending holes that cover exactly what other spans leave out', async () => {
+    await fc.assert(
       fc.property(span, fc.array(span), (whole, covered) => {
         const holes = holesOf(whole, covered);
         const taken = new Set(positions(covered));
@@ -28,8 +28,8 @@ describe('spans', () => {
     );
   });
 
-  it('intersect in the positions that both contain', () => {
-    fc.assert(
+  it('intersect in the positions that both contain', async () => {
+    await fc.assert(
       fc.property(span, span, (a, b) => {
         const both = intersect(a, b);
         expect(both === null ? [] : positions([both])).toEqual(positions([a]).filter((at) => holds(b, at)));

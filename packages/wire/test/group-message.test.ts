@@ -397,7 +397,7 @@ describe('group messages', () => {
     expect(() => decodeMessage(encode(1, nameless))).toThrow('without a node id');
   });
 
-  it('that are truncated or corrupted are rejected or decode as another message, and never crash', () => {
+  it('that are truncated or corrupted are rejected or decode as another message, and never crash', async () => {
     for (const body of Object.values(EXAMPLES)) {
       const bytes = encode(5, body);
       for (let end = 0; end < bytes.length; end++) readOrRefuse(bytes.slice(0, end));
@@ -407,7 +407,7 @@ describe('group messages', () => {
         readOrRefuse(flipped);
       }
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => readOrRefuse(garbage)));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => readOrRefuse(garbage)));
   });
 
   it('limit the memory that they make a receiver use', () => {

@@ -152,7 +152,7 @@ it('a watcher keeps an exact copy of a map, however expiry meets the writes', as
     fc.record({ pass: fc.constantFrom(100, 1_000) }),
     fc.constantFrom('clear', 'other key', 'tick', 'expire key' as const),
   );
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
     const { collections, machine, pass, tick, log } = setUp();
     const map = collections.map<number>('m');
     const changes = map.watch();

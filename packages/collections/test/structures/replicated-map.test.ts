@@ -23,7 +23,7 @@ const step = fc.oneof(
 describe('a map', () => {
   it('behaves like a Map, and is a hash for Redis clients', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 30 }), async (steps) => {
         const { collections, machine } = setUp();
         const map = collections.map('users');
         await map.mirror();

@@ -31,7 +31,7 @@ describe('a vec', () => {
 
   it('behaves like an array, and is a list for Redis clients', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { collections, machine } = setUp();
         const vec = collections.vec<number>('v');
         const model: number[] = [];
@@ -87,7 +87,7 @@ describe('a set', () => {
 
   it('behaves like a Set', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 20 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 20 }), async (steps) => {
         const { collections } = setUp();
         const set = collections.set('s');
         await set.mirror();

@@ -73,7 +73,7 @@ describe('a transaction', () => {
     let tries = 0;
     let written = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(transfer, { minLength: 2, maxLength: 12 }), async (transfers) => {
+      fc.property(fc.array(transfer, { minLength: 2, maxLength: 12 }), async (transfers) => {
         const { collections } = setUp();
         const accounts = collections.map<number>('accounts');
         const book = collections.vec<number>('book');

@@ -75,8 +75,8 @@ function readable(input: Uint8Array): boolean {
 }
 
 describe('handshake messages', () => {
-  test('round-trip', () => {
-    fc.assert(
+  test('round-trip', async () => {
+    await fc.assert(
       fc.property(message, (each) => {
         expect(decodeHandshake(encodeHandshake(each))).toEqual(each);
       }),
@@ -86,8 +86,8 @@ describe('handshake messages', () => {
     );
   });
 
-  test('are refused if truncated, extended or of another version', () => {
-    fc.assert(
+  test('are refused if truncated, extended or of another version', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (each, at) => {
         const whole = encodeHandshake(each);
         expect(readable(whole.slice(0, at % whole.length))).toBe(false);
@@ -99,8 +99,8 @@ describe('handshake messages', () => {
     );
   });
 
-  test('are either refused or decoded if any byte is corrupt', () => {
-    fc.assert(
+  test('are either refused or decoded if any byte is corrupt', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (each, at, flip) => {
         const damaged = encodeHandshake(each).slice();
         const place = at % damaged.length;
@@ -112,8 +112,8 @@ describe('handshake messages', () => {
     );
   });
 
-  test('are refused when they are noise, of any length', () => {
-    fc.assert(
+  test('are refused when they are noise, of any length', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), (noise) => void readable(noise)),
       { numRuns: 1000 },
     );

@@ -226,7 +226,7 @@ describe('a command with limits', () => {
   });
 });
 
-it('removing a large range leaves exactly the members outside it', () => {
+it('removing a large range leaves exactly the members outside it', async () => {
   const index = fc.integer({ min: 0, max: members.length - 1 });
   const property = fc.property(index, index, (a, b) => {
     const [from, to] = [Math.min(a, b) >> 2, Math.max(a, b)];
@@ -244,5 +244,5 @@ it('removing a large range leaves exactly the members outside it', () => {
     });
     expect(copyOf(machine).memory).toBe(machine.memory);
   });
-  fc.assert(property, { numRuns: 12 });
+  await fc.assert(property, { numRuns: 12 });
 });

@@ -101,8 +101,8 @@ function set(key: string, value: string, more: Partial<Extract<KvCommand, { op: 
 const AT_0 = { time: 0 };
 
 describe('KvMachine', () => {
-  it('matches a simple model in results and state', () => {
-    fc.assert(
+  it('matches a simple model in results and state', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const machine = new KvMachine();
         const model = new KvModel();
@@ -130,7 +130,7 @@ describe('KvMachine', () => {
       });
     }
     try {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(step, { maxLength: 30 }), query, (steps, asked) => {
           const [one, other] = [new KvMachine(), new KvMachine()];
           let time = 0;
@@ -279,14 +279,14 @@ describe('KvMachine', () => {
 });
 
 describe('the codecs of the machine', () => {
-  it('round-trip commands, queries and results', () => {
-    fc.assert(
+  it('round-trip commands, queries and results', async () => {
+    await fc.assert(
       fc.property(command, query, (c, q) => {
         expect(kvCommands.decode(kvCommands.encode(c))).toEqual(c);
         expect(kvQueries.decode(kvQueries.encode(q))).toEqual(q);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(command, query, (c, q) => {
         const machine = new KvMachine();
         machine.apply(set('a', 'not a number'), AT_0);
@@ -298,9 +298,9 @@ describe('the codecs of the machine', () => {
     );
   });
 
-  it('H31: accept only bytes that they produce, and refuse all others with a DecodeError', () => {
+  it('H31: accept only bytes that they produce, and refuse all others with a DecodeError', async () => {
     const machine = new KvMachine();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), mutated), (bytes) => {
         for (const codec of [kvCommands, kvQueries, kvResults]) {
           let value: KvCommand | KvQuery | KvResult;

@@ -31,8 +31,8 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.constant({ op: 'flushall' as const }),
 );
 
-it('the memory of the state is the sum over its items, whatever its history', () => {
-  fc.assert(
+it('the memory of the state is the sum over its items, whatever its history', async () => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 30 }), (commands) => {
       const machine = new KvMachine();
       commands.forEach((each, i) => {

@@ -55,7 +55,7 @@ describe.each(Object.entries(SCAN_TARGETS))('the scan index of %s', (_, { add, r
     return found;
   }
 
-  it('has exactly the names of the machine or fork that is scanned', () => {
+  it('has exactly the names of the machine or fork that is scanned', async () => {
     const step = fc.record({
       action: fc.constantFrom('add', 'remove', 'undo-add', 'undo-remove', 'fork', 'grow', 'scan', 'flush'),
       side: fc.nat(2),
@@ -82,7 +82,7 @@ describe.each(Object.entries(SCAN_TARGETS))('the scan index of %s', (_, { add, r
       }
       for (const { machine, model } of sides) expect(scanAll(machine).join()).toBe(byHash(model).join());
     });
-    fc.assert(property, { numRuns: process.env.SMALTI_THOROUGH ? 1_000 : 20 });
+    await fc.assert(property, { numRuns: process.env.SMALTI_THOROUGH ? 1_000 : 20 });
   });
 
   it('is built once, for all forks and despite writes and rollbacks', () => {

@@ -28,10 +28,10 @@ function scanAll(machine: KvMachine, count: number, between: () => void = () => 
 }
 
 describe('a scan', () => {
-  it('returns each key that exists throughout exactly once, despite concurrent changes', () => {
+  it('returns each key that exists throughout exactly once, despite concurrent changes', async () => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\xff'), maxLength: 4 });
     const change = fc.record({ key, op: fc.constantFrom('set', 'del', 'expire', 'install') });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(key),
         fc.array(change),

@@ -29,7 +29,7 @@ function changesOf({ changes }: KvMachine, key: string): unknown[] {
 const UNMET = { kind: 'value', value: null };
 
 describe('a transaction', () => {
-  it('has the effect of its separate steps at one instant, if its conditions hold', () => {
+  it('has the effect of its separate steps at one instant, if its conditions hold', async () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const expiry = fc.oneof(fc.constant('never' as const), fc.integer({ min: 1, max: 30 }));
     const step: fc.Arbitrary<KvStep> = fc.oneof(
@@ -47,7 +47,7 @@ describe('a transaction', () => {
       steps: fc.array(step, { maxLength: 6 }),
     });
     const seen = { met: 0, unmet: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { maxLength: 12 }), (rounds) => {
         const [machine, model] = [new KvMachine(), new KvModel()];
         const both = (command: KvCommand): unknown => {
@@ -105,7 +105,7 @@ describe('a transaction', () => {
     expect(machine.query({ op: 'mget', keys: ['a', 'b'] })).toEqual({ kind: 'values', values: ['x', 'y'] });
   });
 
-  it('that is atomic either runs like any other or changes nothing', () => {
+  it('that is atomic either runs like any other or changes nothing', async () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const items = fc.array(fc.tuple(key, fc.constantFrom('1', 'x')), { maxLength: 2 });
     const step: fc.Arbitrary<KvStep & KvCommand> = fc.oneof(
@@ -132,7 +132,7 @@ describe('a transaction', () => {
       const items = snapshot.items(0, snapshot.length).flatMap(({ key, value }) => [key, value]);
       return [machine.memory, machine.size, items.map((each) => Buffer.from(each).toString('hex')).join()];
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 10 }), (rounds) => {
         const [machine, other] = [new KvMachine(), new KvMachine()];
         allChangesOf(machine);

@@ -118,7 +118,7 @@ function check({ calls, overlaps, contexts }: ScriptedStrategy, live: boolean): 
 describe('in random histories of a host', () => {
   it('calls never overlap, nothing is called after close, and revoked contexts stay revoked', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         const stack: string[] = [];
         const driven = [new ControlledStrategy('a', stack), new ControlledStrategy('b', stack)];
         const world = new World(

@@ -37,8 +37,8 @@ function holdsForMajority(names: readonly string[], yes: (of: MemberKey) => bool
 }
 
 describe('the verdict on reports', () => {
-  it('is a root exactly if a majority of each configuration reported it, regardless of leader and learners', () => {
-    void fc.assert(
+  it('is a root exactly if a majority of each configuration reported it, regardless of leader and learners', async () => {
+    await fc.assert(
       fc.property(configurations, reported, ({ voters, outgoing, of }, list) => {
         const reports = toReportMap(list);
         const verdict = tallyReports(of, reports);
@@ -52,8 +52,8 @@ describe('the verdict on reports', () => {
     );
   });
 
-  it('is a dispute exactly if no further reports can produce a root', () => {
-    void fc.assert(
+  it('is a dispute exactly if no further reports can produce a root', async () => {
+    await fc.assert(
       fc.property(configurations, reported, ({ of }, list) => {
         const reports = toReportMap(list);
         const now = tallyReports(of, reports);
@@ -68,8 +68,8 @@ describe('the verdict on reports', () => {
     );
   });
 
-  it('does not change with further reports', () => {
-    void fc.assert(
+  it('does not change with further reports', async () => {
+    await fc.assert(
       fc.property(configurations, reported, reported, ({ of }, list, more) => {
         const reports = toReportMap(list);
         const later = new Map([...toReportMap(more), ...reports]);

@@ -143,9 +143,9 @@ describe('pruning', () => {
 });
 
 describe('log size estimates', () => {
-  it('never overestimate the bytes between two entries', () => {
+  it('never overestimate the bytes between two entries', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 200_000 }), { minLength: 1, maxLength: 300 });
-    void fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), fc.nat(5_000_000), (list, pick, bytes) => {
         const lengths = new LogSizeEstimator();
         for (const [i, size] of list.entries()) lengths.add((i + 1) as Index, size);

@@ -233,8 +233,8 @@ function restoreTable(items: readonly SnapshotItem[]): SessionTable {
 }
 
 describe('a table as checkpoint items', () => {
-  it('round-trips, and then behaves like the original', () => {
-    fc.assert(
+  it('round-trips, and then behaves like the original', async () => {
+    await fc.assert(
       fc.property(steps, steps, (first, second) => {
         const one = new TableDriver();
         run(one, first);
@@ -251,8 +251,8 @@ describe('a table as checkpoint items', () => {
     );
   });
 
-  it('is equal for equal entries, and H7: never accepts a number twice', () => {
-    fc.assert(
+  it('is equal for equal entries, and H7: never accepts a number twice', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const [one, other] = [new TableDriver(), new TableDriver()];
         run(one, list);
@@ -272,8 +272,8 @@ describe('a table as checkpoint items', () => {
     );
   });
 
-  it('stays unchanged in each of several captures while the table changes', () => {
-    fc.assert(
+  it('stays unchanged in each of several captures while the table changes', async () => {
+    await fc.assert(
       fc.property(steps, steps, steps, (first, second, third) => {
         const driven = new TableDriver();
         run(driven, first);
@@ -362,9 +362,12 @@ describe('a table as checkpoint items', () => {
 describe('encoded results', () => {
   const codec = jsonCodec<unknown>();
 
-  it('round-trip, including rejections', () => {
-    const part = fc.oneof(fc.jsonValue(), fc.record({ reason: fc.string({ unit: 'grapheme' }) }));
-    fc.assert(
+  it('round-trip, including rejections', async () => {
+    const part = fc.oneof(
+      fc.jsonValue({ depthSize: 'medium' }),
+      fc.record({ reason: fc.string({ unit: 'grapheme' }) }),
+    );
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.boolean(), part), { maxLength: 5 }), (parts) => {
         const results = parts.map(([refused, value]) =>
           refused

@@ -95,7 +95,7 @@ describe('the base that a load records', () => {
     [convertedUpTo(300), KEYED],
   );
 
-  it("has the nodes of the cutter's base, with no shorter lookahead", () => {
+  it("has the nodes of the cutter's base, with no shorter lookahead", async () => {
     const property = fc.property(states, formats, (create, [format]) => {
       const state = create();
       const stored = state.cut(format);
@@ -107,10 +107,10 @@ describe('the base that a load records', () => {
         [],
       );
     });
-    fc.assert(property, { numRuns: often(40, 2_000) });
+    await fc.assert(property, { numRuns: often(40, 2_000) });
   });
 
-  it('gives the root of a full checkpoint after any changes, and every chunk that is new', () => {
+  it('gives the root of a full checkpoint after any changes, and every chunk that is new', async () => {
     const change = fc.tuple(fc.nat(900), fc.constantFrom(1, 1, 2, 30), fc.constantFrom(...sizes, null, null));
     const rounds = fc.array(fc.array(change, { maxLength: 6 }), { minLength: 2, maxLength: 2 });
     const property = fc.property(states, formats, rounds, (create, [before, after], rounds) => {
@@ -126,7 +126,7 @@ describe('the base that a load records', () => {
         [base, stored] = [incremental.base, full];
       }
     });
-    fc.assert(property, { numRuns: often(40, 2_000) });
+    await fc.assert(property, { numRuns: often(40, 2_000) });
   });
 
   it('lets the cutter reuse most chunks, also in a step of a conversion', () => {

@@ -72,11 +72,11 @@ function reachableChunks(root: ChunkName, chunks: Chunks): { names: ChunkName[];
 }
 
 describe('a walk over split items', () => {
-  it('requests chunks in batches and yields few large items at once, whatever their lengths', () => {
+  it('requests chunks in batches and yields few large items at once, whatever their lengths', async () => {
     const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 4_000, max: 400_000 })), {
       maxLength: 80,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, (all) => {
         const given = all.map((length, i) => ({
           key: textCodec.encode(`${1_000 + i}`),
@@ -111,9 +111,9 @@ describe('a walk over split items', () => {
 });
 
 describe('a checkpoint', () => {
-  it('does not depend on step sizes or item batching', () => {
+  it('does not depend on step sizes or item batching', async () => {
     const whole = cutAll({ machine: items, sessions }, SMALL_FORMAT, () => 1e9);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 20 }), (steps) => {
         let turn = 0;
         const cut = cutAll(
@@ -299,9 +299,9 @@ describe('a chunk plan', () => {
     expect(plan.done).toBe(true);
   });
 
-  it('finds exactly what is missing between any two states', () => {
+  it('finds exactly what is missing between any two states', async () => {
     const subset = fc.subarray(items.slice(0, 400), { minLength: 0 });
-    fc.assert(
+    await fc.assert(
       fc.property(subset, subset, (a, b) => {
         const [from, to] = [cutAll({ machine: a }, SMALL_FORMAT), cutAll({ machine: b }, SMALL_FORMAT)];
         const fetched: Chunks = new Map();

@@ -44,7 +44,7 @@ function filled(count: number, bytes: (at: number) => number): State {
 }
 
 describe('an incremental checkpoint', () => {
-  it('equals a full one after any chain of changes, and returns every chunk that is new', () => {
+  it('equals a full one after any chain of changes, and returns every chunk that is new', async () => {
     // The sizes lie on both sides of two thresholds: the size at which an item is split into segments, and a
     // size at which a varint needs another byte.
     const sizes = [14, 15, 34, 141, 142, 200, 370, 400, 2_000];
@@ -54,7 +54,7 @@ describe('an incremental checkpoint', () => {
       bytes: fc.constantFrom(...sizes, null, null, null),
     });
     const chain = fc.array(fc.array(change, { maxLength: 4 }), { minLength: 6, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(400), fc.integer({ min: 1, max: 9 }), chain, (count, kinds, rounds) => {
         const state = filled(count, (at) => sizes[(at * at + (at >> 2)) % kinds] ?? 14);
         let { base, chunks: stored } = state.cut(null);

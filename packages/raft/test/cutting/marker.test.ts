@@ -11,14 +11,14 @@ const roots = fc
 const indices = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }) as fc.Arbitrary<never>;
 
 describe('markers and outcomes', () => {
-  it('round-trip', () => {
+  it('round-trip', async () => {
     const marker = { format: DEFAULT_CHECKPOINT_FORMAT };
     expect(decodeMarker(encodeMarker(marker))).toEqual(marker);
     const outcomes = fc.oneof(
       fc.record({ verdict: fc.constant('agreed' as const), marker: indices, root: roots }),
       fc.record({ verdict: fc.constantFrom('disputed' as const, 'abandoned' as const), marker: indices }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(outcomes, (outcome: CheckpointOutcome) => {
         expect(decodeOutcome(encodeOutcome(outcome))).toEqual(outcome);
       }),

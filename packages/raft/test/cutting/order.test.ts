@@ -9,9 +9,9 @@ import { cutTree, item, runWalk, SMALL_FORMAT } from './fixtures.ts';
 const short = fc.uint8Array({ max: 3 });
 
 describe('items', () => {
-  it('must be in key order within a leaf', () => {
+  it('must be in key order within a leaf', async () => {
     const of = fc.array(fc.record({ key: short, value: short }), { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(of, (items) => {
         const writer = new ByteWriter().u8(ChunkKind.leaf);
         for (const one of items) writeEntry(writer, one);

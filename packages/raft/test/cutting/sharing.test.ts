@@ -41,13 +41,13 @@ describe('the data shared by two states', () => {
     }
   });
 
-  it('stays high through any sequence of changes', () => {
+  it('stays high through any sequence of changes', async () => {
     const change = fc.record({
       at: fc.nat(2999),
       what: fc.constantFrom('update', 'delete', 'insert'),
       version: fc.integer({ min: 1, max: 1000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 20, maxLength: 30 }), (changes) => {
         const state = new Map(base.slice(0, 3000).map((each, i) => [i * 2, each]));
         let last = cutTree([...state.values()]);

@@ -56,8 +56,8 @@ function reencode(bytes: Uint8Array): Uint8Array {
 }
 
 describe('the tree of a checkpoint', () => {
-  it('is the same with reused memory, if chunks are consumed before the reuse', () => {
-    fc.assert(
+  it('is the same with reused memory, if chunks are consumed before the reuse', async () => {
+    await fc.assert(
       fc.property(states, (items) => {
         const { tree, chunks } = cutTree(items, SMALL_FORMAT);
         const memory = new ReusedChunkMemory();
@@ -80,8 +80,8 @@ describe('the tree of a checkpoint', () => {
     );
   });
 
-  it('holds the input items, with every chunk within its size limits', () => {
-    fc.assert(
+  it('holds the input items, with every chunk within its size limits', async () => {
+    await fc.assert(
       fc.property(states, (items) => {
         const cut = cutTree(items, SMALL_FORMAT);
         expect(formatItems(readItems(cut, SMALL_FORMAT))).toEqual(formatItems(items));
@@ -95,8 +95,8 @@ describe('the tree of a checkpoint', () => {
     );
   });
 
-  it('has exactly one encoding per name', () => {
-    fc.assert(
+  it('has exactly one encoding per name', async () => {
+    await fc.assert(
       fc.property(
         states,
         fc.nat(),

@@ -171,7 +171,7 @@ describe('a checkpoint over a view', () => {
   it.each([
     ['tight', LOW_FANOUT, mixedSizes],
     ['overflowing', OVERFLOWING, () => 230],
-  ] as const)('equals a full one, and returns every new chunk, with %s nodes', (_, format, sizeOf) => {
+  ] as const)('equals a full one, and returns every new chunk, with %s nodes', async (_, format, sizeOf) => {
     const before = evenItems(400, sizeOf);
     const store = new ViewStore();
     const view = store.open(before, format);
@@ -182,7 +182,7 @@ describe('a checkpoint over a view', () => {
       expect(name).toBe(full.checkpoint.name);
       expect(full.order.filter((each) => !store.chunks.has(each) && !names.includes(each))).toEqual([]);
     });
-    void fc.assert(property, { numRuns: often(40, 2_000) });
+    await fc.assert(property, { numRuns: often(40, 2_000) });
   });
 
   it('equals a full one when the child after an inner node that overflowed shrinks so much that it fits', () => {
@@ -226,7 +226,7 @@ describe('a checkpoint over a view', () => {
 });
 
 describe('the changes since another checkpoint', () => {
-  it('are exactly the keys that differ', () => {
+  it('are exactly the keys that differ', async () => {
     const before = evenItems(300, mixedSizes);
     const store = new ViewStore();
     const old = store.open(before, LOW_FANOUT);
@@ -241,7 +241,7 @@ describe('the changes since another checkpoint', () => {
       expect(formatItems(view.changesSince(old.root) ?? [])).toEqual(formatItems(expected));
       view.release();
     });
-    void fc.assert(property, { numRuns: often(25, 1_000) });
+    await fc.assert(property, { numRuns: often(25, 1_000) });
     expect(store.leases).toEqual([old.root]);
     expect(formatItems(old.changesSince(null) ?? [])).toEqual(formatItems(before));
   });

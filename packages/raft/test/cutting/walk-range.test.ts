@@ -35,12 +35,12 @@ it.each([
   [3, 1],
   [600, 1],
   [600, 2],
-])('yields exactly the items of a range, among %i items in format %i', (length, version) => {
+])('yields exactly the items of a range, among %i items in format %i', async (length, version) => {
   const items = itemsOf(length);
   const format = { ...SMALL_FORMAT, version };
   const cut = cutTree(items, format);
   const bound = fc.nat(2 * length + 4);
-  fc.assert(
+  await fc.assert(
     fc.property(bound, bound, (from, to) => {
       const expected = items.filter((_, i) => 2 * i + 2 >= from && 2 * i + 2 < to);
       expect(formatItems(read(cut, from, to, format).items)).toEqual(formatItems(expected));

@@ -15,8 +15,8 @@ describe('command envelopes', () => {
 
   const session = sessionKeyOf(toClientSessionId('00ffd8007f80dc00a1b2c3d4e5f60718'));
 
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         fc.integer({ min: 1, max: MAX_RUN_PARTS }),

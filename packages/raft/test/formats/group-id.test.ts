@@ -35,8 +35,8 @@ describe('genesis entries', () => {
     expect(() => decodeGenesis(none)).toThrow('invalid state machine version 0');
   });
 
-  it('are refused with a DecodeError if their bytes are arbitrary', () => {
-    fc.assert(
+  it('are refused with a DecodeError if their bytes are arbitrary', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           decodeGenesis(bytes);

@@ -109,14 +109,14 @@ function strictly<T>(decode: (bytes: Uint8Array) => T): (value: unknown) => T | 
 
 it.each(operations.filter(({ op }) => op !== 'effects'))(
   '$op with a wrong type or size is refused, or runs',
-  (row) => {
-    const samples = randomOperations(row, THOROUGH ? 2 : 1);
+  async (row) => {
+    const samples = await randomOperations(row, THOROUGH ? 2 : 1);
     const asks = isQuery(samples[0] as Operation);
     const decode = strictly((bytes) => (asks ? decodeQuery : decodeCommand)(service, bytes) as Operation);
     const all = samples.flatMap((each) => [...variantsOf({ ...each, db: 0 })]);
     const variants = THOROUGH
       ? all
-      : fc.sample(fc.noBias(fc.constantFrom(...all)), { seed: 45, numRuns: 60 });
+      : await fc.sample(fc.noBias(fc.constantFrom(...all)), { seed: 45, numRuns: 60 });
     const accepted = variants.map(decode).filter((each) => each !== null);
     expect(accepted.length).toBeLessThan(variants.length);
     // A node adds limits to a command before the command enters the log.

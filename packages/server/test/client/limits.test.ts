@@ -183,7 +183,10 @@ it('no sequence of requests, damaged or not, throws or disturbs another client',
     ...Object.entries(bodies).map(([name, body]) => fc.record({ id: number, [name]: body })),
   );
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 1 });
-  const runs = fc.sample(fc.tuple(fc.array(request, { minLength: 1 }), damage), { seed: 45, numRuns: 300 });
+  const runs = await fc.sample(fc.tuple(fc.array(request, { minLength: 1 }), damage), {
+    seed: 45,
+    numRuns: 300,
+  });
   const endings = runs.map(async ([requests, changes]) => {
     const client = await RawClient.connect();
     await client.openSession();

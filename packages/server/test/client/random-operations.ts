@@ -27,8 +27,8 @@ function narrowTo64Bits(value: unknown): unknown {
  * Returns seeded, valid operations for one row of the operation table. The row's own field decoders build the
  * operations from a reader that returns random values, so a new row needs no sample here.
  */
-export function randomOperations(row: Row, count: number, names = NAMES): Operation[] {
-  const random = fc.sample(fc.noBias(fc.nat()), { seed: row.number, numRuns: 1_009 });
+export async function randomOperations(row: Row, count: number, names = NAMES): Promise<Operation[]> {
+  const random = await fc.sample(fc.noBias(fc.nat()), { seed: row.number, numRuns: 1_009 });
   let drawn = 0;
   const below = (limit: number): number => (random[drawn++ % random.length] as number) % limit;
   const name = (): string => names[below(names.length)] as string;

@@ -29,9 +29,9 @@ function everyRightOn(pattern: string): TicketGrants {
  * Random operations for every row of the operation table. They use only the names k0 to k7. The read barrier
  * names no key, and is always allowed.
  */
-const RANDOM_OPERATIONS = operations
-  .filter(({ op }) => op !== 'effects')
-  .flatMap((row) => randomOperations(row, 2))
+const ROWS = operations.filter(({ op }) => op !== 'effects');
+const RANDOM_OPERATIONS = (await Promise.all(ROWS.map((row) => randomOperations(row, 2))))
+  .flat()
   .filter((each) => touchesOf(each).length > 0);
 const QUERIES = RANDOM_OPERATIONS.filter(isQuery);
 const STEPS = RANDOM_OPERATIONS.filter(

@@ -75,10 +75,9 @@ function covers(touches: Touches, [needed, key]: Use): boolean {
 const UNSCOPED = operations.filter(({ op }) => op === 'effects');
 const ROWS = operations.filter((row) => !UNSCOPED.includes(row));
 
-it.each(ROWS)('$op uses only the names that its row declares', (row) => {
-  const samples = randomOperations(row, 20, [...NAMES, 'k*', '1', '2', '3', 'four', 'five', 'nine']).filter(
-    (each) => touchesOf(each) !== 'all',
-  );
+it.each(ROWS)('$op uses only the names that its row declares', async (row) => {
+  const drawn = await randomOperations(row, 20, [...NAMES, 'k*', '1', '2', '3', 'four', 'five', 'nine']);
+  const samples = drawn.filter((each) => touchesOf(each) !== 'all');
   const uses: Use[] = [];
   for (const method of ['run', 'cost', 'list'] as const) {
     const original = row[method] as ((...given: unknown[]) => never) | undefined;

@@ -22,8 +22,8 @@ function parse(bytes: string, cuts: readonly number[] = [], parser = new RespPar
 }
 
 describe('RespParser', () => {
-  it('parses requests, however their bytes are split', () => {
-    fc.assert(
+  it('parses requests, however their bytes are split', async () => {
+    await fc.assert(
       fc.property(
         fc.array(request, { maxLength: 6 }),
         fc.array(fc.nat(400), { maxLength: 20 }),
@@ -140,12 +140,12 @@ describe('RespParser', () => {
     }
   });
 
-  it('returns a request or a ProtocolError for any bytes', () => {
+  it('returns a request or a ProtocolError for any bytes', async () => {
     const piece = fc.oneof(
       text,
       fc.constantFrom('*', '$', '\r\n', '3', '-1', 'PING', '"', "'", '\\x', '*1\r\n$1\r\n'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(piece, { maxLength: 30 }),
         fc.array(fc.nat(200), { maxLength: 10 }),

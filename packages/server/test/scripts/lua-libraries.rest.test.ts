@@ -101,9 +101,9 @@ async function evalStrings(at: number, script: string): Promise<string[]> {
   return items.map((item) => JSON.parse(item) as string);
 }
 
-function sample(code: Code, name: string, round: number): string[] {
+function sample(code: Code, name: string, round: number): Promise<string[]> {
   const seed = createHash('sha1').update(`${name} ${round}`).digest().readInt32LE();
-  return fc.sample(code, { seed, numRuns: CALLS_PER_SCRIPT, unbiased: true });
+  return fc.sample(fc.noBias(code), { seed, numRuns: CALLS_PER_SCRIPT });
 }
 
 function isClose(ours: string, theirs: string): boolean {
@@ -141,7 +141,7 @@ describe.runIf(process.arch === 'x64')(
     const functions = Object.entries(FUNCTIONS).map(([name, generator]) => [name, generator(name)] as const);
     it.for([...functions, ...Object.entries(OPERATORS)])('%s', async ([name, code]) => {
       for (let round = 0; round < ROUNDS * (INTRICATE.test(name) ? 10 : 1); round++) {
-        const calls = sample(code, name, round);
+        const calls = await sample(code, name, round);
         const tries = calls.map((call) => `try(function() return all(${call}) end)`);
         const script = `${HARNESS}\nreturn {${tries.join(',\n')}}`;
         await compare(calls, (at) => evalStrings(at, script), APPROXIMATE.test(name) ? isClose : undefined);
@@ -150,7 +150,7 @@ describe.runIf(process.arch === 'x64')(
 
     it.for([2, 3])('replies and errors in RESP%i', async (protocol) => {
       for (let round = 0; round < ROUNDS; round++) {
-        const scripts = sample(WHOLE_SCRIPTS, `RESP${protocol}`, round);
+        const scripts = await sample(WHOLE_SCRIPTS, `RESP${protocol}`, round);
         await compare(scripts, (at) => evaluate(at, scripts, protocol));
       }
     });

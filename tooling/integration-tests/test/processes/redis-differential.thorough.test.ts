@@ -101,7 +101,7 @@ describe('a real Redis and the cluster', needs('redisServer'), () => {
   it(`give the same answers to ${SEQUENCES} random sequences of commands`, { timeout: 240_000 }, async () => {
     let commands = 0;
     await fc.assert(
-      fc.asyncProperty(sequences, async (steps) => {
+      fc.property(sequences, async (steps) => {
         const began = performance.now();
         await Promise.all([model.call('FLUSHALL'), nodes[0].call('FLUSHALL')]);
         for (const step of steps) {

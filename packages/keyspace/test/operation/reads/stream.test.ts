@@ -273,7 +273,7 @@ describe('a small read', () => {
     expect(accesses()).toBeLessThan(20);
   });
 
-  it('combines sorted sets exactly as the query does', () => {
+  it('combines sorted sets exactly as the query does', async () => {
     const score = fc.constantFrom(0, -0, 1, -1, 0.1, 0.2, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY);
     const members = fc.array(fc.tuple(score, fc.constantFrom('', 'a', 'b', 'c7', 'd')), { maxLength: 5 });
     const query = fc.record({
@@ -290,6 +290,6 @@ describe('a small read', () => {
       for (const command of [zadd('x', x), zadd('y', y), set]) small.apply(command, { time: 0 });
       expect(small.read(asked)).toEqual(small.query(asked));
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 });

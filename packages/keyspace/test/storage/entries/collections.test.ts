@@ -115,8 +115,8 @@ function sorted(entries: Iterable<readonly [string, KvItem]>): [string, KvItem][
 }
 
 describe('collections', () => {
-  it('keep their contents, as do their captures and copies', () => {
-    fc.assert(
+  it('keep their contents, as do their captures and copies', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         let pair = new DatabasePair();
         let model = new Model();

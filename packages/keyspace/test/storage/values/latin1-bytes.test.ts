@@ -11,7 +11,7 @@ function aroundPowers(maxBits: number): fc.Arbitrary<bigint> {
     .map(([bits, offset]) => (1n << BigInt(bits)) + offset);
 }
 
-it('an integer has the bytes of a bigint, and is read as a number if that is exact', () => {
+it('an integer has the bytes of a bigint, and is read as a number if that is exact', async () => {
   const value = fc
     .oneof(
       aroundPowers(63),
@@ -19,7 +19,7 @@ it('an integer has the bytes of a bigint, and is read as a number if that is exa
       fc.bigInt(),
     )
     .map((each) => BigInt.asIntN(64, each));
-  fc.assert(
+  await fc.assert(
     fc.property(value, (each) => {
       const bytes = new Latin1Writer(8).integer(narrowInteger(each)).finish();
       expect(Buffer.from(bytes).readBigInt64LE()).toBe(each);
@@ -29,9 +29,9 @@ it('an integer has the bytes of a bigint, and is read as a number if that is exa
   );
 });
 
-it('a stream ID is written as its two halves', () => {
+it('a stream ID is written as its two halves', async () => {
   const id = fc.oneof(aroundPowers(66), aroundPowers(128)).map((each) => BigInt.asUintN(128, each));
-  fc.assert(
+  await fc.assert(
     fc.property(id, (each) => {
       const writer = new Latin1Writer(16);
       idField.write(writer, each);
@@ -43,11 +43,11 @@ it('a stream ID is written as its two halves', () => {
   );
 });
 
-it('strings of any length are read back, whether or not the writer knew their length', () => {
+it('strings of any length are read back, whether or not the writer knew their length', async () => {
   const text = fc
     .tuple(fc.oneof(fc.nat({ max: 14 }), fc.constantFrom(127, 128, 250, 16_383, 16_384)), fc.nat())
     .map(([length, seed]) => Buffer.alloc(length, `${seed}\xff`, 'latin1').toString('latin1'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(text, fc.boolean()), { size: 'medium' }), fc.boolean(), (all, isBuffer) => {
       const writer = new Latin1Writer(all.reduce((sum, [each]) => sum + fieldBytes(each), 0));
       for (const [each, isKnown] of all) {

@@ -69,9 +69,9 @@ function applyToModel(hash: Hash, command: KvCommand, time: number): number | st
   }
 }
 
-it('a hash matches a plain map for any commands, also after an install on another machine', () => {
+it('a hash matches a plain map for any commands, also after an install on another machine', async () => {
   const moves = fc.tuple(command, fc.nat(3), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(moves, { maxLength: 40 }), (all) => {
       let machine = new KvMachine();
       const hash: Hash = new Map();

@@ -79,7 +79,7 @@ function countOf(result: KvResult): unknown {
 const ATTEMPTS = 2;
 
 describe('a job queue', () => {
-  it('hands out the same jobs as a simple model, each time with a greater fencing token', () => {
+  it('hands out the same jobs as a simple model, each time with a greater fencing token', async () => {
     const how = fc.constantFrom<Settle['how'][]>('done', 'again', 'back', 'keep', 'dead');
     const step = fc.record({
       does: fc.constantFrom('put', 'put', 'take', 'take', 'settle', 'settle', 'dead', 'flush', 'install'),
@@ -91,7 +91,7 @@ describe('a job queue', () => {
       how,
     });
     const seen = { taken: 0, settled: 0, lost: 0, revived: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let machine = new KvMachine();
         const queues = new Map(['a', 'b'].map((name) => [name, new ModelQueue()]));

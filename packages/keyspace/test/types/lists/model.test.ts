@@ -122,8 +122,8 @@ function elements(machine: KvMachine, key: string): unknown {
 }
 
 describe('a list', () => {
-  it('matches an array for any commands', () => {
-    fc.assert(
+  it('matches an array for any commands', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const machine = new KvMachine();
         const model = new Model();

@@ -39,7 +39,7 @@ describe('a lock', () => {
     expect(at(1_150, acquire('a'))).toBe(1_150_001);
   });
 
-  it('never has more holders than permits, and its fencing tokens always rise', () => {
+  it('never has more holders than permits, and its fencing tokens always rise', async () => {
     const holder = fc.constantFrom('a', 'b', 'c', 'd');
     const name = fc.constantFrom('x', 'y');
     const command: fc.Arbitrary<KvCommand> = fc.oneof(
@@ -55,7 +55,7 @@ describe('a lock', () => {
       fc.constant({ op: 'flushall' as const }),
     );
     const step = fc.tuple(command, fc.nat({ max: 9 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const machine = new KvMachine();
         /** The expiry and token of each lease, by lock and holder. */

@@ -64,8 +64,8 @@ function valuesOf(result: KvResult): readonly string[] {
 }
 
 describe('sets', () => {
-  it('match plain sets for any commands', () => {
-    fc.assert(
+  it('match plain sets for any commands', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 40 }), how, keys, (commands, how, keys) => {
         const machine = new KvMachine();
         const sets: Sets = {};

@@ -159,8 +159,8 @@ function withoutNegativeZero(value: unknown): unknown {
 }
 
 describe('a sorted set', () => {
-  it('matches a sorted array for any commands', () => {
-    fc.assert(
+  it('matches a sorted array for any commands', async () => {
+    await fc.assert(
       fc.property(
         fc.array(command, { maxLength: 40 }),
         range,
@@ -194,8 +194,8 @@ describe('a sorted set', () => {
     );
   });
 
-  it('supports lexicographic ranges if scores are equal', () => {
-    fc.assert(
+  it('supports lexicographic ranges if scores are equal', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(member), lex, fc.constantFrom('up', 'down'), (members, range, direction) => {
         const machine = new KvMachine();
         const model = new Model();

@@ -22,14 +22,14 @@ function machineAfter(...commands: readonly KvCommand[]): KvMachine {
   return machine;
 }
 
-it('an automatic ID is stored like the same explicit ID, also where numbers stop being exact', () => {
+it('an automatic ID is stored like the same explicit ID, also where numbers stop being exact', async () => {
   const number = fc
     .tuple(
       fc.constantFrom(3n, 2n ** 32n, BigInt(TIME), 2n ** 53n, 2n ** 62n),
       fc.bigInt({ min: -2n, max: 1n }),
     )
     .map(([base, offset]) => base + offset);
-  fc.assert(
+  await fc.assert(
     fc.property(
       number,
       fc.oneof(number, fc.constant(2n ** 64n - 1n)),

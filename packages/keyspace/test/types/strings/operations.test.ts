@@ -48,8 +48,8 @@ function applyToModel(model: Map<string, string>, step: Step): void {
 }
 
 describe('substrings and renames of strings', () => {
-  it('match a plain map for any commands', () => {
-    fc.assert(
+  it('match a plain map for any commands', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), index, index, (steps, from, to) => {
         const machine = new KvMachine();
         const model = new Map<string, string>();
@@ -139,7 +139,7 @@ describe('keys of any type', () => {
   });
 });
 
-it('counts the ones in any range of bits, also across time slices', () => {
+it('counts the ones in any range of bits, also across time slices', async () => {
   const bytes = fc.uint8Array({ minLength: 400, maxLength: 400 });
   const length = fc.oneof(fc.nat(3_200), fc.constantFrom(0, 1, 8, 1_023, 1_024, 1_025));
   const property = fc.property(bytes, fc.integer({ min: 1, max: 3_199 }), length, (value, from, count) => {
@@ -151,5 +151,5 @@ it('counts the ones in any range of bits, also across time slices', () => {
     const found = machine.query({ op: 'bitcount', key: 'a', from, to: from + count - 1, unit: 'bit' });
     expect(found).toEqual({ kind: 'values', values: [integerToken(ones)] });
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });

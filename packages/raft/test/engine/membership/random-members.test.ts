@@ -8,10 +8,10 @@ const RUNS = Number(process.env.SMALTI_RUNS ?? often(100, 400));
 
 it('H4: random membership changes with crashes, partitions and transfers keep all of Raft’s guarantees', {
   timeout: 3_600_000,
-}, () => {
+}, async () => {
   let changes = 0;
   let transfers = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arbitraryEvent, { minLength: 30, maxLength: 120 }), (events) => {
       const { counts } = new MemberHistory(events);
       changes += counts.changes;
@@ -26,10 +26,10 @@ it('H4: random membership changes with crashes, partitions and transfers keep al
 
 it('H4: no member is lost when the membership changes and logs are compacted up to the commit', {
   timeout: 3_600_000,
-}, () => {
+}, async () => {
   let changes = 0;
   let installs = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arbitraryEventWithCheckpoints, { minLength: 30, maxLength: 120 }), (events) => {
       const { cluster, counts } = new MemberHistory(events);
       changes += counts.changes;

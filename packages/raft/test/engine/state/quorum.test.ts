@@ -33,8 +33,8 @@ function* subsets(): Generator<ReadonlySet<MemberKey>> {
 }
 
 describe('quorums, including joint ones (Raft §5.1, §6)', () => {
-  it('are more than half of the voters of each configuration', () => {
-    void fc.assert(
+  it('are more than half of the voters of each configuration', async () => {
+    await fc.assert(
       fc.property(configurations, subset, (of, names) => {
         const yes = new Set(names.map((name) => key(name)));
         expect(hasQuorum(of, (member) => yes.has(member))).toBe(
@@ -44,8 +44,8 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
     );
   });
 
-  it('always intersect', () => {
-    void fc.assert(
+  it('always intersect', async () => {
+    await fc.assert(
       fc.property(configurations, subset, subset, (of, one, other) => {
         const [a, b] = [one, other].map((names) => new Set(names.map((name) => key(name))));
         const both = (set: ReadonlySet<MemberKey> | undefined): boolean =>
@@ -56,8 +56,8 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
     );
   });
 
-  it('are lost exactly when the remaining voters cannot form one', () => {
-    void fc.assert(
+  it('are lost exactly when the remaining voters cannot form one', async () => {
+    await fc.assert(
       fc.property(configurations, subset, (of, names) => {
         const no = new Set(names.map((name) => key(name)));
         expect(quorumIsLost(of, (member) => no.has(member))).toBe(
@@ -67,8 +67,8 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
     );
   });
 
-  it('have reached the highest value that all members of some quorum have', () => {
-    void fc.assert(
+  it('have reached the highest value that all members of some quorum have', async () => {
+    await fc.assert(
       fc.property(configurations, fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }), (of, values) => {
         const valueAt = (member: MemberKey): number =>
           values[NAMES.findIndex((name) => key(name) === member)] ?? 0;
@@ -84,8 +84,8 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
     );
   });
 
-  it('include the voters of either list, and no learner', () => {
-    void fc.assert(
+  it('include the voters of either list, and no learner', async () => {
+    await fc.assert(
       fc.property(configurations, (of) => {
         const expected = new Set([...of.voters, ...of.outgoing].map(keyOf));
         expect(new Set(votersOf(of))).toEqual(expected);
@@ -171,9 +171,9 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
     expect(cases).toBe((1 + 3 * 4) ** 4 - (1 + 4) ** 4);
   });
 
-  it('commit the same in large configurations, with gaps and equal matches', () => {
+  it('commit the same in large configurations, with gaps and equal matches', async () => {
     const matches = fc.array(fc.oneof(fc.nat(5), fc.nat(1000)), { minLength: 12, maxLength: 12 });
-    void fc.assert(
+    await fc.assert(
       fc.property(joint, matches, (of, values) => {
         const given = new Map(large.map((name, i) => [key(name), values[i] ?? 0]));
         const match = (member: MemberKey): number => given.get(member) ?? 0;
@@ -195,9 +195,9 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
     expect(cases).toBe((1 + 3 * 3) ** 4 - (1 + 3) ** 4);
   });
 
-  it('win, lose or leave an election open in large configurations', () => {
+  it('win, lose or leave an election open in large configurations', async () => {
     const answers = fc.array(fc.constantFrom(true, false, null), { minLength: 12, maxLength: 12 });
-    void fc.assert(
+    await fc.assert(
       fc.property(joint, answers, (of, given) => {
         const votes = new Map<MemberKey, boolean>();
         for (const [i, name] of large.entries()) {
