@@ -1,4 +1,4 @@
-import { createServer as http2Server, type ServerHttp2Stream, type ServerHttp2Stream } from 'node:http2';
+import { createServer as http2Server, type ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import type { Client } from '../src/load/client.ts';

@@ -1,7 +1,7 @@
 /**
  * Runs the packed working tree on the Windows build of Node.js under Wine: the README's program,
  * `smalti start`, killing and pausing a node through the dashboard's HTTP routes, Ctrl-C, a restart and
- * `start --fresh`. It needs Debian's packages wine and wine64.
+ * `start --fresh`. It needs the packages wine and wine64 of Debian 13: Node.js crashes at startup on Wine 8.
  *
  * Usage: node run.js try-windows [--node 26] [--base-port 17100]
  */

@@ -105,7 +105,7 @@ async function runLeader(): Promise<void> {
   const disk = new BatchingWriter((bytes) => count(0, bytes));
   const followers = await Promise.all(ports.slice(1).map(connectWithRetry));
   for (const [i, socket] of followers.entries()) {
-    let rest = Buffer.alloc(0);
+    let rest: Buffer = Buffer.alloc(0);
     socket.on('data', (chunk: Buffer) => {
       const words = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
       const whole = words.length - (words.length % ACK_BYTES);
