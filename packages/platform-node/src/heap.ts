@@ -61,7 +61,6 @@ export const processHeap: Heap = {
   limit: oldGenerationLimit(
     getHeapStatistics().heap_size_limit,
     listNodeOptions(process),
-    process.versions.v8,
     HOST_MEMORY_BYTES,
     resourceLimits?.maxYoungGenerationSizeMb,
   ),
@@ -101,7 +100,6 @@ function usedBytesInSpaces(counts: (space: string) => boolean): number {
 /**
  * Returns the size of V8's old generation: its heap limit minus three semi-spaces.
  *
- * @param v8 the version of V8.
  * @param machine the memory of the machine or container, from which V8 derives the default semi-space.
  * @param workerYoungMiB the size of the young generation if this thread is a `Worker`. A flag in `options`
  * overrides it.
@@ -109,24 +107,19 @@ function usedBytesInSpaces(counts: (space: string) => boolean): number {
 export function oldGenerationLimit(
   limit: number,
   options: readonly string[],
-  v8: string,
   machine: number,
   workerYoungMiB?: number,
 ): number {
   const given = options.flatMap((option) => /^--max[-_]semi[-_]space[-_]size=(\d+)$/.exec(option)?.[1] ?? []);
-  const withoutFlagMiB = workerYoungMiB
-    ? roundUpToPowerOfTwo(workerYoungMiB / 3)
-    : defaultSemiSpaceMiB(Number.parseInt(v8, 10), machine);
-  const semiSpaceMiB = Number(given.at(-1) ?? withoutFlagMiB);
+  const withoutFlagMiB = workerYoungMiB ? workerYoungMiB / 3 : defaultSemiSpaceMiB(machine);
+  // V8 ignores a flag of 0.
+  const semiSpaceMiB = roundUpToPowerOfTwo(Number(given.at(-1)) || withoutFlagMiB);
   return Math.max(limit / 4, limit - 3 * semiSpaceMiB * MIB);
 }
 
-/** V8 sizes a semi-space in proportion to half of the machine's memory, rounded up to a power of two. */
-function defaultSemiSpaceMiB(v8: number, machine: number): number {
-  const oldMiB = machine / 2 / MIB;
-  if (oldMiB <= 256) return 1;
-  const [ratio, max] = v8 > 12 ? [32, 64] : [128, 16];
-  return Math.min(max, roundUpToPowerOfTwo(oldMiB / ratio));
+/** V8 gives a semi-space 1/128 of the machine's memory, but at least 2 MiB and at most 32 MiB. */
+function defaultSemiSpaceMiB(machine: number): number {
+  return Math.min(32, Math.max(2, machine / MIB / 128));
 }
 
 function roundUpToPowerOfTwo(value: number): number {
