@@ -58,14 +58,14 @@ function buildManifest(kind: PluginKind, name: string): object {
     // TypeScript ignores `exports` under `moduleResolution: node10`.
     types: './dist/index.d.ts',
     files: ['dist'],
-    engines: { node: '>=22.13' },
+    engines: { node: '>=26' },
     scripts: { test: 'node --test "test/*.test.ts"', build: 'tsc', prepack: 'tsc' },
     ...(needs.length === 0 ? {} : { dependencies: ranges(needs) }),
     peerDependencies: { '@smalti/core': core },
     devDependencies: {
       ...ranges(testsNeed),
       '@smalti/core': core,
-      '@types/node': '^24.0.0',
+      '@types/node': '^26.0.0',
       typescript: '^7.0.0',
     },
   };
