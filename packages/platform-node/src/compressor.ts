@@ -1,5 +1,3 @@
-// A namespace import, because Node.js has zstd only since 22.15.
-
 import * as zlib from 'node:zlib';
 import {
   type CompressionCodec,
@@ -132,7 +130,7 @@ const ZSTD: Format = {
 };
 
 /**
- * Follows the block headers of a frame (RFC 8878, 3.1.1), because Node.js returns the start of a truncated
+ * Follows the block headers of a frame (RFC 8878, 3.1.1), because Deno returns the start of a truncated
  * frame without an error.
  */
 function isWholeZstdFrame(bytes: Uint8Array): boolean {
@@ -178,7 +176,7 @@ function createCompressor(
       };
       try {
         const format = formats.get(codec);
-        if (format === undefined) throw new Error(missingCodecText(codec, codecs));
+        if (format === undefined) throw new Error(`this compressor has only ${codecs.join(' and ')}`);
         work(format, end);
       } catch (error) {
         end(error as Error);
@@ -193,11 +191,6 @@ function createCompressor(
     decompress: (codec, bytes, maxBytes, done) =>
       run('decompress', codec, (format, end) => format.decompress(bytes, maxBytes, end), maxBytes, done),
   });
-}
-
-function missingCodecText(codec: string, codecs: readonly string[]): string {
-  const advice = codec === 'zstd' ? '; zstd needs Node.js 22.15 or newer' : '';
-  return `this compressor has only ${codecs.join(' and ')}${advice}`;
 }
 
 const waitingJobs: ((finished: () => void) => void)[] = [];
@@ -215,10 +208,13 @@ function startJobs(): void {
 
 /**
  * The Node.js compressor, which works in the thread pool, or on a thread of its own while the pool is full.
- * It has `deflate`, and since Node.js 22.15 also `zstd`.
+ * It has `zstd` and `deflate`.
  */
 export const nodeCompressor: Compressor = createCompressor(
-  new Map([...('zstdCompress' in zlib ? [['zstd', ZSTD] as const] : []), ['deflate', DEFLATE] as const]),
+  new Map([
+    ['zstd', ZSTD],
+    ['deflate', DEFLATE],
+  ]),
   (job) => {
     waitingJobs.push(job);
     queueMicrotask(startJobs);

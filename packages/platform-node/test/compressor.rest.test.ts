@@ -83,10 +83,10 @@ describe.each(cases)('%s with %s', (_, codec, compressor) => {
 
 it('names the codecs that it has when it is asked for another', async () => {
   await expect(result((done) => inline.decompress('zstd', records(1), 100, done))).rejects.toThrow(
-    'cannot decompress zstd data: this compressor has only deflate; zstd needs Node.js 22.15 or newer',
+    'cannot decompress zstd data: this compressor has only deflate',
   );
 });
 
 it('is part of the platform', () => {
-  expect(nodePlatform().compressor?.codecs.at(-1)).toBe('deflate');
+  expect(nodePlatform().compressor?.codecs).toEqual(['zstd', 'deflate']);
 });

@@ -178,7 +178,7 @@ it('warns only if the file system has no locks', async () => {
   for (const [flags, warning] of [
     [
       WITHOUT_SQLITE,
-      `${folder} cannot be locked on its disk (this Node.js has no node:sqlite: use Node.js 22.13 or newer`,
+      `${folder} cannot be locked on its disk (this Node.js has no node:sqlite: use a build that includes it`,
     ],
     [[], ''],
   ] as const) {

@@ -6,14 +6,10 @@ import { expect, it } from 'vitest';
 
 const run = promisify(execFile);
 const folder = join(import.meta.dirname, '..');
-const NODE_22 = join(folder, '../../tooling/node-22/node_modules/.bin/node');
 
-it.each([
-  ['the oldest Node.js', NODE_22],
-  ['this Node.js', process.execPath],
-])('the package includes the command, for %s', async (_, node) => {
+it('the package includes the command', async () => {
   const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const { stdout } = await run(node, [join(folder, 'bin/smalti.js'), '--version']);
+  const { stdout } = await run(process.execPath, [join(folder, 'bin/smalti.js'), '--version']);
   expect(stdout).toBe(`${version}\n`);
 });
 

@@ -9,10 +9,6 @@ import { until } from '@smalti/config/until';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 const COMMAND = join(import.meta.dirname, '../bin/smalti.js');
-const NODE_22 = join(
-  import.meta.dirname,
-  `../../../tooling/node-22/node_modules/node-linux-${process.arch}/bin/node`,
-);
 const LOG_THREADS = `--import=data:text/javascript,process.on('worker', () => console.log('new thread'))`;
 let folder: string;
 let cache: string;
@@ -28,12 +24,9 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const cachedFiles = () =>
   readdirSync(cache, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
 
-describe.each([
-  ['the oldest Node.js', NODE_22],
-  ['this Node.js', process.execPath],
-])('the command under %s', needs('linux'), (_, node) => {
+describe('the command', needs('linux'), () => {
   function launch(args: readonly string[], options: readonly string[] = []) {
-    const child = spawn(node, [...options, LOG_THREADS, COMMAND, ...args], {
+    const child = spawn(process.execPath, [...options, LOG_THREADS, COMMAND, ...args], {
       cwd: folder,
       env: { HOME: folder },
     });

@@ -39,11 +39,11 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.9.0-dev' } as const
  * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
  * - `STORAGE_FAILED`: the device failed.
  * - `BAD_OPTION`: `file` is empty, `:memory:` or not a string.
- * - `PLUGIN_MISMATCH`: this version of Node.js has no `node:sqlite`.
+ * - `PLUGIN_MISMATCH`: Node.js was built or started without `node:sqlite`.
  */
 export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogStore> {
   if (!isBuiltin('node:sqlite')) {
-    const text = `${PLUGIN.name} needs node:sqlite, which requires Node.js 22.13 or newer, but this is ${process.version}`;
+    const text = `${PLUGIN.name} needs node:sqlite, which this Node.js lacks: use a build that includes it, without --no-experimental-sqlite`;
     throw new SmaltiError('PLUGIN_MISMATCH', text);
   }
   if (typeof file !== 'string' || file === '' || file === ':memory:') {

@@ -31,15 +31,13 @@ export class ThreadedMedium implements LogMedium {
 
   constructor(file: string, node: PeerId) {
     this.location = file;
-    // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide
-    // it.
-    const execArgv = ['--disable-warning=ExperimentalWarning'];
     // V8 would reserve up to 512 MiB of address space for code, and abort the process if a limit forbids
     // that.
     const resourceLimits = { codeRangeSizeMb: 16 };
     this.#thread = new Worker(WORKER_ENTRY, {
       workerData: { file, node },
-      execArgv,
+      // The application's flags, such as `--input-type`, may not suit the thread.
+      execArgv: [],
       resourceLimits,
       name: 'smalti sqlite',
     });

@@ -22,7 +22,7 @@ import { type Segment, segmentKey, shortName } from './log-layout.ts';
 /** A segment holds at most this many bytes of frames, unless its only entry is larger. */
 export const SEGMENT_BYTES = 4 * 1024 * 1024;
 const MAX_FRAMES_BYTES = FRAME_HEADER_BYTES + MAX_PAYLOAD_BYTES;
-/** Every supported runtime reads gzip. Node.js 22.13 could not restore segments in zstd. */
+/** The first byte of a segment, which names its compression. */
 const [PLAIN, GZIP] = [0, 1];
 
 /** The parts of a segment's key that its entries do not determine. */

@@ -62,8 +62,6 @@ export function watchSettings(flags: Flags): WatchSettings {
     const rule = 'needs a JavaScript or TypeScript module to watch: add one, as in --config smalti.config.ts';
     throw new UsageError('--watch', undefined, rule);
   }
-  if (typeof process.getBuiltinModule('node:module').registerHooks !== 'function')
-    throw new UsageError('--watch', undefined, 'needs Node.js 22.15 or newer: upgrade, or omit the flag');
   layoutSettings(flags);
   // This only validates `--log-level`. The empty object stands for the module, which this process never
   // loads.

@@ -39,7 +39,8 @@ export function captureContext(): <Result>(work: () => Result) => Result {
   if (Scope === undefined) return (work) => work();
   const captured = new Scope('Smalti');
   const createScope = () => new Scope('Smalti');
-  // Each run gets a scope of its own, because on Node.js 22 `enterWith` changes the current scope for good.
+  // Each run gets a scope of its own, because under `--no-async-context-frame`, `enterWith` changes the
+  // current scope for good.
   return (work) => captured.runInAsyncScope(createScope).runInAsyncScope(work);
 }
 

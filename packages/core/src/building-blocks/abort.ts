@@ -10,8 +10,7 @@ const subscribers = new WeakMap<AbortSignal, Subscribers>();
  * function that unsubscribes.
  *
  * All subscribers of a signal share one event listener, because `addEventListener` is linear in the number of
- * listeners and warns about many. `AbortSignal.any` is no alternative: on Node.js 22 a long-lived source
- * keeps a record of every signal that was derived from it.
+ * listeners and warns about many.
  */
 export function onAbort(
   signals: readonly (AbortSignal | null | undefined)[],

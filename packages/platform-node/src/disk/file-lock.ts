@@ -29,7 +29,7 @@ const SQLITE_NOTADB = 26;
 const heldDatabases = new Set<DatabaseSync>();
 
 const NO_SQLITE =
-  'this Node.js has no node:sqlite: use Node.js 22.13 or newer, without --no-experimental-sqlite';
+  'this Node.js has no node:sqlite: use a build that includes it, without --no-experimental-sqlite';
 
 /**
  * Locks a file, creating it if necessary. The holder must never remove the file, because another process may
@@ -38,7 +38,8 @@ const NO_SQLITE =
  * @throws the system's error if the file cannot be created or written.
  */
 export function lockFile(file: string): FileLock {
-  const sqlite = loadSqlite();
+  // Node.js may have been built or started without the module.
+  const sqlite: typeof import('node:sqlite') | undefined = process.getBuiltinModule('node:sqlite');
   if (sqlite === undefined) return { state: 'unsupported', why: NO_SQLITE };
   const lock = tryLock(sqlite, file);
   if (lock.state !== 'taken') return lock;
@@ -111,20 +112,4 @@ function ensureWritableFile(file: string): void {
 
 function inodeOf(file: string): bigint | null {
   return fs.statSync(file, { bigint: true, throwIfNoEntry: false })?.ino ?? null;
-}
-
-/** Loads `node:sqlite`. Returns undefined if Node.js was built or started without it. */
-function loadSqlite(): typeof import('node:sqlite') | undefined {
-  const { emitWarning } = process;
-  // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide
-  // it.
-  process.emitWarning = (warning: string | Error, ...more: unknown[]) => {
-    if (more[0] === 'ExperimentalWarning' && String(warning).includes('SQLite')) return;
-    Reflect.apply(emitWarning, process, [warning, ...more]);
-  };
-  try {
-    return process.getBuiltinModule?.('node:sqlite');
-  } finally {
-    process.emitWarning = emitWarning;
-  }
 }

@@ -464,7 +464,6 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   async close(): Promise<void> {
     for (const host of [...this.#clients, ...this.#nodes]) host.crash();
     this.#hosts.loops.close();
-    this.#time.context.release();
     for (const node of this.#nodes) await node.machine.dispose();
   }
 

@@ -6,7 +6,6 @@
 interface AsyncStorage {
   run<T>(steps: readonly object[], work: () => T): T;
   getStore(): readonly object[] | undefined;
-  disable(): void;
 }
 
 /** The module is looked up on use, so that this package loads in any JavaScript host. */
@@ -19,7 +18,6 @@ interface Host {
 let asyncStorage: AsyncStorage | undefined;
 /** The steps whose effects are on the call stack. */
 let stepsOnStack: readonly object[] | undefined;
-let runningEffectCount = 0;
 
 function getAsyncStorage(): AsyncStorage | undefined {
   const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
@@ -41,14 +39,8 @@ export function enclosingSteps(): readonly object[] | undefined {
 export async function runInside(step: object, effect: () => unknown): Promise<unknown> {
   const [context, outer] = [getAsyncStorage(), stepsOnStack];
   const start = async (): Promise<unknown> => effect();
-  runningEffectCount++;
   stepsOnStack = [...(enclosingSteps() ?? []), step];
   const outcome = context === undefined ? start() : context.run(stepsOnStack, start);
   stepsOnStack = outer;
-  try {
-    return await outcome;
-  } finally {
-    // On Node.js 22, an enabled context slows every promise down.
-    if (--runningEffectCount === 0) context?.disable();
-  }
+  return await outcome;
 }
