@@ -23,6 +23,17 @@ export function rawPath(request: Request, options?: { env?: HttpBindings | undef
 }
 
 /**
+ * Decodes the segments `.` and `..` in the path of a request target. `@hono/node-server` accepts them only in
+ * that form, and both forms name the same key.
+ */
+export function decodeDotSegments(target: string): string {
+  if (!/%2e/i.test(target)) return target;
+  return target.replace(/^[^?]*/, (path) =>
+    path.replaceAll(/\/(?:\.|%2e){1,2}(?=[/#]|$)/gi, (segment) => segment.replaceAll(/%2e/gi, '.')),
+  );
+}
+
+/**
  * Decodes a percent-encoded key to its bytes, as a latin1 string.
  *
  * @throws HttpError `BAD_KEY`.

@@ -12,6 +12,7 @@ import {
 } from '@smalti/node/internal';
 import { clearTimeout, setTimeout, sleep, type Timeout } from '@smalti/platform-node/internal';
 import { HttpError } from '../http-requests/http-error.ts';
+import { decodeDotSegments } from '../http-requests/raw-path.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
@@ -102,6 +103,7 @@ export class HttpServer {
       this.#requestCount++;
       // HTTP/1.0, which health checks use, needs no Host header. The listener needs one to build a URL.
       if (request.httpVersion === '1.0') request.headers.host ??= 'localhost';
+      request.url = decodeDotSegments(request.url ?? '');
       serve(request, response);
     });
     const connectionLimit = new ConnectionLimit(this.#server, maxConnections, new DescriptorReserve(logger));
