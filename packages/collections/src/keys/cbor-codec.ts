@@ -1,4 +1,5 @@
 import type { Codec } from '@smalti/core';
+import { Tokenizer } from 'cborg';
 import { decode, encode, TAG_DATE_EPOCH } from 'cborg/extended';
 import { describeHiddenContent } from './hidden-content.ts';
 import type { CollectionCodec } from './values.ts';
@@ -30,11 +31,48 @@ export function cborCodec<T = unknown>(): Codec<T> {
  * There is only one instance, because watchers share decoded values only if they use the same codec object.
  */
 const codec: CollectionCodec<unknown> = {
-  encode: (value) => encode(value),
+  encode: (value) => widenSubnormals(encode(value)),
   decode: (bytes) => decode(inThisRealm(bytes)),
-  encodeChecked: (value) => encode(value, { typeEncoders: { Object: refuseHiddenContent } }),
+  encodeChecked: (value) => widenSubnormals(encode(value, { typeEncoders: { Object: refuseHiddenContent } })),
   decodeExact: (bytes) => decode(inThisRealm(bytes), { tags: { [TAG_DATE_EPOCH]: decodeDate } }),
 };
+
+/** The first bytes of a half-precision and of a single-precision float. */
+const [FLOAT16, FLOAT32] = [0xf9, 0xfa];
+
+/**
+ * Rewrites the half-precision subnormals that are no power of two, such as `3 * 2 ** -24`, in single
+ * precision. The library writes them shorter, but the bytes of a value must never change: a set compares its
+ * members by them, and replicas of different releases must store the same.
+ */
+function widenSubnormals(bytes: Uint8Array): Uint8Array {
+  let candidate = bytes.indexOf(FLOAT16);
+  while (candidate >= 0 && !needsWidening(bytes, candidate))
+    candidate = bytes.indexOf(FLOAT16, candidate + 1);
+  if (candidate < 0) return bytes;
+  // A candidate may lie inside another item, so only the tokens show which are floats.
+  const floats: { readonly at: number; readonly value: number }[] = [];
+  for (const tokens = new Tokenizer(bytes, { allowBigInt: true }); !tokens.done();) {
+    const at = tokens.pos();
+    const { value } = tokens.next();
+    if (needsWidening(bytes, at)) floats.push({ at, value });
+  }
+  const widened = new Uint8Array(bytes.length + 2 * floats.length);
+  const view = new DataView(widened.buffer);
+  widened.set(bytes.subarray(0, floats[0]?.at));
+  for (const [i, { at, value }] of floats.entries()) {
+    const to = at + 2 * i;
+    widened[to] = FLOAT32;
+    view.setFloat32(to + 1, value);
+    widened.set(bytes.subarray(at + 3, floats[i + 1]?.at), to + 5);
+  }
+  return widened;
+}
+
+function needsWidening(bytes: Uint8Array, at: number): boolean {
+  const magnitude = (((bytes[at + 1] ?? 0) & 0x7f) << 8) | (bytes[at + 2] ?? 0);
+  return bytes[at] === FLOAT16 && magnitude < 0x400 && (magnitude & (magnitude - 1)) !== 0;
+}
 
 /** The library refuses bytes of another realm, such as a `Buffer` under jsdom. */
 function inThisRealm({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
