@@ -20,18 +20,6 @@ const BRIDGE_ENTRY = new URL(
   import.meta.url,
 );
 
-interface Deferred {
-  readonly promise: Promise<void>;
-  resolve(): void;
-  reject(error: unknown): void;
-}
-
-function deferred(): Deferred {
-  const ends: { resolve?: () => void; reject?: (error: unknown) => void } = {};
-  const promise = new Promise<void>((resolve, reject) => Object.assign(ends, { resolve, reject }));
-  return { promise, resolve: () => ends.resolve?.(), reject: (error) => ends.reject?.(error) };
-}
-
 /** The connection to a store in a child process. */
 export class ChildStore {
   /** Resolves when the child has exited. */
@@ -68,8 +56,8 @@ export class ChildStore {
     const shared = new SharedArrayBuffer(8 + MAX_REPLY_BYTES);
     this.#mailbox = openMailbox(shared);
     this.#worker = new Worker(BRIDGE_ENTRY, { workerData: { shared, program, options, launcher } });
-    const opened = deferred();
-    const exited = deferred();
+    const opened = Promise.withResolvers<void>();
+    const exited = Promise.withResolvers<void>();
     this.opened = opened.promise;
     this.exited = exited.promise;
     this.#worker.on('message', (reply: Reply) => {
