@@ -24,10 +24,7 @@ const START_SAMPLE_MS = 1_000;
 const MAX_START_SAMPLES = 10;
 /** V8 would otherwise reserve up to 512 MiB of address space for the thread's code. */
 const CODE_RANGE_MIB = 16;
-/**
- * The most that a thread maps under each limit. Its address space is about 100 MiB on Node.js 24, and 400 MiB
- * on Node.js 26.
- */
+/** The most that a thread maps under each limit. It takes about 400 MiB of addresses and 75 MiB of data. */
 const THREAD_MIB_BY_LIMIT = [
   ['address space', 512],
   ['data size', 128],
