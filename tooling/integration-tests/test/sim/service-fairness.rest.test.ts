@@ -102,7 +102,7 @@ describe('slow commands', () => {
 
   it('delay other callers of their handler for one pause, even between quick inputs', async () => {
     const { sim, follower, other, command, latencyOf } = await start();
-    times(20, (i) => outcomeOf(follower.group.execute(command('a', 'mixed', i % 2 ? 0 : 200))));
+    void times(20, (i) => outcomeOf(follower.group.execute(command('a', 'mixed', i % 2 ? 0 : 200))));
     await sim.runFor(50);
     expect(await latencyOf(other.group.execute(command('a', 'other')))).toBeLessThan(700);
     for (let i = 0; i < 5; i++) {
