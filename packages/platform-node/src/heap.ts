@@ -58,12 +58,7 @@ export const processHeap: Heap = {
     // Large objects count even while they are new, because they tend to live longer.
     return usedBytesInSpaces((space) => !UNCOUNTED_SPACES.test(space) && space !== 'new_space');
   },
-  limit: oldGenerationLimit(
-    getHeapStatistics().heap_size_limit,
-    listNodeOptions(process),
-    HOST_MEMORY_BYTES,
-    resourceLimits?.maxYoungGenerationSizeMb,
-  ),
+  limit: readHeapLimit(),
   machine: HOST_MEMORY_BYTES,
   get resident() {
     try {
@@ -90,6 +85,17 @@ export const processHeap: Heap = {
     new ArrayBuffer(GC_TRIGGER_BYTES);
   },
 };
+
+function readHeapLimit(): number {
+  // Bun has no heap limit. In its place, it reports ten times the peak resident size so far.
+  if (process.versions.bun !== undefined) return HOST_MEMORY_BYTES;
+  return oldGenerationLimit(
+    getHeapStatistics().heap_size_limit,
+    listNodeOptions(process),
+    HOST_MEMORY_BYTES,
+    resourceLimits?.maxYoungGenerationSizeMb,
+  );
+}
 
 function usedBytesInSpaces(counts: (space: string) => boolean): number {
   let used = 0;

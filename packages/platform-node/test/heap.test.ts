@@ -49,6 +49,13 @@ describe('the heap of a process', () => {
     },
   );
 
+  it('is limited only by the machine under Bun', () => {
+    const program = `process.versions.bun = '1.5.0';
+      import(${HEAP_MODULE}).then(({ processHeap }) => console.log(String(processHeap.limit)));`;
+    const output = execFileSync(process.execPath, ['--max-old-space-size=64', '-e', program]);
+    expect(Number(output)).toBe(processHeap.machine);
+  });
+
   it.each([16, 400])(
     'finds the old generation of a Worker whose young generation has %d MiB',
     async (young) => {
