@@ -24,7 +24,7 @@ function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Packa
       './package.json': './package.json',
     },
     files: ['dist', 'src'],
-    engines: { node: '>=22.13' },
+    engines: { node: '>=26' },
     keywords: ['smalti'],
     publishConfig: { access: 'public', provenance: true },
     ...fields,

@@ -51,7 +51,7 @@ export interface Api {
 
 const COMPILER_OPTIONS: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
-  lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts', 'lib.webworker.d.ts'],
+  lib: ['lib.esnext.d.ts', 'lib.webworker.d.ts'],
   types: [],
   customConditions: ['@smalti/source'],
   strict: true,
