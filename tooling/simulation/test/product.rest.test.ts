@@ -53,6 +53,8 @@ const RARE_SERVICE_SEEDS = {
   // All of its clients still have the old definition after the upgrade.
   'paged-service-211639225': 'fault greedy-caller',
 };
+/** A thorough run adds this seed, because few fresh ones refuse a step for lack of memory. */
+const FULL_MEMORY_SEED = 13686;
 const PROCESSES = 2;
 /** The situations that the faults must cause in every run, and in a thorough one. */
 const FAULT_SITUATIONS = [
@@ -107,7 +109,8 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
   });
 
   it('finds that every promise holds, while every fault is injected and every workload runs', async () => {
-    const countOf = await runSeeds(seeds(DEFAULT_SEEDS, 100), PROCESSES);
+    const fixed = THOROUGH ? [...DEFAULT_SEEDS, FULL_MEMORY_SEED] : DEFAULT_SEEDS;
+    const countOf = await runSeeds(seeds(fixed, 100), PROCESSES);
     const isDrawn = (name: string) => THOROUGH || !THOROUGH_ONLY.includes(name);
     const expected = [
       ...[...KEYSPACE_FAULTS.keys(), 'restore', 'copied directories']
