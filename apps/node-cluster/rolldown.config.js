@@ -9,6 +9,8 @@ const options = defineConfig({
   cwd: import.meta.dirname,
   input: { main: 'src/launch.ts' },
   platform: 'node',
+  // The conditions in tsconfig.json would select the sources of the packages instead of their builds.
+  tsconfig: false,
   external: ['@aws-sdk/credential-provider-node'],
   output: {
     dir: 'dist',

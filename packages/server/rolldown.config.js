@@ -7,5 +7,7 @@ import { defineConfig } from 'rolldown';
 export default defineConfig({
   input: 'dist/command.js',
   platform: 'node',
+  // The conditions in tsconfig.json would select the sources of the packages instead of their builds.
+  tsconfig: false,
   output: { file: 'dist/command.bundle.js', format: 'esm', codeSplitting: false },
 });

@@ -56,6 +56,7 @@ describe('smalti start', () => {
     expect(first.output.trimEnd().endsWith(ready)).toBe(true);
     expect(await call(place.resp(1), 'SET', 'greeting', 'hello')).toBe('OK');
     expect(await call(place.resp(3), 'GET', 'greeting')).toBe('hello');
+    expect((await http(place.http(1), '/page/page.css')).body).toContain('#state');
     const before = await place.statuses();
     expect(await place.interrupt(first)).toEqual({ code: 0, signal: null });
     for (const { pid } of before) expect(isRunning(pid)).toBe(false);
