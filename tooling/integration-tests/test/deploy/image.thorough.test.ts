@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
@@ -24,8 +25,8 @@ describe('the image', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () =>
     await buildImage();
     const sizeOf = async (image: string): Promise<number> =>
       Number(await podman('image', 'inspect', '--format={{.Size}}', image));
-    // Most of the size is the Node.js binary.
-    expect((await sizeOf(IMAGE)) - (await sizeOf(DEBIAN_IMAGE))).toBeLessThan(150 * MIB);
+    const baseBytes = (await sizeOf(DEBIAN_IMAGE)) + statSync(process.execPath).size;
+    expect((await sizeOf(IMAGE)) - baseBytes).toBeLessThan(30 * MIB);
     expect(await podman('run', '--rm', '--network=none', IMAGE, '--version')).toMatch(
       /^\d+\.\d+\.\d+(-dev)?$/,
     );
