@@ -43,6 +43,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
     'deadline-strands': {
       what: 'A member that passes its deadline stays unfinished',
+      seed: 2,
       marks: { 'late-job': '{ ...job, header: { ...job.header, isMember: false } }' },
     },
     'keep-dead-strands': {

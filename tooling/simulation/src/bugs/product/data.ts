@@ -87,6 +87,7 @@ export const DATA_BUGS: readonly Bug[] = [
   ...bugsFor(archiveSeed('twins'), /mixes the states of two clusters/, {
     'terms-are-not-random': {
       what: 'The leaders of a cluster and of its copy begin the same epoch, because a term has no random bytes',
+      seed: 3,
       marks: { 'term-is-random': 'new Uint8Array(length)' },
     },
   }),
@@ -147,7 +148,7 @@ export const DATA_BUGS: readonly Bug[] = [
   ...bugsFor(archiveSeed('beside'), /a restore of history .* silently gives .* lost only .*epochs/, {
     'lost-epoch-silenced': {
       what: 'The name of a history hides the states behind its lost epoch',
-      seed: 6,
+      seed: 7,
       marks: { 'behind-lost-epoch': '[]' },
     },
     'lost-epoch-counts-as-unfinished': {
@@ -165,14 +166,14 @@ export const DATA_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {
       what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',
-      seed: 6,
+      seed: 7,
       marks: { 'lost-moves-forward': 'true' },
     },
   }),
   ...bugsFor(forced(['imports'], ['compaction', 'crash']), /cannot be read|fewer entries than its header/, {
     'loaded-value-refers-to-chunk': {
       what: 'An undecoded value keeps referring to its chunk, and is read from it after the append has returned',
-      seed: 4,
+      seed: 7,
       file: TEXT_RUN_FILE,
       find: 'this.#usedBytes += to - from;',
       replace:

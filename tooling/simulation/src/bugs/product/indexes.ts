@@ -98,7 +98,7 @@ export const INDEX_BUGS: readonly Bug[] = [
   ...bugsFor(archiveSeed('rollback', serviceWith()), /^indexes-(equal-scans|recover)/, {
     'restore-stamps-stale-indexes': {
       what: 'A restore stamps indexes that an older leader has bypassed',
-      seed: 6,
+      seed: 10,
       file: 'packages/cli/src/dump/index-stamp.ts',
       find: 'trust.holds(stamp, old.cluster)',
       replace: 'stamp !== undefined',

@@ -16,12 +16,13 @@ export const JOB_BUGS: readonly Bug[] = [
       },
       'no-isolation': {
         what: 'A suspect job runs with its neighbours',
-        seed: 3,
+        seed: 4,
         marks: { 'job-is-trusted': 'true' },
         symptom: /(healthy|flaky) job \d+ is in the dead-letter queue/,
       },
       'lost-lease-is-failure': {
         what: 'A lost lease is charged as a failure',
+        seed: 2,
         marks: { 'lost-lease-count': '0' },
       },
       'jump-ends-job-leases': {
@@ -54,7 +55,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'admitted-job-keeps-its-place': {
       what: "A key's next job is as old as its put, and overtakes other keys",
-      seed: 4,
+      seed: 7,
       file: 'packages/keyspace/src/types/jobs/stored-queue.ts',
       find: 'as JobRecord, { hasSlot: true }), this.time)',
       replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
@@ -136,7 +137,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'queue-has-no-limit': {
       what: 'A take ignores queueConcurrency',
-      seed: 9,
+      seed: 11,
       marks: { 'queue-slots': 'count' },
       symptom: /^queue-concurrency-holds:/,
     },
@@ -183,7 +184,7 @@ export const JOB_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['queue-controls'], ['clock-jump', 'pause']), /runs before its date/, {
     'keyed-date-ignores-calendar': {
       what: 'The date of a job with a key is taken for a group time',
-      seed: 5,
+      seed: 7,
       marks: { 'job-date': '(keys.length > 0 ? at : groupTimeOf(system, at))' },
     },
   }),
@@ -225,13 +226,13 @@ export const JOB_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['schedules'], []), /^paused-schedules-put-no-jobs:/, {
     'fires-while-paused': {
       what: 'A paused schedule puts jobs',
-      seed: 4,
+      seed: 12,
       marks: { 'schedule-is-paused': 'false' },
       symptom: /while it was paused/,
     },
     'fires-after-pause': {
       what: 'Resuming puts the jobs of the pause',
-      seed: 5,
+      seed: 12,
       marks: { 'resumed-at': '0' },
       symptom: /has made up for/,
     },
