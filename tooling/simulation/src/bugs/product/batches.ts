@@ -65,7 +65,11 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
   }),
   ...bugsFor(runBatchSeed, /^deadlines-hold:/, {
-    'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
+    'late-job-starts': {
+      what: 'A take ignores the deadline',
+      seed: 2,
+      marks: { 'take-checks-deadline': 'false' },
+    },
   }),
   ...bugsFor(runBatchSeed, /^steps-are-kept:/, {
     'requeue-drops-steps': {
