@@ -4,6 +4,7 @@ export { GIT_IGNORE_FILE, ignoreInGit } from './disk/git-ignore.ts';
 export { type Heap, processHeap } from './heap.ts';
 export { explainDenial } from './permission-model.ts';
 export { printable } from './printable.ts';
+export { readSoftLimit } from './process-settings.ts';
 export {
   clearImmediate,
   clearInterval,

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
-import { performance } from '@smalti/platform-node/internal';
+import { performance, readSoftLimit } from '@smalti/platform-node/internal';
 
 /**
  * The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `RESERVED_SHARE` of
@@ -74,11 +74,17 @@ function descriptorOf(socket: Socket): number {
 let cachedLimit: number | null = null;
 
 function descriptorLimit(): number {
-  cachedLimit ??= readLimit(process.report);
+  cachedLimit ??= readLimit();
   return cachedLimit;
 }
 
-function readLimit(report: NodeJS.ProcessReport & { excludeNetwork?: boolean }): number {
+function readLimit(): number {
+  // A diagnostic report is the last resort, because it waits for every worker thread and walks its stack.
+  const limit = readSoftLimit('open files');
+  return Number.isFinite(limit) || process.platform === 'win32' ? limit : readReportedLimit(process.report);
+}
+
+function readReportedLimit(report: NodeJS.ProcessReport & { excludeNetwork?: boolean }): number {
   const { excludeNetwork = false } = report;
   // Node's diagnostic report would otherwise do DNS lookups.
   report.excludeNetwork = true;

@@ -1,6 +1,7 @@
+import { execSync } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { type Logger, silentLogger } from '@smalti/core';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { type ClientKind, DescriptorReserve } from '../../src/sockets/descriptor-reserve.ts';
 
 const socket = (fd: number) => ({ _handle: { fd } }) as unknown as Socket;
@@ -25,6 +26,17 @@ describe('the file descriptor reserve', () => {
   it('does not apply if the system has no limit or no descriptors', () => {
     expect(new DescriptorReserve(silentLogger, Infinity).isTouchedBy(socket(1e6), 'redis')).toBe(false);
     expect(new DescriptorReserve(silentLogger, 100).isTouchedBy({} as Socket, 'redis')).toBe(false);
+  });
+
+  it.runIf(process.platform === 'linux')('reads the limit without a diagnostic report', () => {
+    using getReport = vi.spyOn(process.report, 'getReport');
+    const limit = Number(execSync('ulimit -n', { encoding: 'utf8' }));
+    const reserve = new DescriptorReserve(silentLogger);
+    expect([limit / 2, limit - 1].map((fd) => reserve.isTouchedBy(socket(fd), 'redis'))).toEqual([
+      false,
+      true,
+    ]);
+    expect(getReport).not.toHaveBeenCalled();
   });
 
   it('is logged periodically, and not for each client', () => {
