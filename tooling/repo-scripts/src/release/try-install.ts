@@ -28,7 +28,6 @@ const INSTALLATIONS: readonly Installation[] = [
   { manager: 'npm', provider: 'npm@12', from: 'tarball' },
   { manager: 'pnpm', provider: 'pnpm@10', from: 'git' },
   { manager: 'pnpm', provider: 'pnpm@10', from: 'tarball' },
-  { manager: 'pnpm', provider: 'pnpm@12', from: 'git' },
   { manager: 'pnpm', provider: 'pnpm@12', from: 'tarball' },
   { manager: 'yarn', provider: 'yarn@1', from: 'tarball' },
   { manager: 'yarn', provider: '@yarnpkg/cli-dist@4', from: 'tarball' },
