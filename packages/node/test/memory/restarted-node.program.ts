@@ -3,6 +3,7 @@
  * then waits to be killed. A write that the node refuses ends the process.
  */
 import assert from 'node:assert/strict';
+import { getHeapSpaceStatistics } from 'node:v8';
 import { silentLogger } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
 import { SimRandom } from '@smalti/simulator';
@@ -14,8 +15,15 @@ export interface Plan {
   readonly listen: string;
   /** The number of items. Each is stored twice: as a string, and as the field of a hash. */
   readonly count: number;
-  /** `thin` deletes that tenth of the items, except for one in twenty. */
-  readonly steps: readonly ('write' | 'read' | { readonly thin: number })[];
+  readonly steps: readonly ('write' | 'read' | Thinning)[];
+}
+
+/** Drops the values of the items from `from` up to `to` percent, except for one in twenty. */
+export interface Thinning {
+  /** `overwrite` stores an empty value. */
+  readonly how: 'delete' | 'overwrite';
+  readonly from: number;
+  readonly to: number;
 }
 
 export interface Report {
@@ -23,6 +31,8 @@ export interface Report {
   readonly share: number;
   /** The heap and the buffers after a full collection. */
   readonly bytes: number;
+  /** The large objects on the heap before the first step. Nearly all of them are undecoded values. */
+  readonly undecodedBytes: number;
 }
 
 const BATCH_SIZE = 100;
@@ -53,8 +63,8 @@ async function inBatches(ids: readonly number[], work: (batch: number[]) => Prom
   for (let at = 0; at < ids.length; at += BATCH_SIZE) await work(ids.slice(at, at + BATCH_SIZE));
 }
 
-async function write(ids: readonly number[]): Promise<void> {
-  const items = ids.map((id) => [keyOf(id), textOf(id)] as const);
+async function write(ids: readonly number[], toValue = textOf): Promise<void> {
+  const items = ids.map((id) => [keyOf(id), toValue(id)] as const);
   await send({ op: 'mset', items });
   await send({ op: 'hset', key: 'hash', when: 'always', expiry: 'never', items });
 }
@@ -75,13 +85,18 @@ process.on('disconnect', () => process.exit());
 while (member.group.status().machineVersion.inForce < member.machine.version)
   await member.group.when.advanced('applied');
 await send({ op: 'persist', key: 'absent' });
+const undecodedBytes = getHeapSpaceStatistics()
+  .filter(({ space_name }) => space_name.endsWith('large_object_space'))
+  .reduce((sum, space) => sum + space.space_used_size, 0);
 
 const scattered = new SimRandom(1).shuffle(Array.from({ length: count }, (_, id) => id));
 for (const step of steps) {
   if (typeof step === 'string') await inBatches(scattered, step === 'write' ? write : read);
   else {
-    const tenth = scattered.filter((id, at) => at % 10 === step.thin && id % 20 !== 0);
-    await inBatches(tenth, remove);
+    const ids = scattered
+      .slice((count * step.from) / 100, (count * step.to) / 100)
+      .filter((id) => id % 20 !== 0);
+    await inBatches(ids, step.how === 'delete' ? remove : (batch) => write(batch, () => ''));
   }
 }
 await member.group.checkpoints.take();
@@ -93,4 +108,4 @@ for (let round = 0; round < 2; round++) {
 const { used = 0, limit = 1 } = member.memory?.use ?? {};
 const { heapUsed, arrayBuffers } = process.memoryUsage();
 assert.ok(applicationData.length > 0);
-process.send?.({ share: used / limit, bytes: heapUsed + arrayBuffers } satisfies Report);
+process.send?.({ share: used / limit, bytes: heapUsed + arrayBuffers, undecodedBytes } satisfies Report);

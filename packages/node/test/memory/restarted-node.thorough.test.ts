@@ -8,7 +8,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Plan, Report } from './restarted-node.program.ts';
 
 const TIMEOUT = { timeout: 600_000 };
-const TENTHS = Array.from({ length: 10 }, (_, thin) => ({ thin }));
+/** An item takes about this much, in its string and its field together. */
+const ITEM_BYTES = 2_000;
 
 /** Returns a function that starts the same node again, has it perform some steps, and kills it. */
 async function nodeWith(count: number, heapMiB: number) {
@@ -39,24 +40,32 @@ async function nodeWith(count: number, heapMiB: number) {
 }
 
 it.each([
-  ['near its memory limit', 112_000, 0.9],
-  ['that loads nearly the most that stays undecoded', 55_000, 0.5],
-])('a node %s restarts, and has all values read and rewritten', TIMEOUT, async (_, count, minShare) => {
-  const run = await nodeWith(count, 384);
-  expect((await run('write', 'write')).share).toBeGreaterThan(minShare);
-  await run('read', 'write');
-  await run('write', 'read');
-});
+  ['near its memory limit', 112_000, 0.9, false],
+  ['that loads nearly the most that stays undecoded', 55_000, 0.5, true],
+])(
+  'a node %s restarts, and has all values read and rewritten',
+  TIMEOUT,
+  async (_, count, minShare, isLazy) => {
+    const run = await nodeWith(count, 384);
+    expect((await run('write', 'write')).share).toBeGreaterThan(minShare);
+    const { undecodedBytes } = await run('read', 'write');
+    expect(undecodedBytes > (count * ITEM_BYTES) / 2).toBe(isLazy);
+    await run('write', 'read');
+  },
+);
 
-it('the memory of a restarted node follows its live data', TIMEOUT, async () => {
-  const start = () => nodeWith(100_000, 2_048);
-  const [never, onlyOnce, often] = [await start(), await start(), await start()];
-  const limit = 1.2 * (await never('write', ...TENTHS)).bytes;
+it.each([
+  ['delete', 1],
+  ['overwrite', 10],
+] as const)('memory follows the live data of 500 MB (%s, %i restarts)', TIMEOUT, async (how, restarts) => {
+  const count = 250_000;
+  const [never, restarted] = [await nodeWith(count, 2_048), await nodeWith(count, 2_048)];
+  const expected = await never('write', { how, from: 0, to: 100 });
 
-  await onlyOnce('write');
-  expect((await onlyOnce(...TENTHS)).bytes).toBeLessThan(limit);
-
-  await often('write');
-  for (const tenth of TENTHS.slice(0, -1)) await often(tenth);
-  expect((await often(...TENTHS.slice(-1))).bytes).toBeLessThan(limit);
+  // The last run drops most values, because a restart frees whatever the earlier runs have kept.
+  await restarted('write');
+  for (let i = 1; i < restarts; i++) await restarted({ how, from: 2 * (i - 1), to: 2 * i });
+  const { bytes, undecodedBytes } = await restarted({ how, from: 2 * (restarts - 1), to: 100 });
+  expect(undecodedBytes).toBeGreaterThan((count * ITEM_BYTES) / 2);
+  expect(bytes).toBeLessThan(1.2 * expected.bytes);
 });
