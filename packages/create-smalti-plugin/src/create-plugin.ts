@@ -66,7 +66,7 @@ function buildManifest(kind: PluginKind, name: string): object {
       ...ranges(testsNeed),
       '@smalti/core': core,
       '@types/node': '^26.0.0',
-      typescript: '^7.0.0',
+      typescript: '^7.1.0',
     },
   };
 }
