@@ -20,7 +20,13 @@ export async function recordProgram(release: Release, source: string): Promise<v
   // The store starts its worker from the file of this name beside it.
   input['sqlite-thread'] = join(sqlite, 'sqlite-thread.js');
   installAlias(program, '@smalti/storage-sqlite', 'sqlite');
-  const made = await rolldown({ input, platform: 'node', external: OPTIONAL_PEER_DEPENDENCY });
+  // The conditions in tsconfig.json would select the sources of the packages instead of their builds.
+  const made = await rolldown({
+    input,
+    platform: 'node',
+    tsconfig: false,
+    external: OPTIONAL_PEER_DEPENDENCY,
+  });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
   // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder
   // import `smalti`.
