@@ -23,7 +23,6 @@ export type Change = smalti.client.v1.Change;
 /** In an outgoing message, fields may be omitted. */
 export type OutgoingRequest = smalti.client.v1.Request.$Properties;
 export type OutgoingReply = smalti.client.v1.Reply.$Properties;
-export type OutgoingAnswer = smalti.client.v1.Answer.$Properties;
 export type OutgoingFrame = smalti.client.v1.NodeFrame.$Properties;
 
 type Decoded<Message, Parts> = Omit<Message, keyof Parts> & {

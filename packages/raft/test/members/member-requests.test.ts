@@ -51,7 +51,6 @@ function createRequests(first: MemberKey | null, tickets = {}): MemberRequests {
   };
   const places = {
     bonded: () => bonded,
-    isOlder: () => false,
     addresses: () => [],
     found: () => {},
     isPlace: () => true,
