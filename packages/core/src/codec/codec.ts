@@ -60,7 +60,7 @@ const ENCODED_UNDEFINED = new Uint8Array(0);
  *
  * `undefined` is encoded as one shared, empty `Uint8Array`, and only that very object decodes as `undefined`.
  * Empty bytes from a file or the network are invalid JSON, so they never become a command. Results and
- * queries may be `void`: see {@link decodeTrusted}.
+ * queries may be `void` nevertheless.
  */
 export function jsonCodec<T>(): Codec<T> {
   return withoutCopies({

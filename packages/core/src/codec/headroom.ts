@@ -11,7 +11,7 @@ const arraysWithHeadroom = sharedState('arraysWithHeadroom', new WeakSet<Uint8Ar
 
 /**
  * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their
- * headers without copying the message: see {@link prependHeader}.
+ * headers without copying the message.
  */
 export function allocateWithHeadroom(length: number): Uint8Array {
   return viewWithHeadroom(new ArrayBuffer(HEADROOM_BYTES + length), length);

@@ -13,7 +13,7 @@ export class InvariantError extends Error {
 
 /**
  * Asserts a condition. The caller builds `message` even if the condition holds, so on a hot path test the
- * condition yourself and call {@link violated}.
+ * condition yourself and throw an {@link InvariantError}.
  *
  * @throws InvariantError if the condition is falsy.
  */

@@ -46,10 +46,7 @@ export interface Configuration {
   readonly extension?: ConfigurationExtension;
 }
 
-/**
- * The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored after the
- * members.
- */
+/** The optional part of a configuration. It is stored after the members. */
 export interface ConfigurationExtension {
   /** The number of voters that the group aims for, or null if none is set. */
   readonly targetVoters: number | null;

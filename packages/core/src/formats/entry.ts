@@ -5,25 +5,25 @@ import type { Index, Term } from '../vocabulary/cursor.ts';
  * A node stops applying at an entry of an unknown kind, because continuing would make its state diverge.
  */
 export const EntryKind = {
-  /** Entry 1, which bootstraps a cluster. Payload: see `Genesis`. */
+  /** Entry 1, which bootstraps a cluster. */
   genesis: 1,
   /** Written by every new leader (Raft §8), so that it can commit. No payload. */
   empty: 2,
-  /** A command of the state machine. Payload: see `CommandEnvelope`. */
+  /** A command of the state machine. */
   command: 3,
   /** A change of the configuration. Payload: see `Configuration`. */
   configuration: 4,
   /** Bytes that a sync strategy has written to the log with `feedCommand`. */
   sync: 5,
-  /** Makes every replica take a checkpoint at this index. Payload: see `Marker`. */
+  /** Makes every replica take a checkpoint at this index. */
   marker: 6,
   /** Moves group time and nothing else. */
   tick: 7,
-  /** Records the result of a checkpoint. Payload: see `CheckpointOutcome`. */
+  /** Records the result of a checkpoint. */
   outcome: 8,
-  /** Switches the state machine version for all later commands. Payload: see `encodeMachineVersion`. */
+  /** Switches the state machine version for all later commands. */
   version: 9,
-  /** Makes every replica skip the command in an earlier entry. Payload: see `Skip`. */
+  /** Makes every replica skip the command in an earlier entry. */
   skip: 10,
   /** Starts the rules of a newer release for all later entries. See {@link ApplyContext.activation}. */
   activation: 11,

@@ -7,7 +7,7 @@ export type PeerId = string & { readonly __brand: 'PeerId' };
  */
 export type NetworkId = string & { readonly __brand: 'NetworkId' };
 
-/** The id of a group: 64 hex digits, derived at bootstrap (see `deriveGroupId`) and stored in entry 1. */
+/** The id of a group: 64 hex digits, derived at bootstrap and stored in entry 1. */
 export type GroupId = string & { readonly __brand: 'GroupId' };
 
 /**

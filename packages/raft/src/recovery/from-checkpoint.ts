@@ -32,7 +32,7 @@ import { encodeGenesis, type Genesis } from '../formats/genesis.ts';
 export interface Founder {
   /** A cluster id that has never been used. It keeps the old and the new cluster apart. */
   readonly cluster: ClusterId;
-  /** The group id, derived from the new keys as `deriveGroupId` does. */
+  /** The group id, derived from the new keys as at a bootstrap. */
   readonly group: GroupId;
   /** The only member, a voter. */
   readonly member: Member;
