@@ -476,7 +476,7 @@ describe('with store plugins that write whenever they open', () => {
       await expect(examine()).rejects.toMatchObject({
         code: 'STORAGE_FULL',
         message: expect.stringMatching(
-          /MiB free for \d+ MiB of files \(the largest is db.huge\); set \w+ to another folder/,
+          /B free for [\d.]+ [GT]iB of files \(the largest is db.huge\); set \w+ to another folder/,
         ),
       });
     },

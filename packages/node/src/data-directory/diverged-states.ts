@@ -2,6 +2,7 @@ import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { type ChunkName, type Manifest, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
+import { formatBytes } from '@smalti/core-internal';
 import { syncFolder } from '@smalti/platform-node';
 import { measureVolume } from '@smalti/platform-node/internal';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
@@ -122,7 +123,7 @@ export class DivergedStates implements DivergedStateSaver {
       const { free } = await measureVolume(folder);
       const neededBytes = manifest.bytes + MIN_FREE_BYTES;
       if (free < neededBytes)
-        throw new Error(`${resolve(folder)} needs ${Math.ceil(neededBytes / 2 ** 20)} MiB of free space`);
+        throw new Error(`${resolve(folder)} needs ${formatBytes(neededBytes)} of free space`);
       await this.#copyCheckpoint(manifest, file, signal);
       return true;
     } catch (error) {

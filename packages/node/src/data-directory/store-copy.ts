@@ -3,12 +3,12 @@ import { chmod, copyFile, mkdir, readdir, realpath, rm, stat } from 'node:fs/pro
 import { constants as osConstants, tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { SmaltiError } from '@smalti/core';
+import { formatBytes } from '@smalti/core-internal';
 import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
 import { measureVolume } from '@smalti/platform-node/internal';
 
 /** The space that a copy leaves free, because a node may be writing to the same disk. */
 const MIN_FREE_BYTES = 64 * 1024 * 1024;
-const MIB = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
@@ -102,7 +102,7 @@ export class StoreCopy {
     // A small copy needs less of a reserve, so that it works in a small temporary folder.
     if (needed + Math.min(needed, MIN_FREE_BYTES) <= free) return;
     const largest = files.reduce((a, b) => (b.stats.size > a.stats.size ? b : a));
-    const sizes = `${Math.floor(free / MIB)} MiB free for ${Math.ceil(needed / MIB)} MiB of files (the largest is ${largest.path})`;
+    const sizes = `${formatBytes(free)} free for ${formatBytes(needed)} of files (the largest is ${largest.path})`;
     throw new CopyFailed(
       'STORAGE_FULL',
       `${explainCopy(directory)}, which has only ${sizes}; ${TEMP_FOLDER_ADVICE}`,

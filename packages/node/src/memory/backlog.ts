@@ -1,3 +1,4 @@
+import { formatBytes } from '@smalti/core-internal';
 import type { KvMachine } from '@smalti/keyspace';
 import { percentEncoded, scanQueues } from '../machine/queue-scan.ts';
 
@@ -42,5 +43,5 @@ export function findBacklog(machine: KvMachine): Backlog | null {
 }
 
 function formatBacklogSize({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
-  return `${Math.round(bytes / MIB)} MiB in ${jobs} ${jobs === 1 ? 'job' : 'jobs'}`;
+  return `${formatBytes(bytes)} in ${jobs} ${jobs === 1 ? 'job' : 'jobs'}`;
 }

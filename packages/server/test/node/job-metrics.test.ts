@@ -88,8 +88,8 @@ it('a backlog explains a memory shortage only if the queues hold much of the sta
   work.put('small', ['x']);
   work.put('thumbnails', [mebibyte, mebibyte]);
   expect(findBacklog(work.group.machine)).toEqual({
-    advice: expect.stringMatching(/^job queues hold \d MiB in 3 jobs \(see smalti queues/),
-    largest: expect.stringMatching(/^thumbnails \(\d MiB in 2 jobs\)$/),
+    advice: expect.stringMatching(/^job queues hold \d\.\d MiB in 3 jobs \(see smalti queues/),
+    largest: expect.stringMatching(/^thumbnails \(\d\.\d MiB in 2 jobs\)$/),
   });
   work.apply({
     op: 'set',

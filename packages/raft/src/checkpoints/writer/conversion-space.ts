@@ -1,4 +1,5 @@
 import type { Anchor, SnapshotStore } from '@smalti/core';
+import { formatBytes } from '@smalti/core-internal';
 import type { GroupContext } from '../../context/context.ts';
 
 const MIB = 1024 * 1024;
@@ -69,7 +70,7 @@ export class ConversionSpace {
       if (isShort && this.verdict !== 'short' && expectsConversion)
         context.note(
           'warn',
-          `the conversion to checkpoint format 2 waits for disk space: this node needs ${Math.ceil(neededBytes / MIB)} MiB, and has ${Math.floor(freeBytes / MIB)} MiB free. Free some space or enlarge the volume; the group works as usual meanwhile`,
+          `the conversion to checkpoint format 2 waits for disk space: this node needs ${formatBytes(neededBytes)}, and has ${formatBytes(freeBytes)} free. Free some space or enlarge the volume; the group works as usual meanwhile`,
         );
       this.verdict = isShort ? 'short' : 'enough';
       context.wake();
