@@ -142,7 +142,7 @@ describe('mutation sites', () => {
 });
 
 it.runIf(THOROUGH)('tests see a changed source, and no other run does', { timeout: 120_000 }, async () => {
-  const runner = new TestRunner('packages/core');
+  const runner = new TestRunner('packages/raft');
   const test = 'packages/raft/test/formats/skip.test.ts';
   const file = 'packages/raft/src/formats/skip.ts';
   const run = async (source: string | null, limitMs = 60_000) => {

@@ -4,8 +4,8 @@ import { draw } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { nodeIds, type PoisonSettings } from '../src/world/settings.ts';
 
-/** The first and fourth seeds always run, and their runs include skipped commands. */
-const SEEDS = [2, 1, 4, 3, 5];
+/** Each of these runs skips a command. In about half of all seeds, no machine reaches a poison command. */
+const SEEDS = [2, 3, 6, 7, 13];
 
 const ALL_NODES = nodeIds({ nodes: 5, others: 3 });
 
