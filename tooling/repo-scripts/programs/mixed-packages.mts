@@ -1,5 +1,5 @@
 // biome-ignore-all lint/correctness/noUndeclaredDependencies: the program runs in a project in which the packages are installed
-/** Combines the bundle with separate packages, which have their own copy of `core`. The program must compile, and print `works`. */
+/** Combines the bundle with separate packages, which have their own copy of `core`. The program takes a free address, and must compile and print `works`. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { RejectCommand, SmaltiError, silentLogger } from '@smalti/core';
@@ -49,7 +49,7 @@ await replica.close();
 // The collections of the bundle run on a store and a transport of the separate packages.
 const smalti = await bundle.openSmalti({
   data: 'collections',
-  listen: '127.0.0.1:0',
+  listen: String(process.argv[2]),
   key: randomBytes(32).toString('hex'),
   plugins: { logStore: openWal, transport: wsTransport },
   logger: silentLogger,

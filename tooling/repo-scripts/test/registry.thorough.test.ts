@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { freeAddress } from '@smalti/config/free-port';
 import { extractExamples, publishedPackages, readRepository, TSC } from '@smalti/repo-checks';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { FreshMachine } from '../src/machine.ts';
@@ -35,6 +36,8 @@ const MIXED_PACKAGES = [
   ...FIVE_PACKAGES,
   ...scoped('core', 'keyspace', 'machine', 'storage-sqlite'),
 ];
+/** Stands for the released version of today's `core`, whose manifest keeps the last number until then. */
+const OLD_CORE = '0.1.998';
 const NEXT_CORE = '0.1.999';
 const NEXT_RELEASE = '0.999.0';
 
@@ -84,7 +87,7 @@ async function runMixedProgram(project: string): Promise<void> {
   cpSync(join(import.meta.dirname, '../programs/mixed-packages.mts'), join(project, 'mixed.mts'));
   const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];
   await node(project, TSC, '--strict', '--module', 'nodenext', ...types, 'mixed.mts');
-  expect(await node(project, 'mixed.mjs')).toBe('works');
+  expect(await node(project, 'mixed.mjs', await freeAddress())).toBe('works');
 }
 
 async function runGeneratedPlugin(project: string): Promise<void> {
@@ -187,6 +190,14 @@ describe('separate packages', () => {
 
 describe('after a release that renames the internals of core', () => {
   beforeAll(async () => {
+    const oldManifest = pathOf('old', 'core', 'package.json');
+    cpSync(pathOf('packages', 'core'), dirname(oldManifest), { recursive: true });
+    writeFileSync(
+      oldManifest,
+      JSON.stringify({ ...JSON.parse(readFileSync(oldManifest, 'utf8')), version: OLD_CORE }),
+    );
+    await publishTo(registry, machine, pathOf('old'), env);
+
     const packages = repository.packages.map((each) => ({
       ...each,
       manifest: {
@@ -229,10 +240,7 @@ describe('after a release that renames the internals of core', () => {
 
     it('a new official plugin accepts the old core', async () => {
       const strict = manager === 'npm' ? '--strict-peer-deps' : '--strict-peer-dependencies';
-      const packages = [
-        `@smalti/core@${versions.get('@smalti/core')}`,
-        `@smalti/storage-wal@${NEXT_RELEASE}`,
-      ];
+      const packages = [`@smalti/core@${OLD_CORE}`, `@smalti/storage-wal@${NEXT_RELEASE}`];
       await node(
         await install(manager, 'old-core', [strict, ...packages]),
         '-e',

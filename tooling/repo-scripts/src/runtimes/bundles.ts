@@ -22,7 +22,9 @@ export function installInto(project: string): void {
 export function bundleApp(project: string, format: 'esm' | 'cjs', outdir: string): string {
   const outfile = join(outdir, format === 'esm' ? 'app.mjs' : 'app.cjs');
   const { warnings } = buildSync({
-    entryPoints: [join(project, 'app.mjs')],
+    // Otherwise esbuild reads this repository's tsconfig.json.
+    absWorkingDir: project,
+    entryPoints: ['app.mjs'],
     bundle: true,
     platform: 'node',
     format,
