@@ -3,6 +3,7 @@ import { CollectionStore } from './entries/collection-store.ts';
 import { isUnexpired } from './entries/open-collection.ts';
 import type { Content, Type } from './entries/types.ts';
 import { computeDigest } from './inspect/digest.ts';
+import { inSlices } from './inspect/in-slices.ts';
 import { laterSections } from './items/sections.ts';
 import type { OrderedMap } from './ordered-map.ts';
 import type { StateContent } from './state.ts';
@@ -101,6 +102,14 @@ export class KvCapture {
         yield* found;
       }
     }
+  }
+
+  /**
+   * Calls `visit` with each key in the order of `keys()`, until it returns false. Yields to the event loop
+   * every few milliseconds.
+   */
+  async eachKey(visit: (key: string) => boolean): Promise<void> {
+    await inSlices(this.keys(), (key) => (visit(key) ? 'next' : 'enough'));
   }
 
   /**

@@ -19,11 +19,11 @@ function nextTurn(): Promise<void> {
 
 /**
  * Visits each item and yields to the event loop between time slices. If the visitor returns `pause`, the
- * clock is checked at once.
+ * clock is checked at once. If it returns `enough`, the walk ends.
  */
 export async function inSlices<Item>(
   items: Iterator<Item>,
-  visit: (item: Item) => 'next' | 'pause',
+  visit: (item: Item) => 'next' | 'pause' | 'enough',
   signal?: AbortSignal,
 ): Promise<void> {
   let item = items.next();
@@ -31,7 +31,9 @@ export async function inSlices<Item>(
     const end = host.performance.now() + SLICE_MS;
     do {
       for (let i = 0; i < ITEMS_PER_CLOCK_CHECK && item.done !== true; i++) {
-        if (visit(item.value) === 'pause') i = ITEMS_PER_CLOCK_CHECK;
+        const step = visit(item.value);
+        if (step === 'enough') return;
+        if (step === 'pause') i = ITEMS_PER_CLOCK_CHECK;
         item = items.next();
       }
     } while (item.done !== true && host.performance.now() < end);
