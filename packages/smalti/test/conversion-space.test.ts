@@ -33,5 +33,5 @@ it('a member whose volume is nearly full keeps checkpoint format 1, and logs why
   await member.commands.put('b');
   await member.group.checkpoints.take();
   expect(member.group.status().checkpoints?.kept.at(-1)?.format).toBe(1);
-  expect(logs.join()).toMatch(/waits for disk space: this node needs [\d.]+ \w+, and has 4\.0 KiB free/);
+  expect(logs.join()).toMatch(/waits for disk space: this node has 4\.0 KiB free, and needs [\d.]+ KiB more/);
 });

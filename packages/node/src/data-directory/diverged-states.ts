@@ -123,7 +123,7 @@ export class DivergedStates implements DivergedStateSaver {
       const { free } = await measureVolume(folder);
       const neededBytes = manifest.bytes + MIN_FREE_BYTES;
       if (free < neededBytes)
-        throw new Error(`${resolve(folder)} needs ${formatBytes(neededBytes)} of free space`);
+        throw new Error(`${resolve(folder)} needs ${formatBytes(neededBytes - free)} more free space`);
       await this.#copyCheckpoint(manifest, file, signal);
       return true;
     } catch (error) {

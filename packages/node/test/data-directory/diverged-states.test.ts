@@ -104,7 +104,8 @@ it('fails without enough free space, and leaves an empty file from which a resta
   const manifest = await checkpointAt(7);
   const states = await open();
   const huge = { ...manifest, bytes: Number.MAX_SAFE_INTEGER };
-  for (let i = 0; i < 2; i++) await expect(states.save(huge, signal)).rejects.toThrow('iB of free space');
+  for (let i = 0; i < 2; i++)
+    await expect(states.save(huge, signal)).rejects.toThrow(/needs 81\d\d TiB more free space/);
   expect(errors).toEqual([expect.stringContaining('cannot save')]);
 
   const restarted = await open();

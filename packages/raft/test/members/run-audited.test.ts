@@ -113,7 +113,6 @@ it('the leader audits a node’s own request once, but not an operation from ano
   };
   const places = {
     bonded: () => [],
-    isOlder: () => false,
     addresses: () => [],
     found: () => {},
     isPlace: (address: string) => address !== '0.0.0.0:1',

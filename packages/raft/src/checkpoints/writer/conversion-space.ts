@@ -70,7 +70,7 @@ export class ConversionSpace {
       if (isShort && this.verdict !== 'short' && expectsConversion)
         context.note(
           'warn',
-          `the conversion to checkpoint format 2 waits for disk space: this node needs ${formatBytes(neededBytes)}, and has ${formatBytes(freeBytes)} free. Free some space or enlarge the volume; the group works as usual meanwhile`,
+          `the conversion to checkpoint format 2 waits for disk space: this node has ${formatBytes(freeBytes)} free, and needs ${formatBytes(neededBytes - freeBytes)} more. Free some space or enlarge the volume; the group works as usual meanwhile`,
         );
       this.verdict = isShort ? 'short' : 'enough';
       context.wake();
