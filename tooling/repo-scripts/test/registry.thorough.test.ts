@@ -36,7 +36,9 @@ const MIXED_PACKAGES = [
   ...FIVE_PACKAGES,
   ...scoped('core', 'keyspace', 'machine', 'storage-sqlite'),
 ];
-/** Stands for the released version of today's `core`, whose manifest keeps the last number until then. */
+/**
+ * This version stands for the next release of `core`. Until then, its manifest may be below `OLDEST_CORE`.
+ */
 const OLD_CORE = '0.1.998';
 const NEXT_CORE = '0.1.999';
 const NEXT_RELEASE = '0.999.0';

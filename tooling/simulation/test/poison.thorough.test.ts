@@ -21,12 +21,12 @@ function formatViolation(outcome: Outcome): string {
 }
 
 describe('poison commands', () => {
-  const counts = { skipped: 0, refused: 0, failures: 0 };
+  const counts = { refused: 0, failures: 0 };
 
   it.each(SEEDS)('H47: are skipped, and nothing is violated (seed %i)', async (seed) => {
     const outcome = await runWithPoison(seed, { nodes: ALL_NODES, mends: false });
     expect(formatViolation(outcome)).toBe('');
-    counts.skipped += outcome.counts.skipped;
+    expect(outcome.counts.skipped).toBeGreaterThan(0);
     counts.refused += outcome.counts.refusedSkips;
   });
 
@@ -40,7 +40,6 @@ describe('poison commands', () => {
   );
 
   it('occurred in these runs', () => {
-    expect(counts.skipped).toBeGreaterThan(2);
     expect(counts.refused).toBeGreaterThan(4);
     expect(counts.failures).toBeGreaterThan(8);
   });
