@@ -101,3 +101,4 @@ export { checkedCodec, copyOf } from './plugins/checked-codec.ts';
 export { editDistance } from './text/edit-distance.ts';
 export { formatBytes } from './text/format-bytes.ts';
 export { parseIsoTime } from './text/iso-time.ts';
+export { resolveShortCursor, toShortCursor } from './text/short-cursors.ts';

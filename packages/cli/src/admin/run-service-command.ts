@@ -1,5 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
+import { toShortCursor } from '@smalti/core-internal';
+import { decodeText, encodeText } from '@smalti/machine/internal';
 import { showCommand, UsageError } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/internal/view';
 import { printFailure } from '../requests/print-failure.ts';
@@ -57,7 +59,9 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
   const { map, prefix, index, where, reverse } = command;
   const route = index === null ? '/admin/rows' : '/admin/indexes/rows';
   const rows: RowListing['rows'][number][] = [];
-  let after = command.after === null ? null : encodeURIComponent(command.after);
+  const toCursor = (text: string): string =>
+    index === null ? decodeText(toShortCursor(encodeText(text))) : text;
+  let after = command.after === null ? null : encodeURIComponent(toCursor(command.after));
   let page: RowListing;
   let characters = 0;
   do {
@@ -80,7 +84,7 @@ async function listRows(command: RowsCommand, settings: AdminSettings, output: O
     after = page.next;
   } while (after !== null && rows.length < command.limit && characters < MAX_LISTING_CHARACTERS);
   // The flag `--after` takes a plain key, or a cursor.
-  const last = (index === null ? rows.at(-1)?.key : after) ?? '';
+  const last = toCursor((index === null ? rows.at(-1)?.key : after) ?? '');
   if (settings.json) output.out(jsonText({ ...page, rows, next: after === null ? null : last }));
   else {
     const cells = rows.map(({ key, value }) => [printableKey(key), JSON.stringify(value)]);

@@ -34,6 +34,10 @@ export class WriteSet extends HandlerScope {
   constructor({ fork, warn, beforeRead, maxBytes }: WriteSetDeps) {
     super(fork, warn, beforeRead);
     this.maxBytes = maxBytes;
+    this.refuse = (mistake, reason) => {
+      if (reason === undefined) throw new TypeError(mistake);
+      this.rejectWith(new OwnRejection(reason, mistake));
+    };
   }
 
   get writes(): Writes {

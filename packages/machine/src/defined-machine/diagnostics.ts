@@ -36,9 +36,9 @@ export class Diagnostics implements MachineDiagnostics {
   }
 
   /** Warns of a mistake in a command that was logged before the activation, and so cannot be rejected. */
-  warnBeforeActivation(command: string, mistake: string): void {
+  warnBeforeActivation(command: string, mistake: string, reason = 'mistake'): void {
     const text = `${mistake}. The command ${command} has run nevertheless, but is rejected once all members are upgraded`;
-    this.warn(`mistake in ${command}`, text);
+    this.warn(`${reason} in ${command}`, text);
   }
 
   checkMaps(): void {

@@ -87,10 +87,15 @@ export class HandlerMachine implements DefinedMachine {
       rejection ??= new RejectCommand(String(reason), String(message));
       throw rejection;
     };
+    let isRefused = false;
+    const refuse: HandlerScope['refuse'] = (mistake, reason = ServiceReason.exception) => {
+      isRefused = true;
+      reject(reason, mistake);
+    };
     // Replicas of release 0.8.0 ignore a mistake, so the entries before the activation keep that result.
     scope.refuse = /* mark: refuses-from-activation */ isActivated(applied)
-      ? (mistake) => reject(ServiceReason.exception, mistake)
-      : (mistake) => this.diagnostics.warnBeforeActivation(name, mistake);
+      ? refuse
+      : (mistake, reason) => this.diagnostics.warnBeforeActivation(name, mistake, reason);
     try {
       const context = this.extendContext({ time, at: { ...at }, version, reject });
       const result = run(this.createCommandState(scope), inputCodec.decode(input), context);
@@ -99,7 +104,9 @@ export class HandlerMachine implements DefinedMachine {
       const isPromise = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === 'function';
       this.diagnostics.failedCommand = isPromise ? name : null;
       return result;
-    } catch (error) {
+    } catch (thrown) {
+      // A caller's input can cause a refusal, so a handler that wraps it must not stop the replicas.
+      const error = isRefused ? rejection : thrown;
       this.diagnostics.failedCommand = error instanceof RejectCommand ? null : name;
       /* mark: rolls-back */ scope.rollBack();
       throw error;

@@ -47,6 +47,14 @@ export function hasAllValues(stored: string, fields: readonly Field[]): boolean 
   });
 }
 
+/** Returns the bytes of a field that is a string, the hex digits of a bigint, and otherwise 0. */
+export function fieldLength(stored: string, { path }: Field): number {
+  const reader = new StoredReader(stored);
+  const tag = reader.seek(path) ? reader.byte() : Tag.undefined;
+  if (tag === Tag.bigint) return reader.text().replace('-', '').length;
+  return tag === Tag.string ? reader.text().length : 0;
+}
+
 function kindOf(part: string, { isDescending }: Field): number {
   return part.charCodeAt(0) ^ (isDescending ? SEVEN_BITS : 0);
 }

@@ -1,13 +1,13 @@
 // This file lets operators see the indexes of one replica, and read rows through them.
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import type { IndexHooks, IndexStatus } from '@smalti/core-internal';
+import { type IndexHooks, type IndexStatus, resolveShortCursor, toShortCursor } from '@smalti/core-internal';
 import { toError } from '../calls/failures.ts';
-import type { HandlerScope } from '../maps/machine-map.ts';
+import { type HandlerScope, PREFIX_END } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import { decodeText } from '../values/binary-string.ts';
 import { countKeys, type Index, type Layout, readProgress } from './catalog.ts';
-import type { IndexAccess } from './entry-reads.ts';
-import { IndexReader } from './index-reader.ts';
+import { type IndexAccess, readEntries } from './entry-reads.ts';
+import { decodeCursor, encodeCursor, IndexReader } from './index-reader.ts';
 import { firstRow, rowsOf } from './index-work.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
@@ -62,7 +62,7 @@ function describeProgress(store: AnyStore, index: Index) {
   };
 }
 
-/** Implements `IndexHooks.indexRows`. */
+/** Implements `IndexHooks.indexRows`. Its cursors travel in URLs, so long positions are shortened. */
 export function readIndexRows(
   replica: ReplicaIndexes,
   scope: HandlerScope,
@@ -80,9 +80,21 @@ export function readIndexRows(
     const choice = names.length === 0 ? 'the map has no index' : `its indexes are ${names.join('; ')}`;
     throw new SmaltiError('BAD_OPTION', `the index ${name} of the map ${map} was not found: ${choice}`);
   }
-  const reader = new IndexReader(readOnlyAccess(replica, scope), { ...layout, name, isUnique: false });
+  const [access, index] = [readOnlyAccess(replica, scope), { ...layout, name, isUnique: false }];
+  const convert = (cursor: string | null | undefined, change: (position: string) => string): string | null =>
+    cursor == null ? null : encodeCursor(index, change(decodeCursor(index, cursor)));
+  const positionsWith = (prefix: string): string[] =>
+    readEntries(
+      access,
+      index,
+      { low: prefix, high: prefix + PREFIX_END },
+      false,
+      Number.POSITIVE_INFINITY,
+    ).map(({ position }) => position);
   try {
-    return reader.where(...values).page(page, maxBytes);
+    const after = convert(page.after, (short) => resolveShortCursor(short, positionsWith, page.reverse));
+    const { rows, next } = new IndexReader(access, index).where(...values).page({ ...page, after }, maxBytes);
+    return { rows, next: convert(next, toShortCursor) };
   } catch (error) {
     if (error instanceof TypeError) throw new SmaltiError('BAD_OPTION', error.message);
     throw error instanceof RejectCommand ? toError('query', error) : error;

@@ -190,14 +190,14 @@ class RangeReader {
 }
 
 /** A cursor is safe in a URL. It has no id, so it outlives a rebuild. */
-function encodeCursor(layout: Layout, position: string): string {
+export function encodeCursor(layout: Layout, position: string): string {
   return (
     cursorPrefixOf(layout) + btoa(position).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
   );
 }
 
 /** A forged cursor is harmless, because every position only narrows a range. */
-function decodeCursor(index: NamedIndex, cursor: unknown): string {
+export function decodeCursor(index: NamedIndex, cursor: unknown): string {
   const prefix = cursorPrefixOf(index);
   try {
     if (typeof cursor === 'string' && cursor.startsWith(prefix))

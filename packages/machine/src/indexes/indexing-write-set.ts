@@ -1,13 +1,14 @@
 // This file adds the entries of all indexes to the writes of a command. So they are logged with their rows,
 // and count against the same limits.
+import { ServiceReason } from '@smalti/core-internal';
 import { OwnRejection } from '../calls/failures.ts';
 import { WriteSet, type WriteSetDeps } from '../calls/write-set.ts';
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import { pathOf } from '../declaration/map-declarations.ts';
-import { PREFIX_END } from '../maps/machine-map.ts';
+import { MAX_KEY_BYTES, PREFIX_END } from '../maps/machine-map.ts';
 import { encodeStored } from '../values/value-codec.ts';
 import { CATALOG_KEY, type Catalog, countKeys, type Index, type Layout, STAMP_KEY } from './catalog.ts';
-import { encodeParts, hasAllValues } from './entry-keys.ts';
+import { encodeParts, fieldLength, hasAllValues } from './entry-keys.ts';
 import { countEntries, type IndexAccess, type SortedEntries } from './entry-reads.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
@@ -122,6 +123,8 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     const before = previous === undefined ? undefined : encodeParts(previous, parsedFields);
     const after = value === undefined ? undefined : encodeParts(value, parsedFields);
     if (before === after) return;
+    if (after !== undefined && after.length > MAX_KEY_BYTES)
+      this.#checkFields(index, previous, value as string);
     if (before !== undefined) super.write(prefix + before + rowKey, undefined);
     if (after !== undefined) super.write(prefix + after + rowKey, encodeStored(after.length));
     this.computed.get(index.identity)?.move(rowKey, before, after);
@@ -130,6 +133,17 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     this.#claims.set(index, claims);
     if (after !== undefined && hasAllValues(value as string, parsedFields)) claims.set(rowKey, after);
     else claims.delete(rowKey);
+  }
+
+  /** A row may be older than the limit or the index, so a field that is too long already may stay so. */
+  #checkFields({ map, fields, parsedFields }: Index, previous: string | undefined, value: string): void {
+    for (const [at, field] of parsedFields.entries()) {
+      const length = fieldLength(value, field);
+      if (length <= MAX_KEY_BYTES) continue;
+      if (previous !== undefined && fieldLength(previous, field) > MAX_KEY_BYTES) continue;
+      const text = `the indexed field ${pathOf(fields[at] as string)} of ${map} is too long: it has ${length} bytes, but the limit is ${MAX_KEY_BYTES}. Index a hash or the start of the text. If the index is no longer declared, remove it with smalti drop-index`;
+      this.rejectWith(new OwnRejection(ServiceReason.tooLarge, text));
+    }
   }
 
   /** Returns a function that counts the rows with given parts. */

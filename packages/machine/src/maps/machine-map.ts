@@ -1,7 +1,7 @@
 // This file implements the sorted maps that handlers receive as their state. All maps share one store, in
 // which each key starts with the name of its map. Values are stored in encoded form, so every read returns a
 // copy.
-import { isOptionsObject } from '@smalti/core-internal';
+import { isOptionsObject, ServiceReason } from '@smalti/core-internal';
 import { PagedState } from '../store/paged-state.ts';
 import type { Store } from '../store/store.ts';
 import { binaryToBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
@@ -84,7 +84,8 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
  */
 export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   /**
-   * Stores a copy of the value.
+   * Stores a copy of the value. The key of a new row, and each indexed string, may have up to 4,096 bytes in
+   * UTF-8. A longer one rejects the command with the reason `too-large`.
    * @throws TypeError if the key is not a string, or the value is not plain data.
    */
   set(key: string, value: Immutable<V>): void;
@@ -115,10 +116,11 @@ export class HandlerScope {
   /** Logs a warning, once for each subject and replica. */
   readonly warn: (subject: string, text: string) => void;
   /**
-   * Handles a call that would have another effect than its caller meant. Where every replica runs the
-   * handler, an exception would stop them all, so the machine replaces this function.
+   * Handles a call that would have another effect than its caller meant, or that exceeds a limit. Where every
+   * replica runs the handler, an exception would stop them all, so the machine replaces this function.
+   * @param reason the reason of the rejection, if it is not `exception`.
    */
-  refuse: (mistake: string) => void = throwTypeError;
+  refuse: (mistake: string, reason?: string) => void = throwTypeError;
   readonly #beforeRead: (() => void) | undefined;
   #store: Store | PagedState | null;
   readonly #undoLog: [key: string, previous: string | undefined][] = [];
@@ -200,6 +202,12 @@ function throwTypeError(mistake: string): never {
 
 /** No WTF-8 text contains this byte, so it sorts after every key with a given prefix. */
 export const PREFIX_END = '\xff';
+
+/**
+ * The limit on the key of a new row, and on an indexed string. Every replica of a machine from
+ * `defineMachine` checks it, so a change of the limit or of its message needs a new activation.
+ */
+export const MAX_KEY_BYTES = 4096;
 
 const SCAN_OPTION_TYPES = new Map([
   ['prefix', 'string'],
@@ -343,7 +351,9 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
 
   set(key: string, value: unknown, extra?: unknown): void {
     this.checkExtra('set', extra);
-    this.scope.write(this.#copyStoreKey(key), this.scope.encode(value, this.#name, key));
+    const storeKey = this.#copyStoreKey(key);
+    this.#checkKeyLength(storeKey);
+    this.scope.write(storeKey, this.scope.encode(value, this.#name, key));
   }
 
   update(key: string, change: (value: unknown) => unknown, extra?: unknown): unknown {
@@ -366,6 +376,16 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
     this.checkExtra('clear', extra);
     const prefix = this.storeKey('');
     this.scope.clear(prefix, prefix + PREFIX_END);
+  }
+
+  /** Release 0.8.0 had no limit, so a row that exists may be changed whatever its key is. */
+  #checkKeyLength(storeKey: string): void {
+    const bytes = storeKey.length - (storeKey.indexOf('\0') + 1);
+    if (bytes <= MAX_KEY_BYTES || this.scope.store.get(storeKey) !== undefined) return;
+    this.scope.refuse(
+      `the key of a new row of ${this.#name} is too long: it has ${bytes} bytes, but the limit is ${MAX_KEY_BYTES}. Use a hash or an id as the key, and store the text in the value`,
+      ServiceReason.tooLarge,
+    );
   }
 
   /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */

@@ -9,6 +9,7 @@ import {
   type DefinedCall,
   type ReadSetShare,
   type RoundCall,
+  resolveShortCursor,
   SERVICE,
   SERVICE_CONTRACT_VERSION,
   type ServiceHooks,
@@ -54,6 +55,7 @@ import { listIndexes, readIndexRows, readOnlyAccess } from '../indexes/index-adm
 import { IndexBuilder } from '../indexes/index-builder.ts';
 import { dropIndex } from '../indexes/index-calls.ts';
 import { addIndexes } from '../indexes/index-reader.ts';
+import { rowsOf } from '../indexes/index-work.ts';
 import { ReplicaIndexes } from '../indexes/replica-indexes.ts';
 import { createState, HandlerScope, MapReader } from '../maps/machine-map.ts';
 import { LiveReads, MarkingScope } from '../queries/live-reads.ts';
@@ -292,8 +294,12 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   ): ReturnType<ServiceHooks['rows']> {
     const mapPrefix = `${encodeText(map)}\0`;
     const low = mapPrefix + encodeText(prefix);
-    const last = after === undefined ? '' : mapPrefix + encodeText(after);
+    const { store } = this;
+    function* keysFrom(start: string): Generator<string, undefined> {
+      for (const [key] of rowsOf(store, mapPrefix, start)) yield key;
+    }
     return this.#readChecked(() => {
+      const last = after === undefined ? '' : mapPrefix + resolveShortCursor(encodeText(after), keysFrom);
       const rows: [string, unknown][] = [];
       let bytes = 0;
       for (const [key, value] of this.store.entries(last < low ? low : `${last}\0`, false)) {

@@ -1,3 +1,4 @@
+import { resolveShortCursor, toShortCursor } from '@smalti/core-internal';
 import type { KvMachine, KvQuery } from '@smalti/keyspace';
 import { decodeStreamEntry, type KvPage, MAX_STREAM_ID, streamId } from '@smalti/keyspace/internal';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/internal/view';
@@ -50,12 +51,19 @@ function readEntries(
   return { entries, next: end < size ? String(end) : null };
 }
 
-function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', after: string | null): Entries {
-  const names = queryValues(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 });
-  const shown = limitNameBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => toEntry(name ?? '', null))).map(
+function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', cursor: string | null): Entries {
+  const readNames = (after: string | null): string[] =>
+    queryValues(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 }).map(
+      (name) => name ?? '',
+    );
+  function* namesAfter(start: string): Generator<string, undefined> {
+    for (let page = readNames(start); page.length > 0; page = readNames(page.at(-1) as string)) yield* page;
+  }
+  const names = readNames(cursor === null ? null : resolveShortCursor(cursor, namesAfter));
+  const shown = limitNameBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => toEntry(name, null))).map(
     ({ name }) => name,
   );
-  const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
+  const next = names.length > shown.length ? toShortCursor(shown.at(-1) ?? '') : null;
   const values = type === 'set' ? [] : queryValues(machine, { op: 'hget', key, fields: shown });
   return { entries: shown.map((name, at) => toEntry(name, values[at] ?? null)), next };
 }

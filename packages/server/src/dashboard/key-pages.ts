@@ -1,3 +1,4 @@
+import { resolveShortCursor, toShortCursor } from '@smalti/core-internal';
 import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { isKeyType } from '@smalti/keyspace/internal';
 import type { KeyPage, KeySummary, KeyType } from '@smalti/node/internal/view';
@@ -16,7 +17,7 @@ export const MAX_NAME_BYTES = 256 * 1024;
 
 export interface KeyQuery {
   readonly prefix: string;
-  /** The last key of the previous page, or null for the first page. */
+  /** `next` of the previous page, or null for the first page. */
   readonly after: string | null;
   /** Null for any type. */
   readonly type: KeyType | null;
@@ -25,12 +26,14 @@ export interface KeyQuery {
 /** Returns a page of key summaries in byte order. A short or empty page can still have a next page. */
 export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuery): KeyPage {
   const keys: KeySummary[] = [];
-  let last = after;
+  let last = after === null ? null : resolveShortCursor(after, (start) => keysAfter(machine, start));
+  // A shortened cursor can lie before a longer prefix.
+  if (last !== null && last < prefix) last = null;
   let examined = 0;
   let bytes = 0;
   const page = (next: string | null): KeyPage => ({
     keys,
-    next,
+    next: next === null ? null : toShortCursor(next),
     total: machine.keyCounts.find(({ db }) => db === 0)?.size ?? 0,
   });
   const examine = (key: string): void => {
@@ -40,7 +43,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
     examined++;
     bytes += key.length;
   };
-  if (after === null && prefix !== '') examine(prefix);
+  if (last === null && prefix !== '') examine(prefix);
   while (examined < MAX_EXAMINED_KEYS) {
     const found = machine.query({ op: 'scan', after: last, count: KEYS_PER_SCAN });
     if (found.kind !== 'page') return page(null);
@@ -53,6 +56,15 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
     last = found.next;
   }
   return page(last);
+}
+
+function* keysAfter(machine: KvMachine, start: string): Generator<string, undefined> {
+  for (let after: string | null = start; after !== null;) {
+    const found: KvResult = machine.query({ op: 'scan', after, count: KEYS_PER_SCAN });
+    if (found.kind !== 'page') return;
+    yield* found.keys;
+    after = found.next;
+  }
 }
 
 /** Returns the type, size and expiry of a key, or null if it does not exist. */

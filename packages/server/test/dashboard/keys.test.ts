@@ -53,6 +53,39 @@ describe('a page of keys', () => {
   });
 });
 
+describe('names that are too long for a URL', () => {
+  const names = Array.from({ length: 120 }, (_, at) => 'x'.repeat(70_000) + String(at).padStart(3, '0'));
+  function readAll(read: (cursor: string | null) => [names: string[], next: string | null]): string[] {
+    const ends: string[] = [];
+    let cursor: string | null = null;
+    do {
+      const [page, next] = read(cursor);
+      ends.push(...page.map((name) => name.slice(-3)));
+      expect(next?.length ?? 0).toBeLessThan(17_000);
+      cursor = next;
+    } while (cursor !== null);
+    return ends;
+  }
+
+  it('are paged as keys', () => {
+    for (const name of names) put(name);
+    const ends = readAll((after) => {
+      const { keys, next } = keyPage(machine, NOW, { ...ANY, after });
+      return [keys.map(({ key }) => key), next];
+    });
+    expect(ends).toEqual(names.map((name) => name.slice(-3)));
+  });
+
+  it('are paged as members', () => {
+    apply({ op: 'sadd', key: 's', members: names });
+    const ends = readAll((from) => {
+      const { entries = [], next = null } = keyContent(machine, NOW, 's', from) ?? {};
+      return [entries.map(({ name }) => name), next];
+    });
+    expect(ends).toEqual(names.map((name) => name.slice(-3)));
+  });
+});
+
 describe('the content of a key', () => {
   const look = (key: string, from: string | null = null) => keyContent(machine, NOW, key, from);
 

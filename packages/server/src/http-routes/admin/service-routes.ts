@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
-import type { ServiceHooks } from '@smalti/core-internal';
-import { fromTagged, toTagged } from '@smalti/machine/internal';
-import { type NodeService, toIndexReport } from '@smalti/node/internal';
+import { type ServiceHooks, toShortCursor } from '@smalti/core-internal';
+import { encodeText, fromTagged, toTagged } from '@smalti/machine/internal';
+import { type NodeService, percentEncoded, toIndexReport } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/internal/view';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
@@ -63,7 +63,8 @@ async function sendRows(context: Context<HttpEnv>, service: NodeService): Promis
   requireMap(hooks, map);
   const { rows, hasMore } = hooks.rows(map, { prefix, limit, after });
   const [last] = rows.at(-1) ?? [];
-  return sendRowListing(context, service, rows, hasMore && last !== undefined ? encodeTextKey(last) : null);
+  const next = hasMore && last !== undefined ? percentEncoded(toShortCursor(encodeText(last))) : null;
+  return sendRowListing(context, service, rows, next);
 }
 
 /** @throws HttpError 404 unless the service declares or stores the map. */
