@@ -1,6 +1,5 @@
-import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
-import { toShortCursor } from '@smalti/core-internal';
+import { formatBytes, toShortCursor } from '@smalti/core-internal';
 import { decodeText, encodeText } from '@smalti/machine/internal';
 import { showCommand, UsageError } from '@smalti/node/internal';
 import type { RowListing, ServiceOutline } from '@smalti/node/internal/view';
@@ -122,7 +121,7 @@ async function callHandler(
   output: Output,
 ): Promise<number> {
   // The node parses the input, so that no integer is rounded on the way.
-  const body = input === '-' ? await buffer(process.stdin) : input;
+  const body = input === '-' ? await readStandardInput() : input;
   // An unset variable or a failed pipe must not run the handler without its input.
   if (body?.toString().trim() === '')
     throw new UsageError(
@@ -154,4 +153,17 @@ async function callHandler(
     output.out(`${printable(handler)} was applied at index ${Number(index)}\n`);
   else output.out(jsonText(result));
   return ExitCode.done;
+}
+
+async function readStandardInput(): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of process.stdin) {
+    chunks.push(Buffer.from(chunk));
+    bytes += chunk.length;
+    if (bytes <= MAX_TAGGED_BYTES) continue;
+    const rule = `is larger than ${formatBytes(MAX_TAGGED_BYTES)}: split the work into several calls`;
+    throw new UsageError('INPUT', undefined, rule);
+  }
+  return Buffer.concat(chunks);
 }

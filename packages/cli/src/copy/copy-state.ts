@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { UsageError } from '@smalti/node/internal';
 
 /**
@@ -41,7 +41,8 @@ export interface CopyState {
 export function loadState(file: string, copy: string): CopyState | null {
   let state: Partial<CopyState> | null = null;
   try {
-    state = JSON.parse(readFileSync(file, 'utf8')) as Partial<CopyState> | null;
+    // The file grows with the omitted keys, so it has no limit. A pipe or a device may never end.
+    if (statSync(file).isFile()) state = JSON.parse(readFileSync(file, 'utf8')) as Partial<CopyState> | null;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
   }

@@ -1,12 +1,10 @@
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import type { Logger } from '@smalti/core';
 import { clearInterval, setInterval, type Timeout } from '@smalti/platform-node/internal';
-import { whyUnreadable } from '../settings/flag-values.ts';
-import { UsageError } from '../settings/usage-error.ts';
+import { readNamedFileAsync, UnreadableFile } from '../settings/named-file.ts';
 
 /** How often the files are polled. */
 const POLL_INTERVAL_MS = 2_000;
-const MAX_BYTES = 1024 * 1024;
 
 /** A file, and the flag that names it. */
 export interface NamedFile {
@@ -88,16 +86,13 @@ export class ReloadedFiles {
         this.#logger.info('reloaded the changed files', { files: each.files.map(({ file }) => file) });
       } catch (error) {
         if (each.isMissing) continue;
-        each.isMissing = error instanceof Unreadable;
+        each.isMissing = error instanceof UnreadableFile;
         const because = error instanceof Error ? error.message : String(error);
         this.#logger.warn('the changed files are invalid; keeping the previous contents', { because });
       }
     }
   }
 }
-
-/** A file is missing or not readable. */
-class Unreadable extends UsageError {}
 
 async function areFiles(files: readonly NamedFile[]): Promise<boolean> {
   const found = await Promise.all(files.map(({ file }) => stat(file).catch(() => null)));
@@ -106,16 +101,7 @@ async function areFiles(files: readonly NamedFile[]): Promise<boolean> {
 
 async function readAll(files: readonly NamedFile[]): Promise<readonly Buffer[]> {
   return await Promise.all(
-    files.map(async ({ flag, file }) => {
-      try {
-        const { size } = await stat(file);
-        if (size > MAX_BYTES) throw new UsageError(flag, file, 'is larger than 1 MiB');
-        return await readFile(file);
-      } catch (error) {
-        if (error instanceof UsageError) throw error;
-        throw new Unreadable(flag, file, whyUnreadable(error, 'check the path and its permissions'));
-      }
-    }),
+    files.map(({ flag, file }) => readNamedFileAsync(flag, file, 'check the path and its permissions')),
   );
 }
 

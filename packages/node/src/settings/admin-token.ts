@@ -1,4 +1,4 @@
-import { readNamedFile } from './flag-values.ts';
+import { readNamedFile } from './named-file.ts';
 import { SETTINGS } from './schema.ts';
 import { describeWeakLine, NEW_SECRET_ADVICE, secretLines } from './secret-lines.ts';
 import { decodeText } from './text-encoding.ts';

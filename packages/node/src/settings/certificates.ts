@@ -2,7 +2,8 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../network/node-tls.ts';
 import * as checks from './checks.ts';
-import { type Flags, readFlag, readNamedFile } from './flag-values.ts';
+import { type Flags, readFlag } from './flag-values.ts';
+import { readNamedFile } from './named-file.ts';
 import { describePem } from './pem-hints.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
@@ -11,6 +12,8 @@ import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 const CA_FLAG = '--tls-ca-file';
+/** The file may be a system's whole trust store. */
+const MAX_CA_BYTES = 8 * 1024 * 1024;
 
 /** The TLS settings for connecting to nodes. */
 export interface ClientTls {
@@ -77,7 +80,7 @@ export function clientTls(flags: Flags): ClientTls | null {
     readFlag(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);
   if (file === null) return isAsked ? { ca: null } : null;
   const advice = "give the certificate of the CA that signed the nodes' certificates";
-  const ca = decodeText(readNamedFile(CA_FLAG, file, advice));
+  const ca = decodeText(readNamedFile(CA_FLAG, file, advice, MAX_CA_BYTES));
   parseFirstCertificate(CA_FLAG, file, ca);
   return { ca };
 }

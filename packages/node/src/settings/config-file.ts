@@ -1,8 +1,6 @@
-import { readNamedFile } from './flag-values.ts';
+import { readNamedFile } from './named-file.ts';
 import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
-
-const MAX_BYTES = 1024 * 1024;
 
 /**
  * Reads a JSON config file, whose keys are the names of the flags and sections such as `timing` and `limits`.
@@ -10,7 +8,6 @@ const MAX_BYTES = 1024 * 1024;
  */
 export function readConfig(file: string): Record<string, unknown> {
   const content = decodeText(readNamedFile('--config', file, 'give the path of a readable JSON file'));
-  if (content.length > MAX_BYTES) throw new UsageError('--config', file, 'is larger than 1 MiB');
   let value: unknown;
   try {
     value = JSON.parse(content);

@@ -1,5 +1,5 @@
-import { readFileSync, type Stats, statSync } from 'node:fs';
-import { IS_DIRECTORY_TEXT, whyUnreadable } from './flag-values.ts';
+import { type Stats, statSync } from 'node:fs';
+import { IS_DIRECTORY_TEXT, readNamedFile, whyUnreadable } from './named-file.ts';
 import {
   describeWeakLine,
   describeWrapping,
@@ -49,10 +49,9 @@ export function readKeyFile(file: string): GroupKeys {
         file,
         `is not a file: ${stat.isDirectory() ? IS_DIRECTORY_TEXT : 'it is a pipe or a device'}`,
       );
-    if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is larger than 64 KiB');
     exposed = isExposed(stat);
     // Never decode the bytes, because a group may have been bootstrapped with them.
-    content = readFileSync(file, 'latin1');
+    content = readNamedFile('--key-file', file, NEW_SECRET_ADVICE, MAX_FILE_BYTES).toString('latin1');
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError('--key-file', file, whyUnreadable(error, NEW_SECRET_ADVICE));

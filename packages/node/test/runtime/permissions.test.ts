@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { SmaltiError } from '@smalti/core';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { blamePermissionModel, checkPermissions } from '../../src/runtime/permissions.ts';
-import { whyUnreadable } from '../../src/settings/flag-values.ts';
+import { whyUnreadable } from '../../src/settings/named-file.ts';
 
 vi.mock('node:fs', { spy: true });
 
