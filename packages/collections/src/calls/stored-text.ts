@@ -88,11 +88,14 @@ export function describeValue(value: unknown): string {
  * @throws SmaltiError `ENCODING` if the copy has that key already, because two keys of bytes give one text.
  */
 export function addEntry<V>(copy: Map<string, V>, key: string, value: V, where: string): void {
-  if (copy.has(key)) {
-    const text = `${where} has several keys that are not UTF-8 and read as ${JSON.stringify(key)}, so a copy would lose entries; store such keys as hex or base64`;
-    throw new SmaltiError('ENCODING', text, { details: { key } });
-  }
+  if (copy.has(key)) throw ambiguousKeyError(key, where);
   copy.set(key, value);
+}
+
+/** Returns the error for a map with several keys of bytes that read as the text `key`. */
+export function ambiguousKeyError(key: string, where: string): SmaltiError {
+  const text = `${where} has several keys that are not UTF-8 and read as ${JSON.stringify(key)}, so a copy would lose entries; store such keys as hex or base64`;
+  return new SmaltiError('ENCODING', text, { details: { key } });
 }
 
 export function bytesOf(stored: string): Uint8Array {

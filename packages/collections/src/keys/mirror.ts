@@ -2,15 +2,9 @@
 
 import { onAbort, SmaltiError } from '@smalti/core';
 import { captureContext } from '@smalti/core-internal';
-import { dequal } from 'dequal';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from '../backend/state-view.ts';
 import { textIn, throwIfError, throwIfFailed, valuesOf } from '../calls/results.ts';
-import { addEntry, toText } from '../calls/stored-text.ts';
-
-/** Decodes the values of a collection. `name` identifies a value in the error if it cannot be decoded. */
-export interface Decoder {
-  fromStored(text: string, name?: string | number): unknown;
-}
+import { type Decoder, SnapshotBuilder } from './snapshot-builder.ts';
 
 /** Returns the mirror of a copy. A change costs no copying until the next call of `getSnapshot`. */
 export function createMirror(
@@ -26,11 +20,10 @@ export function createMirror(
     closed.abort();
     copy.close();
   };
-  /** The last snapshot, with the version, the content and the decoded values from which it was built. */
+  const builder = new SnapshotBuilder(type, values, where);
+  /** The last snapshot, and the version from which it was built. */
   let snapshot: unknown;
   let builtVersion: unknown;
-  let builtContent: unknown;
-  let decoded = new Map<string, unknown>();
   return {
     get ageMs() {
       return copy.ageMs;
@@ -43,24 +36,8 @@ export function createMirror(
       const version = copy.version();
       if (version === builtVersion) return snapshot;
       const content = throwIfError(copy.read(), where);
-      // A write of the same value, or a reconnection, changes the version but not the content.
-      if (!dequal(content, builtContent)) {
-        const next = new Map<string, unknown>();
-        const decode = (text: string, name?: string | number): unknown =>
-          next
-            .set(text, next.get(text) ?? decoded.get(text) ?? deepFreeze(values.fromStored(text, name)))
-            .get(text);
-        const text = textIn(content);
-        const texts = valuesOf(content) as readonly string[];
-        if (type === 'string') snapshot = text === null ? undefined : decode(text);
-        else if (type === 'list') snapshot = deepFreeze(texts.map(decode));
-        else
-          snapshot = makeReadOnly(
-            type === 'set' ? new Set(texts.map((each) => decode(each))) : decodeMap(texts, decode, where),
-          );
-        builtContent = content;
-        decoded = next;
-      }
+      const text = textIn(content);
+      snapshot = builder.build(text === null ? (valuesOf(content) as readonly string[]) : [text]);
       builtVersion = version;
       return snapshot;
     },
@@ -80,36 +57,4 @@ export function createMirror(
     close,
     [Symbol.dispose]: close,
   };
-}
-
-function decodeMap(
-  flat: readonly string[],
-  decode: Decoder['fromStored'],
-  where: string,
-): Map<string, unknown> {
-  const entries = new Map<string, unknown>();
-  for (let i = 0; i + 1 < flat.length; i += 2) {
-    const key = toText(flat[i] ?? '');
-    addEntry(entries, key, decode(flat[i + 1] ?? '', key), where);
-  }
-  return entries;
-}
-
-/**
- * Hides the methods that would change a map or a set, on which `Object.freeze` has no effect. Freezing keeps
- * Vue from wrapping it.
- */
-function makeReadOnly(collection: object): object {
-  for (const name of ['set', 'add', 'delete', 'clear']) Object.defineProperty(collection, name, {});
-  return Object.freeze(collection);
-}
-
-/**
- * Freezes arrays and plain objects deeply. Bytes cannot be frozen, and an instance of a class may have to
- * change itself.
- */
-function deepFreeze(value: unknown): unknown {
-  if (!Object.isFrozen(value) && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype))
-    for (const each of Object.values(Object.freeze(value) as object)) deepFreeze(each);
-  return value;
 }

@@ -34,7 +34,8 @@ import {
 } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
 import { createReadIterator, type Pages } from '../waiting/iterators.ts';
-import { createMirror, type Decoder } from './mirror.ts';
+import { createMirror } from './mirror.ts';
+import type { Decoder } from './snapshot-builder.ts';
 
 /** The types of the keys that hold the collections. */
 type KeyType = Exclude<FeedSubject['type'], 'stream'>;

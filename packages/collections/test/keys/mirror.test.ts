@@ -106,6 +106,66 @@ describe('the snapshot of a mirror', () => {
     expect(codec.decode).toHaveBeenCalledTimes(3);
   });
 
+  it('follows any mix of changes, and leaves older snapshots as they were', async () => {
+    const { collections } = setUp();
+    const [map, set, vec] = [collections.map('m'), collections.set('s'), collections.vec('v')];
+    const mirrors = await Promise.all([map.mirror(), set.mirror(), vec.mirror()]);
+    const history: { snapshots: Iterable<unknown>[]; contents: unknown[][] }[] = [];
+    const [model, list] = [new Map<string, unknown>(), [] as unknown[]];
+    for (let step = 1, seed = 1; step <= 120; step++) {
+      seed = (seed * 48_271) % 2_147_483_647;
+      const [key, value] = [`${['', 'a', 'é'][seed % 3]}${seed % 5}`, { n: seed % 7 }];
+      if (seed % 11 < 4) {
+        model.delete(key);
+        list.shift();
+        await Promise.all([map.delete(key), set.delete(key), vec.popFront()]);
+      } else {
+        model.set(key, value);
+        list.push(value);
+        await Promise.all([map.set(key, value), set.add(key), vec.push(value)]);
+      }
+      // Some snapshots follow one change, and others many.
+      if (step % 40 < 20 && seed % 13 > 0) continue;
+      const keys = [...model.keys()].sort();
+      history.push({
+        snapshots: mirrors.map(({ getSnapshot }) => getSnapshot()),
+        contents: [keys.map((each) => [each, model.get(each)]), keys, [...list]],
+      });
+    }
+    for (const { snapshots, contents } of history)
+      expect(snapshots.map((each) => [...each])).toEqual(contents);
+  });
+
+  it('keeps a value that moves, and forgets one that is gone', async () => {
+    const vec = setUp().collections.vec('v');
+    await vec.extend([{ n: 1 }, { n: 2 }, { n: 3 }]);
+    const { getSnapshot } = await vec.mirror();
+    const first = getSnapshot();
+    await Promise.all([vec.popFront(), vec.push({ n: 2 })]);
+    expect(getSnapshot().map((each) => first.indexOf(each))).toEqual([1, 2, 1]);
+    await vec.push({ n: 1 });
+    expect(getSnapshot().map((each) => first.indexOf(each))).toEqual([1, 2, 1, -1]);
+  });
+
+  it('keeps its values across a failure, and none that only the failed call has decoded', async () => {
+    const json = jsonCodec<object>();
+    const codec: Codec<object> = { encode: json.encode, decode: vi.fn(json.decode) };
+    const { collections } = setUp();
+    const map = collections.map('m');
+    await map.set('c', { n: 1 });
+    const { getSnapshot } = await collections.map('m', { codec }).mirror();
+    const first = getSnapshot();
+    await Promise.all([
+      map.set('a', { n: 2 }),
+      collections.map('m', { codec: textCodec }).set('b', 'not JSON'),
+    ]);
+    expect(getSnapshot).toThrow('cannot be read');
+    await map.delete('b');
+    vi.mocked(codec.decode).mockClear();
+    expect(getSnapshot().get('c')).toBe(first.get('c'));
+    expect(codec.decode).toHaveBeenCalledTimes(1);
+  });
+
   it('throws while a value cannot be decoded, or the key holds another type', async () => {
     const { collections } = setUp();
     const map = collections.map('m');

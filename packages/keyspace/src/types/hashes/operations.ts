@@ -13,7 +13,7 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
+import { mapSteps, valueListing } from '../../operation/reads/listing.ts';
 import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
 import {
   ANSWER_TOO_LARGE,
@@ -26,10 +26,11 @@ import {
   YES,
 } from '../../operation/result.ts';
 import { readsKey, writesKey } from '../../operation/touches.ts';
-import type { Content, Entry } from '../../storage/entries/types.ts';
+import type { Content } from '../../storage/entries/types.ts';
 import { addIntegers, parseInteger } from '../../storage/values/integer.ts';
-import { expiryOf, isLive, type KvItem, textOf } from '../../storage/values/item.ts';
+import { expiryOf, type KvItem, textOf } from '../../storage/values/item.ts';
 import { addDecimals, parseDecimal } from '../strings/decimal.ts';
+import { HashTexts } from './hash-texts.ts';
 
 const HOLDS_NO_INTEGER = error('ERR hash value is not an integer');
 const NOT_FINITE_ERROR = error('ERR value is NaN or Infinity');
@@ -190,7 +191,7 @@ const hall = defineListQuery({
     const { time } = database;
     return database.read(key, 'hash', (hash) => {
       const length = (hash?.size ?? 0) * (what === 'both' ? 2 : 1);
-      return valueListing(length, () => listTexts(hash?.stored.walk() ?? [], time, what));
+      return valueListing(length, () => new HashTexts(hash?.stored.walk() ?? [], time, what));
     });
   },
 });
@@ -216,7 +217,7 @@ const hrandom = defineQuery({
     const { time } = database;
     const chosen = database.read(key, 'hash', (hash) => sample(database, hash, seed, Number(count)));
     if (chosen.kind === 'error') return chosen;
-    return valueListing(2 * chosen.length, () => listTexts(chosen.steps(), time, 'both'));
+    return valueListing(2 * chosen.length, () => new HashTexts(chosen.steps(), time, 'both'));
   },
 });
 
@@ -224,17 +225,6 @@ function* withValues(hash: Content | null, fields: Iterable<string>): Iterable<s
   for (const field of fields) {
     yield field;
     yield valueIn(hash?.get(field));
-  }
-}
-
-function* listTexts(entries: Steps<Entry>, time: number, what: 'both' | 'fields' | 'values'): Steps<string> {
-  for (const entry of entries) {
-    if (entry === undefined || !isLive(entry[1], time)) {
-      yield;
-      continue;
-    }
-    if (what !== 'values') yield entry[0];
-    if (what !== 'fields') yield textOf(entry[1]);
   }
 }
 
